@@ -163,7 +163,7 @@ class PlacementResults(Displayed):
 
     @property
     def answer(self) -> str:
-        """Which variant is the cheapest, and which is the safest."""
+        """What the variants survive; of several, which is the cheapest and which is the safest."""
         return "\n".join(place_text.answer_lines(self._found))
 
     @property
@@ -173,9 +173,16 @@ class PlacementResults(Displayed):
 
     @property
     def summary(self) -> pd.DataFrame:
-        """The measures as numbers, a row per variant: ``copysets``, ``rack_lost.any_loss_ratio`` and others."""
+        """The measures as numbers, a row per variant: ``copysets``, ``levels.rack.tolerated`` and others."""
         table = pd.json_normalize([asdict(survey) for survey in self.surveys.values()]).drop(columns="bursts")
         return table.set_axis(pd.Index(list(self.surveys), name="variant"))
+
+    @property
+    def levels(self) -> pd.DataFrame:
+        """What the layouts survive, a row per variant and level: ``tolerated``, ``rebuild`` and others."""
+        found = {(label, name): level for label, survey in self.surveys.items() for name, level in survey.levels.items()}
+        table = pd.json_normalize([asdict(level) for level in found.values()])
+        return table.set_axis(pd.MultiIndex.from_tuples(list(found), names=["variant", "level"]))
 
     @property
     def bursts(self) -> pd.DataFrame:

@@ -27,9 +27,13 @@ def place_command(
 ) -> ExitCode:
     """Place the dataset of FILE with each placement policy (from its sweep or the options) and compare the layouts.
 
-    The output names the cheapest and the safest policy. The table shows usable capacity and cost with full disks, and the
-    data moved when the cluster grows. For the actual dataset size, it shows balance, copysets, and expected losses when
-    servers or racks fail. Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a number. The exit code
+    For each level (zone, power domain, rack, machine, disk), the output says how many domains can be lost with no loss of
+    data ("can lose") and with no loss of service ("and serve": reads, new writes and quorums), and whether the others can
+    rebuild one. It gives the usable capacity at pangu.survey.fill_limit, with and without room to rebuild, and the disk
+    that fills first. Then come cost, balance, copysets, losses when servers fail at once, and the data moved on growth.
+    With several policies, it names the cheapest and the safest.
+
+    Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a number. The exit code
     is 4 when some policies could not place the dataset.
     """
     from feitian_sim.experiments.studies.place import ineffective_axes, own_axes, placed
@@ -53,13 +57,18 @@ def place_command(
 
 
 def _print(found: list[Placed]) -> None:
-    from feitian_sim.experiments.studies.place_text import answer_lines, table_rows, warning_lines
+    from feitian_sim.experiments.studies.place_text import LEVEL_COLUMNS, answer_lines, level_tables, table_rows, warning_lines, wrapped
 
     click.echo("\n".join(answer_lines(found)) + "\n")
+    for rows, labels in level_tables(found):
+        for line in wrapped([labels]):
+            click.echo(line)
+        print_table(LEVEL_COLUMNS, rows, right=(1, 2, 5, 6))
+        click.echo()
     columns = ("", *dict.fromkeys(variant.label for variant in found))
     print_table(columns, table_rows(found), right=tuple(range(1, len(columns))))
-    for warning in warning_lines(found):
-        click.echo(f"warning: {warning}")
+    for line in wrapped([f"warning: {warning}" for warning in warning_lines(found)]):
+        click.echo(line)
 
 
 def _document(variant: Placed) -> dict[str, Any]:

@@ -327,6 +327,13 @@ class SurveyConfig(StrictModel):
         description="Servers that fail for good at one time: shares of all, or counts; the first is shown in tables; "
         "default 1%, then 3 to 50. Source: Cidon et al., ATC 2013: 0.5 to 1 % do not return after a power outage.",
     )
+    fill_limit: Ratio = Field(
+        default=0.85,
+        gt=0,
+        le=1,
+        description="Fill that no server should exceed, for the usable capacity (ratio); default 85%. Source: "
+        "mon_osd_nearfull_ratio of Ceph.",
+    )
     racks_added: int = Field(
         default=1,
         ge=1,

@@ -183,6 +183,11 @@ class LayoutSurveyed(Fact):
     usable_tb: float
     usd_per_tb_year: float
     moved_tb_usd: float
+    zone_loss: float
+    tolerated_racks: int
+    tolerated_machines: int
+    at_limit_bytes: int
+    with_reserve_bytes: int
 
 
 @fact("pangu.burst_surveyed", canonical=False)

@@ -11,8 +11,9 @@ from feitian_sim.experiments.durability.assessment import Assessment
 from feitian_sim.experiments.durability.figures import YEAR_S, any_loss, falling
 from feitian_sim.pangu.durability.estimates import Amount, Losses
 from feitian_sim.pangu.durability.verdict import NAMES
+from feitian_sim.pangu.survey.domain_losses import domain_risk
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.measures import apart_ratio, domain_risk
+from feitian_sim.pangu.survey.measures import apart_ratio
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.batched import Outcome
 from feitian_sim.scenario.validation_config import OF_LOSSES, DurabilityEstimate

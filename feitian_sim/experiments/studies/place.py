@@ -20,6 +20,7 @@ from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.survey.capacity import low_fill_warning
+from feitian_sim.pangu.survey.levels import Level, Service
 from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
@@ -32,7 +33,7 @@ _DEPEND_ON_FILL = "loss probabilities, copysets, scatter width and imbalance"
 _LAYOUT_KEYS = (
     PLACEMENT, "pangu.dataset", "pangu.replicas", "pangu.redundancy", "pangu.chunk_size", "pangu.survey", "operations",
     "seed", "cluster.racks", "cluster.machines_per_rack", "cluster.machine", "cluster.machines", "cluster.machine_list",
-    "cluster.power", "cluster.costs",
+    "cluster.power", "cluster.zones", "pangu.spread", "pangu.masters", "nuwa.servers", "cluster.costs",
 )  # fmt: skip
 
 
@@ -134,20 +135,22 @@ def survey_of(loaded: Loaded) -> Survey:
 
 
 def warnings_of(found: Survey) -> tuple[str, ...]:
-    """Return warnings about a data layout: too few spare racks, or data loss if one rack fails."""
+    """Return warnings about a data layout: levels at which one lost domain destroys data or cannot be rebuilt."""
     warnings = []
-    if found.spare_racks <= 0:
-        warnings.append(
-            "no spare failure domain: there are as many racks as replicas or pieces, so after the loss of a rack no "
-            "chunk can have all of them on different racks"
-            if found.spare_racks == 0
-            else "fewer racks than replicas or pieces: they share racks, and the loss of a rack takes several of them"
-        )
-    elif found.spare_racks == 1:
-        warnings.append("one spare rack: after the loss of a rack no other may fail before the first is back")
-    if found.rack_lost.any_loss_ratio > 0:
-        warnings.append(f"the loss of one rack destroys {found.rack_lost.expected_chunks:,.0f} chunks on average")
+    for name, level in distinct_levels(found).items():
+        if level.rebuild == "no legal place":
+            warnings.append(f"no spare failure domain: the pieces of a lost {name} have no legal place until it is replaced")
+        elif level.rebuild == "data is lost" and level.domains > 1:
+            warnings.append(f"the loss of one {name} destroys {level.one_lost.expected_chunks:,.1f} chunks on average")
+        elif level.rebuild != "yes" and level.rebuilt_fill_ratio:
+            warnings.append(f"rebuilding one {name} would fill a server to {100 * level.rebuilt_fill_ratio:.0f} %")
     return tuple(warnings)
+
+
+def distinct_levels(found: Survey) -> dict[str, Level]:
+    """Return the levels by their names in prose, without racks if each is a single machine."""
+    is_flat = found.levels["rack"].domains == found.levels["machine"].domains
+    return {name.replace("_", " "): level for name, level in found.levels.items() if name != "rack" or not is_flat}
 
 
 def cheapest(found: Sequence[Placed]) -> list[str]:

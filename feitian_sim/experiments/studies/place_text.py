@@ -2,16 +2,102 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Callable, Sequence
+from typing import TypeVar
 
-from feitian_sim.experiments.studies.place import Placed, cheapest, deciding_burst, safest
+from feitian_sim.experiments.studies.place import Placed, cheapest, deciding_burst, distinct_levels, safest
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.pangu.survey.bursts import BurstRisk
+from feitian_sim.pangu.survey.levels import Level
 from feitian_sim.pangu.survey.measures import Movement, Spread
 from feitian_sim.pangu.survey.survey import Survey
 
+T = TypeVar("T")
+_WIDTH = 100
+_QUORUMS = {"nuwa.server": "Nuwa", "pangu.master": "masters"}
+LEVEL_COLUMNS = ("level", "domains", "can lose", "and serve (limited by)", "rebuild one", "P(loss), one", "two")
+
 
 def answer_lines(found: Sequence[Placed]) -> list[str]:
+    """Return what the variants survive and hold; for several, first the cheapest and the safest."""
+    surveys = {variant.label: variant.survey for variant in found}
+    if len(surveys) == 1:
+        return wrapped([_survives(found[0].survey), *_holds(found[0].survey)])
+    survive = _grouped({label: _survives(survey) for label, survey in surveys.items()})
+    return wrapped([*_ranking(found), *(f"{labels}: {text}" if labels else text for text, labels in survive)])
+
+
+def wrapped(sentences: Sequence[str]) -> list[str]:
+    """Return the lines of ``sentences`` within 100 columns."""
+    return [line for text in sentences for line in textwrap.wrap(text, _WIDTH, subsequent_indent="  ", break_on_hyphens=False)]
+
+
+def level_tables(found: Sequence[Placed]) -> list[tuple[tuple[tuple[str, ...], ...], str]]:
+    """Return each distinct table of levels (:data:`LEVEL_COLUMNS`), with its variants unless it applies to all."""
+    return _grouped(
+        {variant.label: tuple(_level_row(*item) for item in variant.survey.levels.items()) for variant in found}
+    )
+
+
+def _grouped(by_label: dict[str, T]) -> list[tuple[T, str]]:
+    values = dict.fromkeys(by_label.values())
+    return [(one, "; ".join(k for k, v in by_label.items() if v == one) if len(values) > 1 else "") for one in values]
+
+
+def _level_row(name: str, level: Level) -> tuple[str, ...]:
+    # Where data is lost too, the other limits do not matter.
+    limits = ("reads",) if "reads" in level.limited_by else level.limited_by
+    limits = ("quorums" if all(role in limits for role in _QUORUMS) and one in _QUORUMS else one for one in limits)
+    return (
+        name.replace("_", " "),
+        f"{level.domains:,}",
+        str(level.tolerated),
+        f"{level.tolerated_available} ({', '.join(dict.fromkeys(_QUORUMS.get(one, one) for one in limits))})",
+        level.rebuild.replace("the fill ", ""),
+        _percent(level.one_lost.any_loss_ratio),
+        _percent(level.two_lost.any_loss_ratio) if level.domains > 1 else "-",
+    )
+
+
+def _survives(survey: Survey) -> str:
+    def any_of(counts: dict[str, int]) -> str:
+        parts = [f"{count} {name}{'s' * (count > 1)}" for name, count in counts.items() if count]
+        return "any " + " or ".join(filter(None, [", ".join(parts[:-1]), parts[-1]])) if parts else ""
+
+    levels = distinct_levels(survey)
+    data = any_of({name: level.tolerated for name, level in levels.items()})
+    service = any_of({name: level.tolerated_available for name, level in levels.items()})
+    if not data:
+        return "The loss of a single disk can lose data."
+    if service == data:
+        return f"Data and service survive the loss of {data}."
+    return f"Data survives the loss of {data}; service {f'survives {service}' if service else 'can stop with one disk'}."
+
+
+def _holds(survey: Survey) -> list[str]:
+    names = {name.replace("_", " "): level for name, level in survey.levels.items()}
+    reserve = _reserve_name(survey)
+    stuck = [name for name in distinct_levels(survey) if names[name].rebuild == "no legal place"]
+    return [
+        f"Usable at the fill limit of {_percent(survey.fill_limit_ratio)}: {_tb(survey.usable_at_limit_tb)} TB"
+        + (f", or {_tb(survey.usable_with_reserve_tb)} TB with room to rebuild a {reserve}." if reserve else "."),
+        *([f"A lost {' or '.join(stuck)} cannot be rebuilt: the others have no legal place for its pieces."] * bool(stuck)),
+        f"The raw {_tb(survey.raw_tb)} TB are {_percent(survey.fill_ratio)} full. Disk {survey.first_full_disk} fills "
+        f"first; it is {_percent(survey.first_full_disk_fill_ratio)} full.",
+    ]
+
+
+def _reserve_name(survey: Survey) -> str:
+    name = (survey.reserve_level or "").replace("_", " ")
+    return "machine" if name and name not in distinct_levels(survey) else name
+
+
+def _tb(terabytes: float | None) -> str:
+    return "-" if terabytes is None else f"{terabytes:,.1f}" if terabytes >= 10 else f"{terabytes:.3g}"
+
+
+def _ranking(found: Sequence[Placed]) -> list[str]:
     """Return two sentences that name the cheapest and the safest variant."""
     by_label = {variant.label: variant.survey for variant in found}
     failures = deciding_burst(found)
@@ -41,8 +127,6 @@ def warning_lines(found: Sequence[Placed]) -> list[str]:
 
 def _answer(question: str, best: list[str], values: dict[str, str]) -> str:
     """Return a sentence that answers ``question`` with the winner, or reports a tie among ``best``."""
-    if len(values) == 1:
-        return f"{question}: {values[best[0]]}."
     if len(best) == 1:
         return f"{question}: lowest for {best[0]} ({values[best[0]]})."
     span = " to ".join(dict.fromkeys((values[best[0]], values[best[-1]])))
@@ -62,9 +146,15 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
         return row(name, lambda survey: "-" if (risk := survey.burst_of(size)) is None else cell(risk))
 
     rows = [
+        row("raw TB", lambda survey: _tb(survey.raw_tb)),
+        row("at the fill limit (estimated)", lambda survey: _percent(survey.fill_limit_ratio)),
+        row("  usable TB", lambda survey: _tb(survey.usable_at_limit_tb)),
+        row("  usable TB with room to rebuild", lambda survey: _tb(survey.usable_with_reserve_tb)),
+        row("    one", lambda survey: _reserve_name(survey) or "-"),
+        row("  disk that fills first", lambda survey: survey.first_full_disk),
         row("with full disks (estimated)"),
         row("  cost per usable TB and year, USD", _cost),
-        row("  usable TB", lambda survey: format_quantity(_short(survey.usable_tb), "")),
+        row("  usable TB when full", lambda survey: _tb(survey.usable_tb)),
         row("  usable share of raw capacity", lambda survey: _percent(survey.usable_ratio)),
         row("  fill when a server is full", lambda survey: _percent(survey.max_fill_ratio)),
         row("at the fill of the dataset", lambda survey: _percent(survey.fill_ratio)),
@@ -84,8 +174,6 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
             ]
     return [
         *rows,
-        row("  P(any loss), one rack", lambda survey: _percent(survey.rack_lost.any_loss_ratio)),
-        row("  P(any loss), two racks", lambda survey: _percent(survey.two_racks_lost.any_loss_ratio)),
         row("  copysets", lambda survey: format_quantity(survey.copysets, "")),
         row("  scatter width, mean (min to max)", lambda survey: _width(survey.scatter_width)),
         row("  fill of servers, min p10 p50 p90 max", lambda survey: _spread(survey.servers, deciles=True)),
@@ -96,7 +184,7 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
         row("  chunks or stripes on distinct racks", lambda survey: format_quantity(survey.rack_apart_ratio, "ratio")),
         row(f"  moved if {first.grown.servers} servers join (optimum)", lambda survey: _moved(survey.grown)),
         row(f"  moved if {-first.shrunk.servers} servers leave (optimum)", lambda survey: _moved(survey.shrunk)),
-        row("  spare racks, power domains", lambda survey: f"{survey.spare_racks}, {survey.spare_power_domains}"),
+        row("  spare racks", lambda survey: str(survey.spare_racks)),
     ]
 
 

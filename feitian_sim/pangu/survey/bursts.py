@@ -8,7 +8,7 @@ P(any loss) is the probability that some copyset in use fails. Let S1 be the sum
 copysets, and S2 the same sum over all pairs of copysets. Then S1 - S2 <= P <= S1 (Bonferroni). If these bounds are close,
 they are computed exactly and determine P. Otherwise P is sampled with the estimator of Karp and Luby (FOCS 1983), whose
 relative error does not grow as P becomes small: P is S1 times the mean of 1/K, where K is the number of copysets lost in
-a random burst that contains a copyset drawn beforehand.
+a random burst that contains a copyset drawn beforehand. On a small cluster every burst is counted instead.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
+from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.survey.layout import Layout
 
 Ints = npt.NDArray[np.int64]
@@ -31,6 +32,8 @@ _RARE, _CLOSE = 0.1, 0.06
 #: Bursts drawn per block, their maximum number, and the relative half-width of the 95 % interval at which drawing stops.
 _BLOCK, _MAXIMUM, _NARROW = 256, 4096, 0.01
 _Z = 1.959964
+#: All bursts are counted if there are at most this many, and at most this many pairs of a burst and a distinct row.
+_ALL_BURSTS, ALL_PAIRS = 200_000, 10_000_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +86,9 @@ def burst_risk(layout: Layout, failures: int, stream: Stream) -> BurstRisk:
     if failures == replicas:
         # No two sets fit into the burst: the chances add up.
         return BurstRisk(failures, first, first, first, True, 0, expected)
+    if (bursts := all_bursts(layout, failures, len(layout.codes))) is not None:
+        exact = float(destroying(layout.scheme, layout.sets, bursts).mean())
+        return BurstRisk(failures, exact, exact, exact, True, 0, expected)
     if first <= _RARE:
         second = _pairs_chance(layout, failures)
         if second <= _CLOSE * first:
@@ -90,6 +96,34 @@ def burst_risk(layout: Layout, failures: int, stream: Stream) -> BurstRisk:
             low = first - second
             return BurstRisk(failures, low, low, first, True, 0, expected)
     return _drawn(layout, failures, stream, expected)
+
+
+def all_bursts(layout: Layout, failures: int, rows: int) -> npt.NDArray[np.bool_] | None:
+    """Return every burst as bool[servers of the view, bursts]; None if there are too many to try on ``rows`` rows."""
+    count = math.comb(len(layout.servers), failures)
+    if count > _ALL_BURSTS or count * max(rows, layout.view.count) > ALL_PAIRS:
+        return None
+    failed = np.zeros((layout.view.count, count), dtype=np.bool_)
+    failed[np.array(list(combinations(layout.servers.tolist(), failures))).T, np.arange(count)] = True
+    return failed
+
+
+def missing_pieces(rows: Ints, failed: npt.NDArray[np.bool_]) -> Ints:
+    """Return the masks of the pieces that each row loses in each burst of ``failed``: int64[rows, bursts]."""
+    masks = np.zeros((len(rows), failed.shape[1]), dtype=np.min_scalar_type(1 << rows.shape[1]))
+    for piece, column in enumerate(rows.T):
+        masks |= failed[column] * masks.dtype.type(1 << piece)
+    return masks.astype(np.int64)
+
+
+def destroying(scheme: Redundancy, rows: Ints, failed: npt.NDArray[np.bool_]) -> npt.NDArray[np.bool_]:
+    """Return whether each burst of ``failed`` (bool[servers, bursts]) destroys any of ``rows``."""
+    is_fatal, start = np.zeros(failed.shape[1], dtype=np.bool_), 0
+    while start < len(rows) and len(left := np.flatnonzero(~is_fatal)):
+        end = start + 1 + (1 << 19) // len(left)
+        is_fatal[left] = scheme.fatal(missing_pieces(rows[start:end], failed.take(left, axis=1))).any(axis=0)
+        start = end
+    return is_fatal
 
 
 def _pairs_chance(layout: Layout, failures: int) -> float:
@@ -138,15 +172,15 @@ def _drawn(layout: Layout, failures: int, stream: Stream, expected: float) -> Bu
     return estimated_risk(failures, first, expected, held)
 
 
-def estimated_risk(failures: int, first: float, expected: float, held: Callable[[int], Ints]) -> BurstRisk:
+def estimated_risk(failures: int, first: float, expected: float, held: Callable[[int], Ints], most: int = _MAXIMUM) -> BurstRisk:
     """Run the Karp-Luby estimator for the probability of any data loss.
 
     ``first`` is S1, the sum of the failure probabilities of all copysets. ``held(n)`` samples n bursts and returns the
-    number of copysets that each destroys.
+    number of copysets that each destroys. At least 256 bursts are sampled, and about ``most`` at most.
     """
     weights = np.zeros(0)
     value, half = 0.0, math.inf
-    while len(weights) < _MAXIMUM and half > _NARROW * value:
+    while len(weights) < min(max(most, 1), _MAXIMUM) and half > _NARROW * value:
         weights = np.concatenate([weights, 1.0 / held(_BLOCK)])
         value = first * float(np.mean(weights))
         half = _Z * first * float(np.std(weights, ddof=1)) / math.sqrt(len(weights))

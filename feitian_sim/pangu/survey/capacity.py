@@ -44,12 +44,14 @@ class Capacity:
     """A cluster's utilization when its first server becomes full, as fractions of the raw capacity.
 
     ``max_fill_ratio``: all stored bytes. ``usable_ratio``: user data. ``margin_ratio``: the relative uncertainty of both
-    (about two standard deviations), from the trial placement and from the seed.
+    (about two standard deviations), from the trial placement and from the seed. ``pace``: how fast each server of the view
+    fills, relative to the cluster, without the sampling noise.
     """
 
     max_fill_ratio: float
     usable_ratio: float
     margin_ratio: float
+    pace: Floats
 
 
 def full_capacity(
@@ -76,9 +78,10 @@ def full_capacity(
     each = min(max(total // len(servers), min_each), max_each)
     piece_bytes = math.ceil(max(real_bytes, min(float(capacity.mean()) / each, float(capacity.min()) / 16)))
     used = _trial(view, deepcopy(policy), width, piece_bytes, sim.stream("pangu.survey", "capacity"))[servers]
+    pace = np.ones(view.count)
     if not used.any():
         # No trial piece fits: the disks hold only a few chunks, and the dataset was placed on them.
-        return Capacity(1.0, 1 / stored_per_data_byte, 1.0)
+        return Capacity(1.0, 1 / stored_per_data_byte, 1.0, pace)
     # Fill of each server over that of the cluster.
     relative = used / capacity / (used.sum() / capacity.sum())
     noise_scale = real_bytes / piece_bytes * float((used / capacity).max())
@@ -86,10 +89,11 @@ def full_capacity(
     peaks = []
     for group in groups:
         pieces = max(1.0, float(used[group].mean()) / piece_bytes)
+        pace[servers[group]] = relative[group] if _is_systematic(relative[group], pieces) else relative[group].mean()
         peaks.append(_peak(relative[group], pieces, noise_scale, is_whole_cluster=len(groups) == 1))
     peak, margin = max(peaks)
     max_fill = min(1.0, 1 / peak)
-    return Capacity(max_fill, max_fill / stored_per_data_byte, margin / peak)
+    return Capacity(max_fill, max_fill / stored_per_data_byte, margin / peak, pace)
 
 
 def _trial(view: ClusterView, policy: PlacementPolicy, width: int, piece_bytes: int, stream: Stream) -> Ints:
@@ -113,12 +117,21 @@ def _trial(view: ClusterView, policy: PlacementPolicy, width: int, piece_bytes: 
 
 
 def _alike(view: ClusterView, servers: Ints) -> list[Ints]:
-    """Group the indices of ``servers`` by equal server capacity, rack capacity and power domain capacity."""
+    """Group the indices of ``servers`` by equal server capacity, and equal capacity of their rack, power domain and zone."""
     capacity = view.capacity_bytes[servers]
-    domains = (view.rack[servers], view.power_domain[servers])
+    domains = (view.rack[servers], view.power_domain[servers], view.zone[servers])
     keys = np.column_stack([capacity, *(np.bincount(domain, weights=capacity)[domain] for domain in domains)])
     group = np.unique(keys, axis=0, return_inverse=True)[1].ravel()
     return [np.flatnonzero(group == number) for number in range(int(group.max()) + 1)]
+
+
+def _is_systematic(relative: Floats, pieces: float) -> bool:
+    """Whether the fills of similar servers, with ``pieces`` chunks each, differ by more than sampling noise."""
+    if len(relative) < 2:
+        return False
+    # The chi-squared test of the variance, in the approximation of Wilson and Hilferty (PNAS 1931).
+    mean, term = float(relative.mean()), 2 / (9 * (len(relative) - 1))
+    return float(relative.var(ddof=1)) > mean * mean / pieces * (1 - term + _SIGNIFICANT * math.sqrt(term)) ** 3
 
 
 def _peak(relative: Floats, pieces: float, noise_scale: float, *, is_whole_cluster: bool) -> tuple[float, float]:
@@ -130,10 +143,7 @@ def _peak(relative: Floats, pieces: float, noise_scale: float, *, is_whole_clust
     mean, degrees = float(relative.mean()), len(relative) - 1
     noise = mean * mean / pieces
     variance = float(relative.var(ddof=1)) if degrees else 0.0
-    # The chi-squared test of the variance, in the approximation of Wilson and Hilferty (PNAS 1931).
-    term = 2 / (9 * max(degrees, 1))
-    is_systematic = variance > noise * (1 - term + _SIGNIFICANT * math.sqrt(term)) ** 3
-    systematic = variance - noise if is_systematic else 0.0
+    systematic = variance - noise if _is_systematic(relative, pieces) else 0.0
     shrink = math.sqrt((systematic + (variance - systematic) * noise_scale) / variance) if variance else 0.0
     # A policy that balances has less noise than balls in bins.
     noise = min(noise, variance) if degrees else noise

@@ -10,12 +10,31 @@ import numpy.typing as npt
 
 from feitian_sim.pangu.dataset import piece_lengths
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Servers
+from feitian_sim.pangu.placement.policy import Servers, all_differ
 from feitian_sim.pangu.redundancy import Redundancy
+from feitian_sim.pangu.redundancy.reed_solomon import Punctured
 
 Ints = npt.NDArray[np.int64]
 #: Up to this many servers, partners are marked in a boolean matrix; beyond, pairs are sorted.
 _SQUARE_SERVERS = 20_000
+
+
+def distinct_rows(rows: npt.NDArray[np.integer]) -> tuple[Ints, Ints]:
+    """Return the distinct rows of non-negative integers in ascending order, and how often each occurs.
+
+    Rows are packed into a few words, which sort many times faster than ``np.unique(axis=0)`` does.
+    """
+    if not len(rows):
+        return rows.astype(np.int64), np.zeros(0, dtype=np.int64)
+    bits, words = max(1, int(rows.max()).bit_length()), []
+    for start in range(0, rows.shape[1], 63 // bits):
+        word = np.zeros(len(rows), dtype=np.int64)
+        for column in rows.T[start : start + 63 // bits]:
+            word = word << bits | column
+        words.append(word)
+    order = np.lexsort(words[::-1]) if len(words) > 1 else np.argsort(words[0])
+    starts = np.flatnonzero(np.r_[True, np.any([np.diff(word[order]) != 0 for word in words], axis=0)])
+    return rows[order[starts]].astype(np.int64), np.diff(np.r_[starts, len(rows)])
 
 
 @dataclass(frozen=True)
@@ -24,7 +43,7 @@ class Layout:
 
     ``rows``: int32[chunks, replicas], the servers of each chunk. ``lengths``: int64[chunks], the bytes of each replica.
     ``view``: the servers, without the space that the layout uses. With an erasure ``code``, a row holds the servers of a
-    stripe, and these servers form a copyset.
+    stripe, and these servers form a copyset; a server that holds several pieces is listed once for each.
     """
 
     view: ClusterView
@@ -36,6 +55,21 @@ class Layout:
     def replicas(self) -> int:
         """The number of replicas per chunk, or of fragments per erasure-coded stripe."""
         return int(self.rows.shape[1])
+
+    @property
+    def scheme(self) -> Redundancy:
+        """The erasure code, or replication as a scheme."""
+        return self.code or Punctured(self.replicas, self.replicas - 1)
+
+    @cached_property
+    def shares_servers(self) -> bool:
+        """Whether some server holds several pieces of one stripe."""
+        return not all_differ(np.asfortranarray(self.rows)).all()
+
+    @cached_property
+    def distinct(self) -> tuple[Ints, Ints]:
+        """The distinct rows, in which the order of the pieces matters, and how often each occurs."""
+        return distinct_rows(self.rows)
 
     @property
     def chunks(self) -> int:
@@ -57,21 +91,25 @@ class Layout:
     @cached_property
     def used_bytes(self) -> Ints:
         """Bytes on each server of the view."""
+        return self.bytes_on(self.rows, self.view.count)
+
+    def bytes_on(self, rows: Servers, count: int) -> Ints:
+        """Bytes on each of ``count`` servers or disks, given the one of each piece in the shape of ``rows``."""
         # Sums of whole bytes below 2**53, so the floats of bincount are exact.
         weights = self.lengths.astype(np.float64)
         pieces = None if self.code is None else piece_lengths(self.lengths, self.code)
-        used = np.zeros(self.view.count, dtype=np.int64)
+        used = np.zeros(count, dtype=np.int64)
         for place in range(self.replicas):
             if pieces is not None:
                 weights = pieces[:, place].astype(np.float64)
-            used += np.bincount(self.rows[:, place], weights=weights, minlength=self.view.count).astype(np.int64)
+            used += np.bincount(rows[:, place], weights=weights, minlength=count).astype(np.int64)
         return used
 
     @cached_property
     def sets(self) -> Ints:
         """The distinct copysets as int64[sets, replicas]; each row is sorted, and rows are ordered as in ``codes``."""
         if self.code is not None:
-            return np.unique(np.sort(self.rows, axis=1), axis=0).astype(np.int64)
+            return distinct_rows(np.sort(self.rows, axis=1))[0]
         return self.decoded(self.codes)
 
     @cached_property
@@ -108,12 +146,15 @@ class Layout:
         if count > _SQUARE_SERVERS:
             pairs = np.concatenate([self.sets[:, [a, b]] for a in range(self.replicas) for b in range(a)])
             pairs.sort(axis=1)
+            pairs = pairs[pairs[:, 0] != pairs[:, 1]]
             codes = np.unique(pairs[:, 0] * count + pairs[:, 1])
             return np.bincount(np.concatenate([codes // count, codes % count]), minlength=count)[self.servers]
         together = np.zeros((count, count), dtype=np.bool_)
+        columns = np.ascontiguousarray(self.sets.T)
         for column in range(self.replicas):
-            for other in range(self.replicas):
-                if column != other:
-                    together[self.sets[:, column], self.sets[:, other]] = True
+            for other in range(column):
+                together.reshape(-1)[columns[column] * count + columns[other]] = True
+        together |= together.T
+        np.fill_diagonal(together, val=False)
         widths: Ints = together.sum(axis=1)[self.servers]
         return widths

@@ -1,8 +1,6 @@
-"""Measures of a layout: balance, loss of failure domains, movement when the cluster changes, and costs.
+"""Measures of a layout: balance, movement when the cluster changes, and costs.
 
 *Balance*: how evenly the dataset is spread over servers, racks and power domains. For full disks see :mod:`.capacity`.
-
-*Failure domains*: the data lost when one or two racks or power domains fail permanently, and how many domains are spare.
 
 *Movement*: the share of the data that moves when racks or servers are added or removed, and the minimum possible. For a
 policy that computes locations (CRUSH, rendezvous hashing), the same chunks are placed with the same random numbers before
@@ -67,51 +65,6 @@ def _spread(ratios: npt.NDArray[np.float64]) -> Spread:
     return Spread(len(ratios), low, p10, p50, p90, high, float(np.mean(ratios)), float(np.std(ratios)))
 
 
-@dataclass(frozen=True, slots=True)
-class DomainRisk:
-    """The exact risk when ``lost`` failure domains fail at once: P(any loss) and the expected chunks lost."""
-
-    domains: int
-    lost: int
-    any_loss_ratio: float
-    expected_chunks: float
-
-    @property
-    def chunks_per_incident(self) -> float:
-        """Expected number of lost chunks, given that any is lost."""
-        return self.expected_chunks / self.any_loss_ratio if self.any_loss_ratio > 0 else 0.0
-
-
-def domain_risk(layout: Layout, domain: npt.NDArray[np.int32], lost: int) -> DomainRisk:
-    """Return the risk of data loss when ``lost`` (1 or 2) uniformly random failure domains fail together."""
-    names = np.unique(domain[layout.servers])
-    count = len(names)
-    position = np.zeros(len(domain), dtype=np.int32)
-    position[layout.servers] = np.searchsorted(names, domain[layout.servers])
-    columns = [position[layout.rows[:, place]] for place in range(layout.replicas)]
-    minimum, maximum = reduce(np.minimum, columns), reduce(np.maximum, columns)
-    alone = minimum[minimum == maximum]
-    if lost == 1:
-        any_loss = len(np.unique(alone)) / max(count, 1)
-        return DomainRisk(count, 1, any_loss, len(alone) / max(count, 1))
-    pairs = math.comb(count, 2)
-    if not pairs:
-        return DomainRisk(count, 2, float(layout.chunks > 0), float(layout.chunks))
-    in_two = reduce(np.logical_and, [(column == minimum) | (column == maximum) for column in columns]) & (
-        minimum != maximum
-    )
-    both = minimum[in_two].astype(np.int64) * count + maximum[in_two]
-    codes = np.unique(both)
-    fatal = np.zeros((count, count), dtype=np.bool_)
-    fatal[codes // count, codes % count] = True
-    single = np.unique(alone)
-    fatal[single, :] = fatal[:, single] = True
-    fatal = (fatal | fatal.T)[np.triu_indices(count, 1)]
-    # A chunk that lies in one domain is lost with each of the pairs in which that domain is.
-    expected = (len(both) + len(alone) * (count - 1)) / pairs
-    return DomainRisk(count, 2, float(fatal.sum()) / pairs, expected)
-
-
 def apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
     """Return the fraction of chunks whose copies are all in different failure domains; 1 if there are none."""
     if not layout.chunks:
@@ -120,9 +73,9 @@ def apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
     return float((where[:, 1:] != where[:, :-1]).all(axis=1).mean())
 
 
-def spare_domains(layout: Layout, domain: npt.NDArray[np.int32]) -> int:
-    """Return how many failure domains may fail before too few remain to keep a chunk's replicas apart."""
-    return len(np.unique(domain[layout.servers])) - layout.replicas
+def spare_domains(layout: Layout, domain: npt.NDArray[np.int32], most: int = 1) -> int:
+    """Return the number of failure domains beyond those that a chunk or stripe needs with ``most`` pieces in each."""
+    return len(np.unique(domain[layout.servers])) - math.ceil(layout.replicas / most)
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,7 +96,9 @@ def moved_ratio(before: npt.NDArray[np.integer], after: npt.NDArray[np.integer])
         return 0.0
     stays = np.zeros(len(before))
     for column in range(before.shape[1]):
-        stays += (after == before[:, [column]]).any(axis=1)
+        # The n-th piece on a server stays if the server still gets n pieces.
+        server = before[:, [column]]
+        stays += (after == server).sum(axis=1) > (before[:, :column] == server).sum(axis=1)
     return float(1 - stays.sum() / before.size)
 
 

@@ -1,16 +1,19 @@
-"""Data loss of an erasure-coded layout from simultaneous server failures and from lost failure domains.
+"""Data loss of an erasure-coded layout from simultaneous server failures.
 
 A stripe loses data when too few fragments survive to decode it. If F of N servers fail at once (a burst), this
 probability is the same for every stripe: the sum over j of the hypergeometric probability of losing j fragments, times
 the fraction of j-fragment losses that cannot be decoded.
 
-P(any loss) is estimated as in :mod:`.bursts` (Karp and Luby, FOCS 1983), with stripes in the place of copysets. The last
+If servers hold several pieces of a stripe, the probability differs between stripes, and is sampled.
+
+P(any loss) is counted or estimated as in :mod:`.bursts` (Karp and Luby, FOCS 1983), with stripes in the place of copysets. The last
 stripe of a dataset counts as full.
 """
 
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 from itertools import combinations
 
 import numpy as np
@@ -18,12 +21,18 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
-from feitian_sim.pangu.survey.bursts import BurstRisk, estimated_risk
+from feitian_sim.pangu.survey.bursts import ALL_PAIRS, BurstRisk, all_bursts, destroying, estimated_risk, missing_pieces
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.measures import DomainRisk
+from feitian_sim.pangu.survey.domain_losses import by_domain
 
 Ints = npt.NDArray[np.int64]
 _WORD_BITS = 64
+#: Plain random bursts that must all lose data for P(any loss) to count as 1.
+_PLAIN = 4096
+#: Samples for the risk of stripes that share servers, and the most stripes that they are drawn from.
+_SAMPLES = 1 << 16
+#: Sampled bursts times the pieces that each is tried on, at most: a few seconds. The interval shows the cost in precision.
+_WORK = 4_000_000_000
 
 
 def stripe_burst_risk(layout: Layout, code: Redundancy, failures: int, stream: Stream) -> BurstRisk:
@@ -34,30 +43,107 @@ def stripe_burst_risk(layout: Layout, code: Redundancy, failures: int, stream: S
     servers = len(layout.servers)
     if not 0 <= failures <= servers:
         raise ValueError(f"{failures} of {servers} servers cannot fail")
-    # By j: the chance that the burst takes j given servers of a stripe, and no other of it.
-    exactly = [
-        math.comb(servers - code.width, failures - hits) / math.comb(servers, failures)
-        for hits in range(min(code.width, failures) + 1)
-    ]
-    fatal = [code.fatal_sets(hits) * chance for hits, chance in enumerate(exactly)]
-    expected = layout.chunks * math.fsum(code.losing_sets(hits) * chance for hits, chance in enumerate(exactly))
-    if failures < code.fewest_fatal or not layout.chunks:
-        return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)
-    if failures == servers:
-        return BurstRisk(failures, 1.0, 1.0, 1.0, True, 0, expected)
     rows = _distinct_rows(layout, code)
-    steps = np.cumsum(fatal)
+    if not failures or not layout.chunks:
+        return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)
+    expected = _expected_chunks(layout, code, failures, stream)
+    if (failed := all_bursts(layout, failures, len(rows))) is not None or failures == servers:
+        exact = 1.0 if failed is None else float(destroying(code, rows, failed).mean())
+        return BurstRisk(failures, exact, exact, exact, True, 0, expected)
+    if not layout.shares_servers and failures < code.fewest_fatal:
+        return BurstRisk(failures, 0.0, 0.0, 0.0, True, 0, 0.0)
+    if expected > 1 and _always_loses(layout, code, rows, failures, stream):
+        # The rule of three.
+        return BurstRisk(failures, 1.0, 1 - 3 / _PLAIN, 1.0, False, _PLAIN, expected)
+    if layout.shares_servers:
+        each, picked, masks, is_exact = _sampled_losses(layout, code, rows, failures, stream)
+        first = len(rows) * each
+        if not len(picked):
+            return BurstRisk(failures, 0.0, 0.0, 0.0 if is_exact else min(1.0, 3 / _SAMPLES), is_exact, 0, expected)
+
+        def draw(count: int) -> list[Ints]:
+            chosen = (stream.uniforms(count) * len(picked)).astype(np.int64).tolist()
+            bits = 1 << np.arange(code.width)
+            return [_filled(layout, picked[one], picked[one][masks[one] & bits != 0], failures, stream) for one in chosen]
+
+    else:
+        chances = _exactly(servers, failures, code.width)
+        steps = np.cumsum([code.fatal_sets(hits) * chance for hits, chance in enumerate(chances)])
+        first = len(rows) * float(steps[-1])
+
+        def draw(count: int) -> list[Ints]:
+            hits = np.searchsorted(steps, stream.uniforms(count) * steps[-1], side="right").tolist()
+            picked = rows[(stream.uniforms(count) * len(rows)).astype(np.int64)]
+            return [_burst(layout, code, row, lost, failures, stream) for row, lost in zip(picked, hits, strict=True)]
 
     def held(count: int) -> Ints:
-        hits = np.searchsorted(steps, stream.uniforms(count) * steps[-1], side="right").tolist()
-        picked = rows[(stream.uniforms(count) * len(rows)).astype(np.int64)]
-        bursts = [
-            _burst(layout, code, row, hit_count, failures, stream) for row, hit_count in zip(picked, hits, strict=True)
-        ]
-        words = (bursts[first : first + _WORD_BITS] for first in range(0, count, _WORD_BITS))
+        bursts = draw(count)
+        words = (bursts[start : start + _WORD_BITS] for start in range(0, count, _WORD_BITS))
         return np.concatenate([_fatal_stripes(layout, code, rows, word) for word in words])
 
-    return estimated_risk(failures, len(rows) * math.fsum(fatal), expected, held)
+    risk = estimated_risk(failures, first, expected, held, _WORK // rows.size)
+    if not layout.shares_servers:
+        return risk
+    # ``first`` is a sample's mean too.
+    error = 2 * math.sqrt((1 - len(picked) / _SAMPLES) / len(picked))
+    return replace(risk, low=max(0.0, risk.low * (1 - error)), high=min(1.0, risk.high * (1 + error)))
+
+
+def _exactly(servers: int, failures: int, members: int) -> list[float]:
+    """By j from 0 to ``members``: the chance that a burst takes j given ones of ``members`` servers, and no other."""
+    total = math.comb(servers, failures)
+    return [math.comb(servers - members, failures - j) / total if j <= failures else 0.0 for j in range(members + 1)]
+
+
+def _expected_chunks(layout: Layout, code: Redundancy, failures: int, stream: Stream) -> float:
+    """The mean number of chunks that a burst destroys; sampled only if stripes share servers on a large cluster."""
+    if not layout.shares_servers:
+        chances = _exactly(len(layout.servers), failures, code.width)
+        return layout.chunks * math.fsum(code.losing_sets(hits) * chance for hits, chance in enumerate(chances))
+    rows, counts = layout.distinct
+    if (failed := all_bursts(layout, failures, len(rows))) is not None:
+        return float((code.lost_counts(missing_pieces(rows, failed)).mean(axis=1) * counts).sum())
+    each, _, masks, _ = _sampled_losses(layout, code, layout.rows, failures, stream)
+    return len(layout.rows) * each * float(code.lost_counts(masks).mean()) if len(masks) else 0.0
+
+
+def _sampled_losses(
+    layout: Layout, code: Redundancy, rows: npt.NDArray[np.integer], failures: int, stream: Stream
+) -> tuple[float, Ints, Ints, bool]:
+    """Sample pairs of a stripe and a burst that destroys it, uniformly.
+
+    Bursts are drawn that take enough of a stripe's servers to reach ``code.fewest_fatal`` pieces, and kept if fatal.
+    Returns the mean chance that a burst destroys a stripe, the stripes and masks of lost pieces, and whether no burst
+    takes enough servers of any stripe.
+    """
+    is_all = len(rows) <= _SAMPLES
+    rows = rows if is_all else rows[(stream.uniforms(_SAMPLES) * len(rows)).astype(np.int64)]
+    _, masks, needed = by_domain(rows, code)
+    members, most = np.count_nonzero(masks, axis=1), masks.shape[1]
+    # By the servers of a stripe and by j: the chance that a burst takes j of them.
+    table = np.zeros((most + 1, most + 1))
+    for size in range(most + 1):
+        table[size, : size + 1] = [math.comb(size, j) * p for j, p in enumerate(_exactly(len(layout.servers), failures, size))]
+    steps = np.cumsum(table[members] * (np.arange(most + 1) >= needed[:, None]))
+    if not steps[-1]:
+        return 0.0, masks[:0], masks[:0, 0], is_all or failures * int(np.bitwise_count(masks).max()) < code.fewest_fatal
+    picked, hits = np.divmod(np.searchsorted(steps, stream.uniforms(_SAMPLES) * steps[-1], side="right"), most + 1)
+    keys = stream.uniforms(_SAMPLES * most).reshape(_SAMPLES, most) + (masks[picked] == 0)
+    lost = (masks[picked] * (keys <= np.sort(keys, axis=1)[np.arange(_SAMPLES), hits - 1, None])).sum(axis=1)
+    is_fatal = code.fatal(lost)
+    return float(steps[-1] / len(rows) * is_fatal.mean()), rows[picked[is_fatal]].astype(np.int64), lost[is_fatal], False
+
+
+def _always_loses(layout: Layout, code: Redundancy, rows: Ints, failures: int, stream: Stream) -> bool:
+    """Whether many plain random bursts all destroy one of a few thousand ``rows``, which spares trying the others."""
+    some, servers = rows[:: 1 + len(rows) * _PLAIN // (4 * ALL_PAIRS)], layout.servers
+    for count in (_WORD_BITS, _PLAIN - _WORD_BITS):
+        keys = stream.uniforms(count * len(servers)).reshape(count, -1)
+        failed = np.zeros((layout.view.count, count), dtype=np.bool_)
+        failed[servers[np.argpartition(keys, failures - 1, axis=1)[:, :failures].T], np.arange(count)] = True
+        if not destroying(code, some, failed).all():
+            return False
+    return True
 
 
 def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
@@ -65,7 +151,7 @@ def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
     fewest = code.fewest_fatal
     if code.fatal_sets(fewest) == math.comb(code.width, fewest):
         return layout.sets
-    return np.unique(layout.rows, axis=0).astype(np.int64)
+    return layout.distinct[0]
 
 
 def _burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int, stream: Stream) -> Ints:
@@ -73,8 +159,13 @@ def _burst(layout: Layout, code: Redundancy, row: Ints, hits: int, failures: int
     pieces = stream.permutation(code.width)[:hits]
     while not code.is_fatal(mask_of(pieces.tolist())):
         pieces = stream.permutation(code.width)[:hits]
-    others = np.setdiff1d(layout.servers, row, assume_unique=True)
-    return np.concatenate([row[pieces], others[stream.permutation(len(others))[: failures - hits]]])
+    return _filled(layout, row, row[pieces], failures, stream)
+
+
+def _filled(layout: Layout, row: Ints, hit: Ints, failures: int, stream: Stream) -> Ints:
+    """Return the servers ``hit`` of stripe ``row``, and random servers outside it, ``failures`` in all."""
+    hit, others = np.unique(hit), np.setdiff1d(layout.servers, row, assume_unique=True)
+    return np.concatenate([hit, others[stream.permutation(len(others))[: failures - len(hit)]]])
 
 
 def _fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: list[Ints]) -> Ints:
@@ -82,49 +173,23 @@ def _fatal_stripes(layout: Layout, code: Redundancy, rows: Ints, bursts: list[In
     bits = np.zeros(layout.view.count, dtype=np.uint64)
     for number, burst in enumerate(bursts):
         bits[burst] |= np.uint64(1 << number)
-    # Entry i: the bursts that take more than i servers of each stripe.
-    more_than = np.zeros((code.fewest_fatal, len(rows)), dtype=np.uint64)
-    for column in rows.T:
-        hit = bits[column]
-        for level in reversed(range(1, code.fewest_fatal)):
-            more_than[level] |= more_than[level - 1] & hit
-        more_than[0] |= hit
-    suspects = np.flatnonzero(more_than[-1])
-    enough, values = more_than[-1][suspects], 1 << np.arange(code.width)
+    enough = np.zeros(len(rows), dtype=np.uint64)
+    # In blocks that fit into the processor's cache.
+    for start in range(0, len(rows), 1 << 13):
+        block = rows[start : start + (1 << 13)]
+        # Entry i: the bursts that take more than i pieces of each stripe.
+        more_than = np.zeros((code.fewest_fatal, len(block)), dtype=np.uint64)
+        for column in block.T:
+            hit = bits[column]
+            for level in reversed(range(1, code.fewest_fatal)):
+                more_than[level] |= more_than[level - 1] & hit
+            more_than[0] |= hit
+        enough[start : start + len(block)] = more_than[-1]
+    suspects = np.flatnonzero(enough)
+    enough, values = enough[suspects], 1 << np.arange(code.width)
     found = []
     for number in range(len(bursts)):
         bit = np.uint64(1 << number)
         failed = (bits & bit) != 0
         found.append(int(code.fatal(failed[rows[suspects[(enough & bit) != 0]]] @ values).sum()))
     return np.array(found, dtype=np.int64)
-
-
-def stripe_domain_risk(layout: Layout, code: Redundancy, domain: npt.NDArray[np.int32], lost: int) -> DomainRisk:
-    """Return the risk of data loss when ``lost`` (1 or 2) uniformly random failure domains fail together."""
-    names = np.unique(domain[layout.servers])
-    count = len(names)
-    if count < lost:
-        return DomainRisk(count, lost, float(layout.chunks > 0), float(layout.chunks))
-    where = np.searchsorted(names, domain[layout.rows])
-    ordered, maximum = np.sort(where, axis=1), -(-code.fewest_fatal // lost)
-    # Only stripes with at least this many pieces in one domain can be lost.
-    where = where[(ordered[:, maximum - 1 :] == ordered[:, : code.width - maximum + 1]).any(axis=1)]
-    # For the first piece of a stripe in each domain, the pieces in that domain; 0 for the other pieces.
-    masks = np.stack([(where == where[:, [piece]]) @ (1 << np.arange(code.width)) for piece in range(code.width)], axis=1)
-    masks[masks & ((1 << np.arange(code.width)) - 1) != 0] = 0
-    alone = code.lost_counts(masks).astype(np.int64)
-    single = np.unique(where[alone > 0])
-    if lost == 1:
-        return DomainRisk(count, 1, len(single) / count, int(alone.sum()) / count)
-    fatal = np.zeros((count, count), dtype=np.bool_)
-    fatal[single, :] = True
-    # The other domain of a pair holds no piece of the stripe, or it holds some.
-    chunks = int((alone.sum(axis=1) * (count - np.count_nonzero(masks, axis=1))).sum())
-    for first_piece, other in combinations(range(code.width), 2):
-        both = code.lost_counts(masks[:, first_piece] | masks[:, other]) * (
-            (masks[:, first_piece] != 0) & (masks[:, other] != 0)
-        )
-        chunks += int(both.sum())
-        fatal[where[both > 0, first_piece], where[both > 0, other]] = True
-    pairs = math.comb(count, 2)
-    return DomainRisk(count, 2, float((fatal | fatal.T)[np.triu_indices(count, 1)].sum()) / pairs, chunks / pairs)

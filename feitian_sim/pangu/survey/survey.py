@@ -7,6 +7,7 @@ A run whose scenario has ``pangu.survey`` surveys its dataset's layout before th
 from __future__ import annotations
 
 from dataclasses import dataclass
+from itertools import chain
 
 import numpy as np
 import numpy.typing as npt
@@ -20,6 +21,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
 from feitian_sim.pangu.survey.capacity import full_capacity
+from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of, limits_of
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import (
     DomainRisk,
@@ -47,9 +49,23 @@ _SAMPLE = 100_000
 class Survey:
     """All measures of a layout; ratios are fractions from 0 to 1.
 
-    Capacity and price are for full disks (:class:`.capacity.Capacity`); all else is for the dataset, at ``fill_ratio``.
+    ``levels`` says what the layout survives, by level. ``usable_at_limit_tb`` is the user data at which the fullest server
+    reaches ``fill_limit_ratio``. ``usable_with_reserve_tb`` also leaves room to rebuild one domain of ``reserve_level``:
+    the largest level at which a loss destroys no data and has legal places; both are None if there is no such level.
+    ``first_full_disk`` is the disk that fills first as the dataset grows.
+
+    The other capacities and the price are for full disks (:class:`.capacity.Capacity`). All else is for the dataset, at
+    ``fill_ratio`` of ``raw_tb``.
     """
 
+    levels: dict[str, Level]
+    raw_tb: float
+    fill_limit_ratio: float
+    usable_at_limit_tb: float
+    reserve_level: str | None
+    usable_with_reserve_tb: float | None
+    first_full_disk: str
+    first_full_disk_fill_ratio: float
     chunks: int
     fill_ratio: float
     servers: Spread
@@ -62,10 +78,7 @@ class Survey:
     scatter_width: tuple[float, int, int]
     bursts: tuple[BurstRisk, ...]
     rack_apart_ratio: float
-    rack_lost: DomainRisk
-    two_racks_lost: DomainRisk
     spare_racks: int
-    spare_power_domains: int
     grown: Movement
     shrunk: Movement
     usable_tb: float
@@ -79,6 +92,7 @@ class Survey:
     def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
         """Return the survey's results as facts to publish."""
         mean_width, min_width, _ = self.scatter_width
+        rack, zone = self.levels["rack"], self.levels.get("zone")
         layout = LayoutSurveyed(
             chunks=self.chunks,
             used_sd=self.servers.sd,
@@ -89,15 +103,20 @@ class Survey:
             copysets=self.copysets,
             scatter_width=mean_width,
             least_scatter_width=min_width,
-            rack_loss=self.rack_lost.any_loss_ratio,
-            rack_chunks=self.rack_lost.expected_chunks,
-            two_rack_loss=self.two_racks_lost.any_loss_ratio,
-            two_rack_chunks=self.two_racks_lost.expected_chunks,
+            rack_loss=rack.one_lost.any_loss_ratio,
+            rack_chunks=rack.one_lost.expected_chunks,
+            two_rack_loss=rack.two_lost.any_loss_ratio,
+            two_rack_chunks=rack.two_lost.expected_chunks,
             spare_racks=self.spare_racks,
             grown=self.grown.moved_ratio,
             usable_tb=self.usable_tb,
             usd_per_tb_year=self.usd_per_usable_tb_year,
             moved_tb_usd=self.moved_tb_usd,
+            zone_loss=zone.one_lost.any_loss_ratio if zone else 1.0,
+            tolerated_racks=rack.tolerated,
+            tolerated_machines=self.levels["machine"].tolerated,
+            at_limit_bytes=round(self.usable_at_limit_tb * 1e12),
+            with_reserve_bytes=round((self.usable_with_reserve_tb or 0.0) * 1e12),
         )
         return [layout, *(_burst_fact(risk) for risk in self.bursts)]
 
@@ -113,15 +132,34 @@ def survey(
     cluster: ClusterConfig,
     config: PanguConfig,
     requested: SurveyConfig,
+    service: Service | None = None,
 ) -> Survey:
     """Compute all measures of a layout produced by ``policy``.
 
-    Raises ValueError if a requested burst has more failures than there are servers.
+    Without ``service``, availability means that ``policy`` can place a new chunk or stripe. Raises ValueError if a
+    requested burst has more failures than there are servers.
     """
     full = full_capacity(sim, layout.view, policy, layout.replicas, layout.lengths, layout.bytes_per_data_byte)
     holds_tb = usable_tb(cluster, full.usable_ratio)
     widths = layout.scatter_widths
+    raw_tb, limit = int(layout.view.capacity_bytes[layout.servers].sum()) / 1e12, requested.fill_limit
+    disks, full_tb = _disks_of(layout, policy, cluster), raw_tb * full.usable_ratio
+    service = service or Service(policy, layout.replicas, {})
+    levels = levels_of(layout, disks, policy, service, full_tb=full_tb, fill_limit=limit)
+    rebuilt = {name: level.usable_tb for name, level in levels.items() if level.usable_tb}
+    fills = layout.bytes_on(disks.rows, len(disks.server)) / disks.capacity_bytes
+    headroom = (1 - fills) / np.maximum(full.pace[disks.server], 1e-9)
+    first_full = int(np.argmin(np.where(np.isin(disks.server, layout.servers), headroom, np.inf)))
+    rack_limit = limits_of(policy, layout.view, layout.replicas).get("rack", 1)
     return Survey(
+        levels=levels,
+        raw_tb=raw_tb,
+        fill_limit_ratio=limit,
+        usable_at_limit_tb=full_tb * limit,
+        reserve_level=next(iter(rebuilt), None),
+        usable_with_reserve_tb=min(rebuilt.values(), default=None),
+        first_full_disk=disks.name(layout.view, first_full),
+        first_full_disk_fill_ratio=float(fills[first_full]),
         chunks=layout.chunks,
         fill_ratio=fill_ratio(layout),
         servers=spread_over_servers(layout),
@@ -137,10 +175,7 @@ def survey(
             for failures in requested.failures(len(layout.servers))
         ),
         rack_apart_ratio=apart_ratio(layout, layout.view.rack),
-        rack_lost=_rack_risk(layout, 1),
-        two_racks_lost=_rack_risk(layout, 2),
-        spare_racks=spare_domains(layout, layout.view.rack),
-        spare_power_domains=spare_domains(layout, layout.view.power_domain),
+        spare_racks=spare_domains(layout, layout.view.rack, rack_limit),
         grown=_grown(layout, policy, requested, cluster, config),
         shrunk=_shrunk(layout, policy, config),
         usable_tb=holds_tb,
@@ -155,10 +190,12 @@ def _burst_risk(layout: Layout, failures: int, stream: Stream) -> BurstRisk:
     return stripe_burst_risk(layout, layout.code, failures, stream)
 
 
-def _rack_risk(layout: Layout, lost: int) -> DomainRisk:
-    if layout.code is None:
-        return domain_risk(layout, layout.view.rack, lost)
-    return stripe_domain_risk(layout, layout.code, layout.view.rack, lost)
+def _disks_of(layout: Layout, policy: PlacementPolicy, cluster: ClusterConfig) -> Disks:
+    """Assign each piece to its disk, as the models do for preloaded data."""
+    capacities = [[disk.capacity for disk in kind.machine.disk_configs] for _, kind in cluster.inventory.named()]
+    counts = [len(of_server) for of_server in capacities]
+    rows = PLACEHOLDER
+    return Disks(np.repeat(np.arange(len(counts)), counts), np.array(list(chain(*capacities)), dtype=np.int64), rows)
 
 
 def made_layout(
@@ -176,7 +213,7 @@ def _grown(
 ) -> Movement:
     """Return the data movement when racks are added to the cluster.
 
-    Each new rack is a copy of the first rack, or of the first rack with the requested machine kind.
+    Each new rack is a copy of the first rack, or of the first rack with the requested machine kind, in its zone.
     """
     view, model = layout.view, layout.view.rack[layout.servers[0]]
     if requested.kind_added is not None:
@@ -235,6 +272,7 @@ def _extended(view: ClusterView, like: npt.NDArray[np.int64], racks: int) -> Clu
         power_domain=np.r_[view.power_domain, rack + view.power_domain.max() + 1],
         capacity_bytes=np.r_[view.capacity_bytes, view.capacity_bytes[like]],
         disks=np.r_[view.disks, view.disks[like]],
+        zone=np.r_[view.zone, view.zone[like]],
     )
     # Machines that an operation adds later are not there yet.
     bigger.alive[:] = np.r_[view.alive, np.ones(len(like), dtype=np.bool_)]

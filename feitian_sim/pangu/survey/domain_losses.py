@@ -1,0 +1,119 @@
+"""Data loss when whole failure domains fail permanently: one exact count for every level and redundancy scheme.
+
+Domains may differ in size and hold several pieces of a stripe. The last stripe of a dataset counts as full.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import reduce
+from itertools import combinations
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.pangu.placement.policy import Ints, all_differ
+from feitian_sim.pangu.redundancy import Masks, Redundancy
+from feitian_sim.pangu.survey.layout import Layout, distinct_rows
+
+#: Rows that are examined at once, which bounds the memory.
+_BLOCK_ROWS = 1 << 15
+#: Up to this many pieces, the chunks lost with each set of pieces are looked up in a table.
+_TABLE_WIDTH = 16
+
+
+@dataclass(frozen=True, slots=True)
+class DomainRisk:
+    """The exact risk when ``lost`` uniformly random domains fail at once: P(any loss) and the expected chunks lost."""
+
+    domains: int
+    lost: int
+    any_loss_ratio: float
+    expected_chunks: float
+
+    @property
+    def chunks_per_incident(self) -> float:
+        """Expected number of lost chunks, given that any is lost."""
+        return self.expected_chunks / self.any_loss_ratio if self.any_loss_ratio > 0 else 0.0
+
+
+def domain_risk(layout: Layout, domain: npt.NDArray[np.integer], lost: int) -> DomainRisk:
+    """Return the risk when ``lost`` (1 or 2) domains with disks fail together; ``domain`` has one entry per server."""
+    names = np.unique(domain[layout.servers])
+    _, one, two = domain_losses(layout.rows, layout.scheme, np.searchsorted(names, domain), len(names))
+    return one if lost == 1 else two
+
+
+def domain_losses(
+    rows: npt.NDArray[np.integer], scheme: Redundancy, domain: Ints, count: int
+) -> tuple[int, DomainRisk, DomainRisk]:
+    """Return how many domains can fail with no data loss, whichever they are, and the risks of one and of two.
+
+    ``rows``: [chunks or stripes, width], the server or disk of each piece. ``domain``: the domain of each server or disk,
+    below ``count``. If there is only one domain, the risk of two is that of one.
+    """
+    lost_counts: Callable[[Masks], npt.NDArray[np.int8]] = scheme.lost_counts
+    if scheme.width <= _TABLE_WIDTH:
+        lost_counts = scheme.lost_counts(np.arange(1 << scheme.width)).take
+    fewest, one_chunks, two_chunks = min(scheme.fewest_fatal, count), 0, 0
+    is_fatal, pairs = np.zeros(count, dtype=np.bool_), [np.zeros(0, dtype=np.int64)]
+    domain = domain.astype(np.int32)
+    for start in range(0, len(rows), _BLOCK_ROWS):
+        where = domain[rows[start : start + _BLOCK_ROWS].T].T
+        if scheme.fewest_fatal > 2:
+            where = where[~all_differ(where)]
+        if not len(where):
+            continue
+        where, masks, needed = by_domain(where, scheme)
+        fewest = next((k for k in range(int(needed.min()), fewest) if _destroy(k, masks[needed <= k], scheme)), fewest)
+        where, masks = where[needed <= 2], masks[needed <= 2]
+        alone = lost_counts(masks).astype(np.int64)
+        is_fatal[where[alone > 0]] = True
+        one_chunks += int(alone.sum())
+        # The other domain of a pair holds no piece of the row, or it holds some.
+        two_chunks += int((alone.sum(axis=1) * (count - np.count_nonzero(masks, axis=1))).sum())
+        found = [pairs[0][:0]]
+        for first, second in combinations(range(masks.shape[1] if len(masks) else 0), 2):
+            both = lost_counts(masks[:, first] | masks[:, second]) * (masks[:, second] != 0)
+            two_chunks += int(both.sum())
+            a, b = where[both > 0, first].astype(np.int64), where[both > 0, second]
+            found.append(np.minimum(a, b) * count + np.maximum(a, b))
+        pairs.append(distinct_rows(np.concatenate(found)[:, None])[0][:, 0])
+    one = DomainRisk(count, 1, int(is_fatal.sum()) / count, one_chunks / count)
+    if count == 1:
+        return 0, one, DomainRisk(1, 2, one.any_loss_ratio, one.expected_chunks)
+    codes, total = distinct_rows(np.concatenate(pairs)[:, None])[0][:, 0], math.comb(count, 2)
+    fatal = total - math.comb(int((~is_fatal).sum()), 2) + int((~is_fatal[codes // count] & ~is_fatal[codes % count]).sum())
+    return fewest - 1, one, DomainRisk(count, 2, fatal / total, two_chunks / total)
+
+
+def by_domain(where: npt.NDArray[np.integer], scheme: Redundancy) -> tuple[npt.NDArray[np.integer], Ints, Ints]:
+    """Group the pieces of each row of ``where`` (their domains; at least one row) by domain, the fullest first.
+
+    Returns the domains and the bit masks of their pieces, both [rows, most domains in a row] with mask 0 as padding, and
+    for each row the fewest domains that hold ``scheme.fewest_fatal`` pieces.
+    """
+    columns = np.ascontiguousarray(where.T)
+    masks = np.zeros(columns.shape, dtype=np.min_scalar_type(1 << scheme.width))
+    for piece, column in enumerate(columns):
+        bit, is_left = masks.dtype.type(1 << piece), np.ones(len(column), dtype=np.bool_)
+        for first in range(piece + 1):
+            is_first = is_left & (columns[first] == column)
+            masks[first] |= is_first * bit
+            is_left ^= is_first
+    counts = np.bitwise_count(masks.T).astype(np.int8)
+    order = np.argsort(-counts, axis=1, kind="stable")[:, : int(np.count_nonzero(masks, axis=0).max())]
+    needed = (np.take_along_axis(counts, order, axis=1).cumsum(axis=1) < scheme.fewest_fatal).sum(axis=1) + 1
+    return np.take_along_axis(where, order, axis=1), np.take_along_axis(masks.T, order, axis=1).astype(np.int64), needed
+
+
+def _destroy(domains: int, masks: Ints, scheme: Redundancy) -> bool:
+    """Whether some ``domains`` of a row's domains destroy it. Under an LRC these need not be the fullest."""
+    most = np.bitwise_count(masks).max(axis=0).tolist()
+    return any(
+        scheme.fatal(reduce(np.bitwise_or, [masks[:, column] for column in chosen])).any()
+        for chosen in combinations(range(len(most)), min(domains, len(most)))
+        if sum(most[column] for column in chosen) >= scheme.fewest_fatal
+    )

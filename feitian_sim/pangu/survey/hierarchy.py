@@ -1,0 +1,106 @@
+"""What a spread rule allows on a tree of failure domains, from the disks up to the zones.
+
+A domain takes at most its limit of a group's pieces, and no more than its children take; a disk takes one. This is a
+laminar matroid, so a group has a legal place exactly if the root takes all its pieces, and the surviving pieces of a
+legal group can then stay where they are. The same sum, in bytes, gives the most data that legal places can hold.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.pangu.placement.policy import Ints
+
+Floats = npt.NDArray[np.float64]
+#: The most pieces in one domain, by level. A level that is missing has no limit.
+Limits = Mapping[str, int]
+#: For each number of lost domains from 0: the fewest pieces that a subtree still takes, and those domains.
+_Worst = list[tuple[int, tuple[int, ...]]]
+
+
+class Hierarchy:
+    """The tree in which the domains of ``level`` are lost.
+
+    ``domains``: for zone, power_domain, rack, machine and disk, the domain of each disk, numbered from 0 without gaps.
+    Where zones and power domains overlap without nesting, one is split along the other, which loosens its limit.
+    """
+
+    def __init__(self, domains: Mapping[str, Ints], level: str) -> None:
+        zone, power = domains["zone"], domains["power_domain"]
+        cells = len(np.unique(zone * len(zone) + power))
+        is_power_outer = cells == zone.max() + 1 or (cells > power.max() + 1 and level == "power_domain")
+        outer = ("zone", "power_domain") if is_power_outer else ("power_domain", "zone")
+        self._levels = ("disk", "machine", "rack", *outer)
+        self._depth = self._levels.index(level)
+        # From the disks up: the node of each disk, and the parent of each node.
+        self._nodes: list[Ints] = []
+        self._parents: list[Ints] = []
+        above = np.zeros(len(zone), dtype=np.int64)
+        for name in reversed(self._levels):
+            _, first, nodes = np.unique(above * len(zone) + domains[name], return_index=True, return_inverse=True)
+            self._nodes.insert(0, nodes)
+            self._parents.insert(0, above[first])
+            above = nodes
+
+    def _taken(self, limits: Limits, capacity: Floats, each: float) -> list[Floats]:
+        """What each node takes, by level, if a disk takes ``each`` at most, and a domain its limit times that."""
+        taken = [np.minimum(capacity, each)]
+        for name, parents in zip(self._levels[1:], self._parents, strict=False):
+            taken.append(np.minimum(np.bincount(parents, taken[-1]), limits.get(name, np.inf) * each))
+        return taken
+
+    def _by_node(self, of_disks: Floats) -> Floats:
+        return np.bincount(self._nodes[0], of_disks).astype(np.float64)
+
+    def _most(self, limits: Limits, width: int, capacity: Floats) -> float:
+        """The most stored bytes in legal groups of ``width`` pieces, to one part in a million of the capacity."""
+        capacity = self._by_node(capacity)
+        if self._taken(limits, capacity, 1.0)[-1].sum() < width:
+            return 0.0
+        low, high = 1.0, float(capacity.sum()) / width
+        each = high
+        for _ in range(24):
+            if self._taken(limits, capacity, each)[-1].sum() >= width * each * (1 - 1e-9):
+                low = each
+            else:
+                high = each
+            if low >= high:
+                break
+            each = (low + high) / 2
+        return low * width
+
+    def remaining_ratio(self, limits: Limits, width: int, capacity_bytes: Ints) -> float:
+        """The share of the legal capacity that remains after the worst loss of one domain; 0 without a legal place."""
+        capacity = capacity_bytes.astype(np.float64)
+        whole, lost = self._most(limits, width, capacity), self._nodes[self._depth]
+        # Domains are interchangeable if they, and the domains above them, are equal in capacity and in disks.
+        sizes = [np.bincount(nodes, by)[nodes] for nodes in self._nodes[self._depth :] for by in (capacity, None)]
+        kinds = np.unique(lost[np.unique(np.column_stack(sizes), axis=0, return_index=True)[1]])
+        return min(self._most(limits, width, capacity * (lost != kind)) for kind in kinds) / whole if whole else 0.0
+
+    def blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
+        """For 1 to ``most`` lost domains, the worst choice if it leaves no legal place: the number, and the lost disks."""
+        taken = self._taken(limits, np.ones(len(self._nodes[0])), 1.0)
+        if taken[-1].sum() - most * taken[self._depth].max() >= width:
+            return []
+        worst: list[_Worst] = [[(int(pieces), ()), (0, (node,))] for node, pieces in enumerate(taken[self._depth])]
+        for parents, name in zip(self._parents[self._depth :], (*self._levels[self._depth + 1 :], ""), strict=True):
+            merged: list[_Worst] = [[(0, ())] for _ in range(int(parents.max()) + 1)]
+            for parent, child in zip(parents.tolist(), worst, strict=True):
+                merged[parent] = _combined(merged[parent], child, most)
+            worst = [[(min(pieces, limits.get(name, width)), lost) for pieces, lost in node] for node in merged]
+        return [(len(lost), np.isin(self._nodes[self._depth], lost)) for pieces, lost in worst[0][1:] if pieces < width]
+
+
+def _combined(one: _Worst, other: _Worst, most: int) -> _Worst:
+    """Divide each number of losses between two subtrees in the worst way."""
+    return [
+        min(
+            (one[own][0] + other[count - own][0], one[own][1] + other[count - own][1])
+            for own in range(max(0, count - len(other) + 1), min(count, len(one) - 1) + 1)
+        )
+        for count in range(min(most, len(one) + len(other) - 2) + 1)
+    ]
