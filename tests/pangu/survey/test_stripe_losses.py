@@ -13,8 +13,9 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.placement import POLICIES, placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.redundancy import mask_of
+from feitian_sim.pangu.survey.domain_losses import domain_risk
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk, stripe_domain_risk
+from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
 from feitian_sim.pangu.survey.survey import made_layout
 from feitian_sim.scenario import load
 
@@ -58,7 +59,8 @@ def test_a_window_that_is_narrower_than_a_stripe_is_rejected() -> None:
 
 
 @pytest.mark.parametrize(("code", "failures"), [("rs-4-2", 3), ("rs-4-2", 4), ("lrc-4-2-1", 3), ("lrc-4-2-1", 4)])
-def test_the_risk_of_a_burst_is_that_of_all_bursts_counted(code: str, failures: int) -> None:
+def test_the_risk_of_a_burst_is_that_of_all_bursts_counted(code: str, failures: int, monkeypatch) -> None:
+    monkeypatch.setattr("feitian_sim.pangu.survey.bursts._ALL_BURSTS", 0)
     layout = _layout(code, "random", 8, 2, 24)
     assert layout.code is not None
     lost = np.array([_lost_chunks(layout, set(burst)) for burst in combinations(range(16), failures)])
@@ -75,7 +77,7 @@ def test_the_risk_of_lost_racks_is_that_of_all_racks_counted(code: str, racks_lo
     assert layout.code is not None
     rack = layout.view.rack
     lost = [_lost_chunks(layout, set(np.flatnonzero(np.isin(rack, one)))) for one in combinations(range(9), racks_lost)]
-    risk = stripe_domain_risk(layout, layout.code, rack, racks_lost)
+    risk = domain_risk(layout, rack, racks_lost)
     assert 0 < risk.any_loss_ratio == np.count_nonzero(lost) / comb(9, racks_lost) < 1
     assert risk.expected_chunks == pytest.approx(np.mean(lost))
 

@@ -18,11 +18,11 @@ from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.kernel.metric import Tables, measure
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.survey.bursts import burst_risk, subset_chance
+from feitian_sim.pangu.survey.domain_losses import domain_risk
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import (
     Movement,
     apart_ratio,
-    domain_risk,
     growth_optimum,
     moved_ratio,
     spare_domains,
@@ -52,7 +52,9 @@ def of_sets(sets: list[tuple[int, ...]], servers: int) -> Layout:
 
 
 @pytest.mark.parametrize(("servers", "replicas", "sets"), [(9, 3, 12), (8, 2, 9), (9, 3, 1), (8, 4, 20), (7, 1, 3)])
-def test_every_burst_of_a_small_cluster_by_enumeration(servers: int, replicas: int, sets: int):
+@pytest.mark.parametrize("all_bursts", [0, 1000])
+def test_every_burst_of_a_small_cluster_by_enumeration(servers, replicas, sets, all_bursts, monkeypatch):
+    monkeypatch.setattr("feitian_sim.pangu.survey.bursts._ALL_BURSTS", all_bursts)
     draws = np.random.default_rng(servers * sets)
     chosen = [tuple(draws.choice(servers, replicas, replace=False).tolist()) for _ in range(sets)]
     small = of_sets(chosen, servers)
@@ -62,7 +64,9 @@ def test_every_burst_of_a_small_cluster_by_enumeration(servers: int, replicas: i
         exact = sum(map(bool, lost)) / len(bursts)
         found = burst_risk(small, failures, stream(str(failures)))
         assert found.expected_chunks == pytest.approx(np.mean(lost))
-        if found.counted:
+        if all_bursts:
+            assert found.any_loss_ratio == pytest.approx(exact)
+        elif found.counted:
             assert found.low - 1e-12 <= exact <= found.high + 1e-12
             assert found.high - found.low <= 0.021 * max(exact, 1e-300)
         else:

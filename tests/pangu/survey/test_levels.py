@@ -1,0 +1,154 @@
+"""What a layout survives at each level, against brute force and against values worked out by hand."""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from itertools import combinations
+from pathlib import Path
+
+import numpy as np
+import pytest
+
+from feitian_sim.cli import invoke
+from feitian_sim.experiments.studies.place import survey_of
+from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.redundancy import Redundancy, mask_of, redundancy_from
+from feitian_sim.pangu.survey import bursts
+from feitian_sim.pangu.survey.domain_losses import domain_losses
+from feitian_sim.pangu.survey.hierarchy import Hierarchy
+from feitian_sim.pangu.survey.layout import Layout
+from feitian_sim.pangu.survey.measures import moved_ratio
+from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
+from feitian_sim.pangu.survey.survey import Survey
+from feitian_sim.scenario.load import load_text
+
+#: Eleven servers in uneven racks and zones.
+RACK = np.array([0, 0, 0, 1, 2, 2, 3, 4, 4, 5, 6])
+ZONE = np.array([0, 0, 1, 1, 2, 3, 3])[RACK]
+
+
+def _rows(scheme: Redundancy, count: int, seed: int) -> np.ndarray:
+    draws, slots = np.random.default_rng(seed), np.repeat(np.arange(11), 2 if scheme.is_code else 1)
+    return np.array([draws.choice(slots, scheme.width, replace=False) for _ in range(count)], dtype=np.int32)
+
+
+def _lost(scheme: Redundancy, rows: np.ndarray, domain: np.ndarray, count: int) -> np.ndarray:
+    """Chunks lost with each set of ``count`` domains."""
+    lost = []
+    for failed in combinations(range(domain.max() + 1), count):
+        masks = [mask_of(piece for piece, at in enumerate(row) if at in failed) for row in domain[rows].tolist()]
+        chunks = range(scheme.data_count)
+        lost.append(sum(mask >> one & 1 and scheme.reads(one, mask) is None for mask in masks for one in chunks))
+    return np.array(lost)
+
+
+@pytest.mark.parametrize("name", ["replicas-1", "replicas-2", "replicas-3", "rs-4-2", "rs-14-4", "lrc-4-2-1", "lrc-6-2-2"])
+def test_lost_domains_equal_a_count_of_all_cases(name: str) -> None:
+    scheme = redundancy_from(name)
+    for seed in range(8):
+        rows = _rows(scheme, 1 + seed, seed)
+        for domain in (ZONE, RACK, np.arange(11)):
+            tolerated, *risks = domain_losses(rows, scheme, domain, int(domain.max()) + 1)
+            assert not _lost(scheme, rows, domain, tolerated).any()
+            assert _lost(scheme, rows, domain, tolerated + 1).any()
+            for risk in risks:
+                lost = _lost(scheme, rows, domain, risk.lost)
+                assert (risk.any_loss_ratio, risk.expected_chunks) == pytest.approx(((lost > 0).mean(), lost.mean()))
+
+
+@pytest.mark.parametrize("name", ["rs-4-2", "lrc-6-2-2"])
+@pytest.mark.parametrize("is_counted", [True, False])
+def test_bursts_with_several_pieces_on_a_server(name: str, is_counted: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    code = redundancy_from(name)
+    view = ClusterView(list(map(str, range(11))), RACK, RACK, [10**9] * 11, zone=ZONE)
+    view.alive[:] = True
+    layout = Layout(view, _rows(code, 5, 1), np.ones(5 * code.data_count, dtype=np.int64), code)
+    if not is_counted:
+        monkeypatch.setattr(bursts, "_ALL_BURSTS", 0)
+    for failures in (1, 2, 3, 5, 11):
+        lost = _lost(code, layout.rows, np.arange(11), failures)
+        risk = stripe_burst_risk(layout, code, failures, Simulation(seed=1).stream("test"))
+        expected = pytest.approx(((lost > 0).mean(), lost.mean()), rel=1e-9 if is_counted else 0.03)
+        assert (risk.any_loss_ratio, risk.expected_chunks) == expected
+
+
+@pytest.mark.parametrize("limits", [{"zone": 2, "machine": 1}, {"zone": 3, "rack": 2, "machine": 2}, {"rack": 1}])
+def test_the_fewest_losses_that_leave_no_legal_place(limits: dict[str, int]) -> None:
+    machine = np.repeat(np.arange(7), [2, 1, 1, 2, 1, 2, 1])
+    domains = {"zone": ZONE[machine + 1], "power_domain": RACK[machine + 1], "rack": RACK[machine + 1]}
+    domains |= {"machine": machine, "disk": np.arange(10)}
+    legal = [
+        list(disks)
+        for disks in combinations(range(10), 4)
+        if all(max(Counter(domains[name][list(disks)]).values()) <= most for name, most in limits.items())
+    ]
+    for name, domain in domains.items():
+        sets = (lost for count in range(1, 11) for lost in combinations(range(domain.max() + 1), count))
+        places = [set(domain[disks].tolist()) for disks in legal]
+        fewest = next(len(lost) for lost in sets if not any(place.isdisjoint(lost) for place in places))
+        count, lost = Hierarchy(domains, name).blocking_losses(limits, 4, 10)[0]
+        assert count == fewest
+        assert all(lost[disks].any() for disks in legal)
+
+
+def test_pieces_that_share_a_server_move_one_by_one() -> None:
+    assert moved_ratio(np.array([[0, 0, 1, 1]]), np.array([[0, 1, 1, 2]])) == 1 / 4
+
+
+def _survey(cluster: str, pangu: str) -> Survey:
+    return survey_of(load_text(f"{{name: case, duration: 1m, cluster: {{{cluster}}}, pangu: {{{pangu}}}}}"))
+
+
+@pytest.mark.slow
+def test_a_code_on_few_hosts(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """4+2 on three hosts of six 4 TB disks. Each host holds a third, so the loss of a disk leaves 5/6 of the capacity."""
+    file = tmp_path / "few.yaml"
+    file.write_text(
+        "{name: few, duration: 1m, cluster: {racks: 3, machines_per_rack: 1, machine: {disks: 6, disk: hdd-4tb}}, "
+        "pangu: {redundancy: rs-4-2, dataset: {bytes: 100GB}}}"
+    )
+    assert invoke(["place", str(file), "--json"]) == 0
+    (found,) = json.loads(capsys.readouterr().out)["policies"]
+    capacities = [found[key] for key in ("raw_tb", "usable_tb", "usable_at_limit_tb", "usable_with_reserve_tb")]
+    assert capacities == pytest.approx([72, 48, 40.8, 34], rel=0.005)
+    machine, disk = found["levels"]["machine"], found["levels"]["disk"]
+    assert (machine["tolerated"], machine["tolerated_available"], machine["limited_by"]) == (1, 0, ["writes"])
+    assert (machine["rebuild"], disk["rebuild"], disk["domains"], disk["tolerated"]) == ("no legal place", "yes", 18, 2)
+    assert invoke(["place", str(file)]) == 0
+    lines = capsys.readouterr().out.splitlines()
+    assert lines[0].startswith("Data survives the loss of any 1 machine or 2 disks")
+    assert max(map(len, lines)) <= 100
+
+
+@pytest.mark.slow
+def test_a_machine_is_rebuilt_within_its_zone() -> None:
+    """One replica per zone of five 1 TB machines: 4/5 of the capacity remain, not 14/15. 3.6 TB fill that to 90 %."""
+    found = _survey(
+        "zones: 3, racks: 15, machines_per_rack: 1, machine: {disks: 1, disk: {capacity: 1TB}}",
+        "spread: {zone: 1}, dataset: {bytes: 3.6TB}",
+    )
+    zone, machine = found.levels["zone"], found.levels["machine"]
+    assert (zone.domains, zone.tolerated, zone.rebuild) == (3, 2, "no legal place")
+    assert (machine.rebuild, machine.rebuilt_fill_ratio) == ("above the fill limit", pytest.approx(0.9, rel=0.02))
+    assert found.usable_with_reserve_tb == pytest.approx(4 * 0.85, rel=0.02)
+
+
+@pytest.mark.slow
+def test_quorums_and_writes_limit_availability() -> None:
+    """Three masters survive one loss. Three replicas on distinct racks can be written while three racks remain."""
+    wide = _survey("racks: 6, machines_per_rack: 2", "masters: 3, dataset: {bytes: 10GB}").levels["rack"]
+    assert (wide.tolerated, wide.tolerated_available, wide.rebuild) == (2, 1, "yes")
+    assert "pangu.master" in wide.limited_by
+    assert "writes" not in wide.limited_by
+    tight = _survey("racks: 3, machines_per_rack: 2", "masters: 3, dataset: {bytes: 10GB}").levels["rack"]
+    assert (tight.tolerated, tight.tolerated_available, tight.limited_by) == (2, 0, ("writes",))
+
+
+@pytest.mark.slow
+def test_the_disk_of_the_smallest_rack_fills_first(tmp_path: Path) -> None:
+    (tmp_path / "hosts.csv").write_text("name,rack,disks,disk\nh1,A,3,hdd-4tb\nh2,B,1,hdd-4tb\nh3,C,2,hdd-4tb\n")
+    found = _survey(f"machine_list: {{file: {tmp_path / 'hosts.csv'}}}", "dataset: {bytes: 1TB}")
+    assert (found.first_full_disk, found.first_full_disk_fill_ratio) == ("B/h2/d0", pytest.approx(0.25))
+    assert found.usable_tb == pytest.approx(4, rel=0.01)
