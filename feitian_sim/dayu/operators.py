@@ -14,6 +14,7 @@ from feitian_sim.dayu.moves import Step
 from feitian_sim.dayu.ports import MOVES_PORT
 from feitian_sim.fuxi.operator import FuxiOperator
 from feitian_sim.fuxi.wiring import FuxiCell
+from feitian_sim.hardware.server_placement import best_replacement
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.nuwa.server import NUWA_PORT
@@ -84,14 +85,13 @@ class PlatformOperators:
         started = [server for server in servers if server not in members]
         if started:
             return started[0]
-        racks = [member.partition("/")[0] for member in members if member != machine]
+        staying = [self._context.datacenter.machine(member) for member in members if member != machine]
         able = [
             candidate
             for candidate in self._context.datacenter.machines
             if candidate.up and candidate.disks and candidate.name not in avoided
         ]
-        free = [candidate for candidate in able if candidate.name not in members]
-        found = next((candidate for candidate in free if candidate.rack_name not in racks), free[0] if free else None)
+        found = best_replacement((candidate for candidate in able if candidate.name not in members), staying)
         if found is None:
             return ""
         nuwa.newcomer(found).release = None

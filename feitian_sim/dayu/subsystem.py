@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 def _first_with_disks(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
     """The last machine of the first rack with disks."""
-    return (layout.for_masters[0][-1],)
+    return (next(rack for rack in layout.for_masters if rack)[-1],)
 
 
 DAYU = Subsystem(

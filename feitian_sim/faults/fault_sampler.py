@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from math import sqrt
 from typing import Any
 
@@ -37,6 +37,10 @@ class FaultTargets:
     racks_needed: int = 0
     #: Whether wall clocks must be right again in the end: one that stays wrong rejects renewed capabilities for ever.
     needs_wall_clocks: bool = False
+    #: The machines of each zone, clients included; empty unless there are several zones.
+    zones: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    #: Whether the spread rule keeps all data readable without any one zone.
+    survives_a_zone: bool = False
 
     @property
     def restartable(self) -> tuple[str, ...]:

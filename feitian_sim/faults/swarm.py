@@ -274,6 +274,11 @@ def _rack_power_loss(draw: FaultSampler) -> Line:
     return {"kind": "rack-power-loss", **draw.when(1500), "target": {"rack": rack_of(draw.machine())}}
 
 
+def _on_zone(kind: str) -> Callable[[FaultSampler], Line]:
+    # Up to 8 s, so that some outages outlast the timeouts after which data is repaired and VMs are replaced.
+    return lambda draw: {"kind": kind, **draw.when(8000, 200), "target": {"zone": draw.of(tuple(draw.targets.zones))}}
+
+
 def _no_launch(draw: FaultSampler) -> Line:
     target: Line = {"role": TUBOS, "mode": "percent", "value": draw.of((1, 25, 50, 100))}
     return {"kind": "process-launch-fail", **draw.when(2000, 100), "target": target}
@@ -336,6 +341,8 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "isolate-leader": isolate_leader,
         "bridge": bridge,
         "restart-loop": restart_loop,
+        "zone-loss": _on_zone("zone-loss"),
+        "zone-partition": _on_zone("zone-partition"),
     }
 )
 #: Stream names of renamed families. They keep their former names, because recorded seeds depend on them.
@@ -352,6 +359,10 @@ _STREAMS = MappingProxyType(
 _AIMED = ("leader-churn", "crash-when-asked", "isolate-leader", "bridge", "restart-loop")
 #: Families that need disks.
 _ON_DISKS = ("slow-disk", "torn", "io", "rot", "lost-or-misdirected-write", "stale", "full")
+#: Families that need several zones. They are on more often: they are why a check has zones.
+_ON_ZONES = ("zone-loss", "zone-partition")
+#: Share of the seeds in which a whole zone stays out in the second phase, if the budget allows it.
+_ZONE_STAYS_OUT = 0.3
 #: Families that need a role.
 _ON_ROLE = MappingProxyType(
     dict.fromkeys(("rot", "lost-or-misdirected-write", "stale", "long-outage"), CHUNK_SERVERS)
@@ -390,9 +401,9 @@ class Profile:
 
 PROFILES: Mapping[str, Profile] = MappingProxyType(
     {
-        "swarm": Profile({family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED}, 3),
-        "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05}, 8),
-        "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch"), 0.15), 4),
+        "swarm": Profile({family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED} | dict.fromkeys(_ON_ZONES, 0.5), 3),
+        "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05, "zone-loss": 0.5}, 8),
+        "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch", "zone-partition"), 0.15), 4),
         "disks": Profile(
             dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("lost-or-misdirected-write", "stale", "full"), 0.3), 4
         ),
@@ -419,6 +430,8 @@ def _can_inject(family: str, targets: FaultTargets) -> bool:
         return _ON_ROLE[family] in targets.roles
     if family == "one-message":
         return len(targets.servers) + len(targets.clients) > 1
+    if family in _ON_ZONES:
+        return bool(targets.zones)
     if family == "switch":
         return bool(targets.switches)
     return family not in _AIMED or bool(targets.groups)
@@ -449,6 +462,8 @@ def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_
         kinds |= {"machine-loss", *_DISK_LOSSES} if targets.groups else {"machine-loss", "disk-fail"}
     if any(_max_down(len(targets.roles[role]), down_of) for role in targets.groups):
         kinds |= {"machine-crash", "network-partition", "network-flap"}
+    if _dispensable_zones(targets, down_of):
+        kinds |= set(_ON_ZONES)
     return kinds
 
 
@@ -512,6 +527,18 @@ def _max_down(members: int, down_of: Callable[[int], int]) -> int:
     return min(down_of(members), (members - 1) // 2)
 
 
+def _dispensable_zones(targets: FaultTargets, down_of: Callable[[int], int]) -> list[str]:
+    """The zones that may stay out: no group has more members there than may be down, and enough racks remain."""
+    groups = [targets.roles[role] for role in targets.groups]
+    return [
+        zone
+        for zone, inside in targets.zones.items()
+        if targets.survives_a_zone
+        and all(sum(member in inside for member in members) <= _max_down(len(members), down_of) for members in groups)
+        and len({rack_of(server) for server in targets.servers if server not in inside}) >= targets.racks_needed
+    ]
+
+
 def draw_core(
     targets: FaultTargets,
     stream: Stream,
@@ -525,8 +552,12 @@ def draw_core(
 
     ``down_of(members)`` is how many members of a leader-election group of that size may fail, and ``max_outside`` limits
     the total over all groups. The healthy machines (the *core*) must recover within ``timeout_ns``; every timeout in the
-    scenario is well below it.
+    scenario is well below it. Sometimes a whole zone fails instead, if that is within these limits.
     """
+    if (zones := _dispensable_zones(targets, down_of)) and stream.uniform() < _ZONE_STAYS_OUT:
+        zone, kind = stream.choice(zones), stream.choice(_ON_ZONES)
+        healthy = tuple(name for name in (*targets.servers, *clients) if name not in targets.zones[zone])
+        return [{"kind": kind, "at": f"{after_ns // _US}us", "target": {"zone": zone}}], healthy
     outside: dict[str, None] = {}
     for role in targets.groups:
         members = targets.roles[role]

@@ -1,22 +1,45 @@
-"""Rack-aware placement of the servers of a small replicated service: one per rack, where possible.
+"""Placement of the servers of a small replicated service: over the zones first, and one per rack where possible.
 
-The loss of a rack, its switch or its power then takes down one server. With too few racks, placement is round robin.
+The loss of a zone, or of a rack, its switch or its power, then takes down as few servers as it can.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import TypeVar
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, TypeVar
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware.machine import Machine
 
 T = TypeVar("T")
 
 
-def spread_over_racks(racks: Sequence[Sequence[T]], count: int, place: int = 0) -> tuple[T, ...]:
-    """Up to ``count`` distinct machines, round robin over the racks, starting at index ``place`` in each.
+def spread_over_racks(
+    racks: Sequence[Sequence[T]], count: int, place: int = 0, zones: Sequence[int] = ()
+) -> tuple[T, ...]:
+    """Up to ``count`` distinct machines: round robin over the zones, and within a zone over its racks.
 
-    Services with different ``place`` values run on different machines if the racks are large enough.
+    ``zones`` has the zone of each rack; if it is empty, all are in one. Each rack starts at index ``place``, so services
+    with different ``place`` values run on different machines if the racks are large enough.
     """
-    turns = max((len(rack) for rack in racks), default=0)
-    inside = [[rack[(place + turn) % len(rack)] if turn < len(rack) else None for turn in range(turns)] for rack in racks]
-    in_turn = (machines[turn] for turn in range(turns) for machines in inside)
-    return tuple(machine for machine in in_turn if machine is not None)[:count]
+    by_zone: dict[int, list[list[T]]] = {}
+    for rack, zone in zip(racks, zones or [0] * len(racks), strict=True):
+        turns = range(min(count, len(rack)))
+        by_zone.setdefault(zone, []).append([rack[(place + turn) % len(rack)] for turn in turns])
+    return tuple(_in_turn([_in_turn(inside) for inside in by_zone.values()])[:count])
+
+
+def _in_turn(groups: Sequence[Sequence[T]]) -> list[T]:
+    """The first item of each group, then the second of each that has one, and so on."""
+    return [group[turn] for turn in range(max(map(len, groups), default=0)) for group in groups if turn < len(group)]
+
+
+def best_replacement(candidates: Iterable[Machine], members: Sequence[Machine], lost: Machine | None = None) -> Machine | None:
+    """Choose the machine for a new member beside the remaining ``members``; None if there are no candidates.
+
+    It is the first candidate in a zone with the fewest members, if possible in a rack that has neither a member nor the
+    ``lost`` machine that it replaces.
+    """
+    in_zone, racks = Counter(member.zone for member in members), {member.rack for member in (*members, lost) if member}
+    return min(candidates, key=lambda machine: (in_zone[machine.zone], machine.rack in racks), default=None)

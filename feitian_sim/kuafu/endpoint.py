@@ -13,7 +13,7 @@ until it has answered some.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware import Flow, Machine
@@ -131,6 +131,10 @@ class Endpoint:
     def machine_at(self, address: str) -> Machine:
         """The machine of an address."""
         return self._kuafu.proxy_at(address).machine
+
+    def in_own_zone(self, addresses: Sequence[str]) -> Sequence[str]:
+        """Return the addresses in this process's zone; all of them if it has none."""
+        return self._kuafu.in_zone_of(self.machine, addresses)
 
     # State established before time 0
 

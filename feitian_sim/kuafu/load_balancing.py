@@ -34,10 +34,12 @@ class Balancer:
         return candidates[self._turn % len(candidates)]
 
     def _distance(self, address: str) -> int:
-        """Return the distance to a server: 0 on the same machine, 1 in the same rack, 2 elsewhere."""
+        """Return the distance to a server: 0 on the same machine, 1 in the rack, 2 in the zone, 3 elsewhere."""
         machine = self._machine_of(address)
         if machine is self._machine:
             return 0
+        if machine.zone != self._machine.zone:
+            return 3
         return 1 if machine.rack == self._machine.rack else 2
 
     def call_started(self, address: str) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
@@ -61,6 +61,7 @@ class Kuafu:
         self.guard = guard
         self.config = config = config or KuafuConfig()
         self._datacenter = datacenter
+        self._has_zones = len(datacenter.config.zone_names) > 1
         self.socket_ns = config.socket if config.proxies else 0
         self.bulk_above = config.bulk_above
         self.max_message_size = config.max_message_size
@@ -147,6 +148,13 @@ class Kuafu:
                 self.proxies.append(proxy)
             self.proxies_by_address[address] = proxy
         return proxy
+
+    def in_zone_of(self, machine: Machine, addresses: Sequence[str]) -> Sequence[str]:
+        """Return the addresses in the zone of ``machine``; all of them if it has none, or if there are no zones."""
+        if not self._has_zones:
+            return addresses
+        find = self._datacenter.machine
+        return [one for one in addresses if find(TcpAddress.parse(one).machine).zone == machine.zone] or addresses
 
     def process_at(self, address: str) -> Endpoint | None:
         """The process that listens at an address now."""

@@ -86,7 +86,11 @@ class ServiceCall:
 
 
 class ServiceCaller:
-    """RPC client of one process, with name resolution, load balancing and retries."""
+    """RPC client of one process, with name resolution, load balancing and retries.
+
+    ``prefers_own_zone``: a call's first attempt goes to a server in the caller's zone if there is one, as with
+    ``trafficDistribution: PreferClose`` in Kubernetes. Retries go to any zone.
+    """
 
     def __init__(
         self,
@@ -96,7 +100,9 @@ class ServiceCaller:
         *,
         balance: BalanceName = "round-robin",
         retry: RetryConfig | None = None,
+        prefers_own_zone: bool = True,
     ) -> None:
+        self._prefers_own_zone = prefers_own_zone
         self._endpoint = endpoint
         self._resolver = resolver
         self._stream = stream
@@ -164,7 +170,8 @@ class ServiceCaller:
         if call.address:
             address = call.address
         elif addresses:
-            address = self.balancer.choose(addresses, call.tried)
+            is_local = self._prefers_own_zone and not call.tried
+            address = self.balancer.choose(self._endpoint.in_own_zone(addresses) if is_local else addresses, call.tried)
         else:
             self._failed(call, "", CallError("unavailable", call.target, "nobody serves under this name"))
             return

@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Daemon, Machine
+from feitian_sim.hardware.server_placement import best_replacement
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.facts import MemberChangeStarted
@@ -88,7 +89,7 @@ class MemberChanges:
         self._endpoint.owner.call_later(self._config.replace_lost_every, self._check)
         for server in list(self._cell.servers):
             lost = server.machine.name
-            if lost in self._given_up or not server.has_lost_its_disk or (spare := self._spare()) is None:
+            if lost in self._given_up or not server.has_lost_its_disk or (spare := self._spare(server.machine)) is None:
                 continue
             self._given_up.add(lost)
             self._taken.add(spare.name)
@@ -104,16 +105,12 @@ class MemberChanges:
             self._changes.appendleft((lost, spare.name))
             self._advance()
 
-    def _spare(self) -> Machine | None:
-        """Return a working machine that never ran a Nuwa server, preferring racks without one; None if none."""
-        racks = {server.machine.rack_name for server in self._cell.servers if server.machine.name not in self._given_up}
+    def _spare(self, lost: Machine) -> Machine | None:
+        """Return a working machine that never ran a Nuwa server, far from the other servers; None if none."""
+        members = [server.machine for server in self._cell.servers if server.machine.name not in (*self._given_up, lost.name)]
         free = [
             machine
             for name, machine in self._machines.items()
             if name not in self._taken and machine.up and machine.disks
         ]
-        return min(
-            (machine for machine in free if not machine.disks[-1].failed),
-            key=lambda machine: machine.rack_name in racks,
-            default=None,
-        )
+        return best_replacement((machine for machine in free if not machine.disks[-1].failed), members, lost)

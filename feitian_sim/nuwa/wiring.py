@@ -227,12 +227,19 @@ class NuwaCell:
     def client(
         self, owner: Owner, machine: Machine, name: str, *, timeout_ns: int | None = None, first: int | None = None
     ) -> NuwaClient:
-        """A client for a process of ``machine``; it has no session until it opens one."""
+        """A client for a process of ``machine``; it has no session until it opens one.
+
+        ``first``: index of the server that it tries first; by default one in its own zone.
+        """
         number = self._clients
         self._clients += 1
         endpoint = self._kuafu.endpoint(
             owner, machine, _FIRST_CLIENT_PORT + number, self._identities.user(f"nuwa/{name}")
         )
+        if first is None:
+            addresses = [address for _, address in self.configured]
+            near = endpoint.in_own_zone(addresses)
+            first = addresses.index(near[number % len(near)])
         return NuwaClient(
             self._sim,
             owner,
@@ -241,6 +248,6 @@ class NuwaCell:
             self.config,
             self.signs,
             name,
-            first=number if first is None else first,
+            first=first,
             timeout_ns=timeout_ns,
         )

@@ -74,7 +74,8 @@ class CellContext:
             for rack in range(datacenter.config.racks)
         ]
         diskless = tuple(machine.name for machine in datacenter.machines if not machine.disks)
-        self._layout = Layout(racks, [machine.name for machine in datacenter.client_machines], diskless, added_later)
+        clients = [machine.name for machine in datacenter.client_machines]
+        self._layout = Layout(racks, clients, diskless, added_later, datacenter.config.rack_zones)
 
     def build(self, subsystem: Subsystem, config: Any, **options: Any) -> Any:
         """Build a subsystem and start its servers. ``options`` are passed to the subsystem's build function."""

@@ -68,13 +68,18 @@ class Layout:
     diskless: Collection[str] = ()
     #: Machines that may be absent at the start, since an operation adds them later.
     added_later: Collection[str] = ()
+    #: The zone of each rack; empty if all are in one.
+    zones: Sequence[int] = ()
 
     @property
     def for_masters(self) -> Sequence[Sequence[str]]:
-        """The machines with disks that are present from the start, rack by rack; all machines if there are none."""
+        """The machines with disks that are present from the start, rack by rack; all machines if there are none.
+
+        A rack without such machines is empty.
+        """
         unfit = dict.fromkeys((*self.diskless, *self.added_later))
         found = [[name for name in rack if name not in unfit] for rack in self.racks]
-        return [rack for rack in found if rack] or self.racks
+        return found if any(found) else self.racks
 
 
 #: The machines of one role, from the subsystem's configuration and the layout.
@@ -82,13 +87,13 @@ Placement = Callable[[Any, Layout], Sequence[str]]
 
 
 def one_per_rack(count: str, place: int) -> Placement:
-    """Return a placement of one server per rack, on machines that have disks and exist from the start.
+    """Return a placement over the zones, one server per rack, on machines that have disks and exist from the start.
 
     ``count`` names the configuration key that holds the number of servers. ``place`` is the index of the first machine to
     use in each rack. Subsystems use different indices, so that one machine does not run the masters of several
     subsystems.
     """
-    return lambda config, layout: spread_over_racks(layout.for_masters, getattr(config, count), place)
+    return lambda config, layout: spread_over_racks(layout.for_masters, getattr(config, count), place, layout.zones)
 
 
 def every_server(_: Any, layout: Layout) -> Sequence[str]:

@@ -55,9 +55,9 @@ def bare_machines(scenario: Scenario) -> tuple[str, ...]:
 
 
 def _layout(scenario: Scenario, later: tuple[str, ...] = ()) -> Layout:
-    by_rack: dict[str, list[str]] = {}
+    by_rack: dict[str, list[str]] = {rack: [] for rack in scenario.cluster.rack_names}
     for name in places(scenario.cluster, {}).machines:
         by_rack.setdefault(rack_of(name), []).append(name)
     clients = by_rack.pop(CLIENT_RACK, [])
     diskless = tuple(name for name, kind in scenario.cluster.inventory.named() if not kind.machine.disk_count)
-    return Layout(tuple(by_rack.values()), clients, diskless, later)
+    return Layout(tuple(by_rack.values()), clients, diskless, later, scenario.cluster.rack_zones)

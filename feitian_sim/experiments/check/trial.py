@@ -106,6 +106,8 @@ class TrialGenerator:
             max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
             _racks_needed(loaded.scenario),
             loaded.scenario.has_renewals,
+            _zones(loaded.scenario, where),
+            _survives_a_zone(loaded.scenario, check.budget),
         )
         #: Members that may be down in every replicated log.
         self._down = min(map(check.budget.down_of, log_sizes(loaded.scenario).values()), default=0)
@@ -319,6 +321,23 @@ def _max_outside(scenario: Scenario) -> int | None:
     """
     tolerated = scenario.pangu.tolerated_losses if scenario.pangu is not None else None
     return tolerated if tolerated is not None and tolerated < BudgetConfig().replicas - 1 else None
+
+
+def _zones(scenario: Scenario, where: Places) -> dict[str, tuple[str, ...]]:
+    """Return the machines of each zone; nothing unless there are several zones."""
+    names = scenario.cluster.zone_names
+    if len(names) < 2:
+        return {}
+    return {zone: tuple(machine for machine in where.machines if where.zone_of[machine] == zone) for zone in names}
+
+
+def _survives_a_zone(scenario: Scenario, budget: BudgetConfig) -> bool:
+    """Return whether the stated spread rule keeps all data readable without a zone and the budget's lost disks."""
+    pangu = scenario.pangu
+    if pangu is None:
+        return True
+    in_zone = pangu.spread.zone if pangu.spread is not None else None
+    return in_zone is not None and in_zone + budget.disks_lost <= pangu.tolerated_losses
 
 
 def _racks_needed(scenario: Scenario) -> int:

@@ -49,8 +49,8 @@ class RoleConfig(StrictModel):
     )
     spread: bool = Field(
         default=False,
-        description="Whether its workers are spread evenly over the racks, as far as these have room; default false: "
-        "they run where there is room first.",
+        description="Whether its workers are spread evenly over the zones and racks, as far as these have room; "
+        "default false: they run where there is room first.",
     )
 
     @field_validator("program")

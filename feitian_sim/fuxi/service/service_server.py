@@ -202,17 +202,21 @@ class ServiceServer(AppMasterServer):
         self._wake_at(core.next_check_ns())
 
     def _emptiest_racks(self, role: int, count: int) -> list[Preference]:
-        """Return rack preferences for ``count`` new workers that spread a role evenly over the racks."""
+        """Return rack preferences for ``count`` new workers that spread a role over the zones, then the racks."""
         assert self.core is not None, "only a core decides"
         datacenter = self._host.datacenter
-        there = {machine.rack_name: 0 for machine in datacenter.machines if machine not in datacenter.client_machines}
+        zone_of = {machine.rack_name: machine.zone for machine in datacenter.machines}
+        there, in_zone = dict.fromkeys(zone_of, 0), dict.fromkeys(zone_of.values(), 0)
         for worker in self.core.pool.workers.values():
             if worker.role == role and not worker.draining:
-                there[datacenter.machine(worker.machine).rack_name] += 1
+                machine = datacenter.machine(worker.machine)
+                there[machine.rack_name] += 1
+                in_zone[machine.zone] += 1
         chosen: dict[str, int] = {}
         for _ in range(count):
-            rack = min(there, key=lambda name: there[name])
+            rack = min(there, key=lambda name: (in_zone[zone_of[name]], there[name]))
             there[rack] += 1
+            in_zone[zone_of[rack]] += 1
             chosen[rack] = chosen.get(rack, 0) + 1
         return [Preference("rack", rack, number) for rack, number in chosen.items()]
 

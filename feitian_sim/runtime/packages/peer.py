@@ -46,7 +46,9 @@ class Peer:
         tracker = self._trackers.get(key)
         if tracker is None:
             self._forget(now_ns)
-            tracker = Tracker(request.pieces, self._settings.spread, self._settings.timeout_ns, self._settings.imports)
+            settings, cluster = self._settings, self._datacenter.config
+            zones = dict(zip(cluster.rack_names, cluster.rack_zones, strict=True))
+            tracker = Tracker(request.pieces, settings.spread, settings.timeout_ns, settings.imports, zones)
             self._trackers[key] = tracker
         self._tickets += 1
         ticket = self._tickets

@@ -1,9 +1,9 @@
 """Pure logic of a package tracker: records which machines have each package block, and assigns downloads.
 
 If the source has a free slot, a machine is assigned a block that no machine has yet, to fetch from the source. Otherwise
-it fetches the rarest available block, from a machine in its own rack if possible. If no block is available, its request
-waits. The tracker keeps its state in memory only: each request lists the machine's blocks, so another tracker can take
-over.
+it fetches the rarest available block, from a machine in its own rack if possible, or else in its own zone. If no block is
+available, its request waits. The tracker keeps its state in memory only: each request lists the machine's blocks, so
+another tracker can take over.
 
 Speed: distributing a file of M blocks to N machines with equal NICs takes at least (1 + floor(log2 N) / M) times as long
 as one machine needs to send the file (Mundinger, Weber and Weiss, Journal of Scheduling, 2008). With one seed, upload and
@@ -16,6 +16,7 @@ longer than handling these messages for all machines, which is 20 ms for 1,000 m
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import lru_cache
 
@@ -49,10 +50,12 @@ class _Member:
 class Tracker:
     """The tracker of one package. Downloads without a message for ``timeout_ns`` time out.
 
-    ``imports`` limits the concurrent block downloads into one rack from other racks; None means no limit.
+    ``imports`` limits the concurrent block downloads into one rack from other racks; None means no limit. ``zones``
+    has the zone of each rack, by name.
     """
 
-    def __init__(self, pieces: int, config: SpreadConfig, timeout_ns: int, imports: int | None = None) -> None:
+    def __init__(self, pieces: int, config: SpreadConfig, timeout_ns: int, imports: int | None = None, zones: Mapping[str, int] | None = None) -> None:
+        self._zones = zones or {}
         self._pieces = pieces
         self._all = (1 << pieces) - 1
         self._config = config
@@ -248,8 +251,9 @@ class Tracker:
             if not self._count[piece] or not givable:
                 return PieceAt(piece)
         piece = self._rarest(givable, turn)
-        racks = self._free[piece]
-        here = racks.get(member.rack) or next(iter(racks.values()))
+        racks, zone = self._free[piece], self._zones.get(member.rack)
+        in_zone = (machines for rack, machines in racks.items() if self._zones.get(rack) == zone)
+        here = racks.get(member.rack) or next(in_zone, None) or next(iter(racks.values()))
         return PieceAt(piece, next(iter(here)))
 
     def _rarest(self, pieces: int, turn: int) -> int:

@@ -39,6 +39,7 @@ from feitian_sim.scenario.lint.stalls import (
     requests_start_in_time,
 )
 from feitian_sim.scenario.lint.times import times_are_long_enough
+from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
@@ -559,6 +560,7 @@ WARNINGS: tuple[Check, ...] = (
     racks_are_to_spare,
     surveyed_disks_are_filled,
     drains_can_end,
+    quorums_survive_a_zone,
     _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:WARNINGS"),
     drawn_sizes_are_within_limits,
     requests_start_in_time,

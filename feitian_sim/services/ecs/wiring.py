@@ -67,7 +67,7 @@ class EcsCell:
             election=self._election,
             config=config,
             policy=context.policy("ecs.placement", lambda: policy_from(config.placement)),
-            machines={machine.name: number for number, machine in enumerate(datacenter.machines)},
+            machines={machine.name: machine for machine in datacenter.machines},
             programs=self,
             pangu=lambda process, name: self._pangu.client_of(process.owner, process.machine, name),
             stream=lambda purpose: sim.stream("ecs.placement", "", purpose),

@@ -79,7 +79,7 @@ class OssConfig(StrictModel):
     servers: int = Field(
         default=4,
         ge=1,
-        description="Servers, each on another rack as long as there are some (count); default 4. Source: chosen; they "
+        description="Servers, spread over zones and racks (count); default 4. Source: chosen; they "
         "keep nothing, so any number serves.",
     )
     session: Duration = Field(

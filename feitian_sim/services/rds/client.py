@@ -240,18 +240,22 @@ class DatabaseClient:
     # Replicas
 
     def read(self, *statements: Select | SelectRange) -> Generator[Any, Any, m.RowsRead]:
-        """Read a consistent snapshot from one of the replicas; returns the results and their maximum staleness."""
-        until_ns = self._sim.now + self._config.call
+        """Read a consistent snapshot from one of the replicas; returns the results and their maximum staleness.
+
+        The first attempt goes to a replica in the client's zone, if there is one.
+        """
+        until_ns, is_first = self._sim.now + self._config.call, True
         while True:
             try:
-                return (yield from self._read(m.ReadRows(self.database, statements), until_ns - self._sim.now))
+                return (yield from self._read(m.ReadRows(self.database, statements), until_ns - self._sim.now, is_first))
             except RdsError as error:
                 if error.code not in RETRIABLE or self._sim.now + _LONGEST_PAUSE_NS >= until_ns:
                     raise
+            is_first = False
             yield self._sim.timeout(int(_LONGEST_PAUSE_NS * (0.5 + self._jitter.uniform())))
 
-    def _read(self, message: m.ReadRows, deadline_ns: int) -> Generator[Any, Any, m.RowsRead]:
-        addresses = self._replicas()
+    def _read(self, message: m.ReadRows, deadline_ns: int, is_local: bool) -> Generator[Any, Any, m.RowsRead]:
+        addresses = self._endpoint.in_own_zone(self._replicas()) if is_local else self._replicas()
         if not addresses:
             raise RdsError(SERVER_LOST, f"no replica of {self.database} is known")
         self._reads += 1

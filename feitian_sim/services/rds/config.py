@@ -205,7 +205,7 @@ class DatabaseConfig(StrictModel):
         description="Whether the redo log has a disk of its own (vdc); default false: it lies on the data disk (vdb). "
         "Both are files of Pangu, so it only helps where Pangu's disks are busy with pages.",
     )
-    standby: bool = Field(default=True, description="Whether there is a standby, on another rack; default true.")
+    standby: bool = Field(default=True, description="Whether there is a standby, in another zone and rack; default true.")
     replicas: int = Field(default=0, ge=0, le=32, description="Read replicas (count); default 0.")
     on_standby_timeout: Literal["wait", "async"] = Field(
         default="async",

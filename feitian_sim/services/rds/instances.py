@@ -11,6 +11,7 @@ from feitian_sim.kernel import SECOND, ScenarioError, Simulation
 from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.errors import NO_STOCK, TIMEOUT, EcsError
 from feitian_sim.services.ecs.placement import PlacementGroup
+from feitian_sim.services.ecs.placement.groups import SUBGROUP
 from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.services.rds.config import DatabaseConfig, RdsConfig, origin_of
 from feitian_sim.services.rds.datasets import initial_bytes, tables_of
@@ -28,7 +29,7 @@ _MIN_DEFAULT_DISK_BYTES = 20 * _GIB
 
 @dataclass(frozen=True, slots=True)
 class MemberInstance:
-    """An ECS instance that a database needs. A database's instances are spread over racks where possible."""
+    """An ECS instance that a database needs. A database's instances are spread over zones and racks where possible."""
 
     settings: MemberSettings
     #: Size of each disk by its device, in bytes.
@@ -64,7 +65,8 @@ def _whole_gib(size_bytes: int) -> int:
 class DatabaseInstances:
     """Creates the ECS instances of all databases as soon as ECS is ready."""
 
-    def __init__(self, sim: Simulation, ecs: EcsCell, config: RdsConfig) -> None:
+    def __init__(self, sim: Simulation, ecs: EcsCell, config: RdsConfig, *, has_zones: bool) -> None:
+        self._has_zones = has_zones
         self._sim = sim
         self._ecs = ecs
         self._config = config
@@ -87,6 +89,10 @@ class DatabaseInstances:
 
     def _run(self, client: InstanceClient, instance: MemberInstance) -> Generator[Any, Any, None]:
         database, is_rejected = instance.settings.database, False
+        group = f"rds/{database.name}"
+        if self._has_zones:
+            # Read replicas must not push the standby into the zone of its primary.
+            group += SUBGROUP + ("replicas" if instance.settings.is_replica else "writers")
         while True:
             try:
                 yield from client.run(
@@ -95,7 +101,7 @@ class DatabaseInstances:
                     program=ROLE,
                     settings=instance.name,
                     disks=[(size_bytes, "") for size_bytes in instance.disks.values()],
-                    group=PlacementGroup(f"rds/{database.name}", at_most_per_host=1, spread=True),
+                    group=PlacementGroup(group, at_most_per_host=1, spread=True),
                     security_group="rds",
                 )
             except EcsError as error:

@@ -201,6 +201,7 @@ class RpcProcesses:
             self._nuwa.agent(machine).resolver if discovery is not None else None,
             self._context.stream(self.name, f"caller-{number}", "retry"),
             balance="round-robin" if discovery is None else discovery.balance,
+            prefers_own_zone=False,
             retry=self.kuafu.config.retry,
         )
 

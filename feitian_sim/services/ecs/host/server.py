@@ -34,6 +34,7 @@ from feitian_sim.services.ecs.host.migration import MigrationFailed, PreCopy
 from feitian_sim.services.ecs.host.shared_cores import SharedCores
 from feitian_sim.services.ecs.paths import image_path
 from feitian_sim.services.ecs.permissions import BE_HOST
+from feitian_sim.services.ecs.placement.groups import whole_group
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.ports import HOST_PORT, HOST_ROLE, host_at
 from feitian_sim.services.ecs.program import InstanceProgram
@@ -271,7 +272,7 @@ class EcsHost:
         record = guest.record
         if self._sim.facts.wants(facts.BootBegan):
             group = PlacementGroup(*record.group) if record.group else PlacementGroup("")
-            rule = group.name, group.at_most_per_host, group.at_most_per_rack
+            rule = whole_group(group.name), group.at_most_per_host, group.at_most_per_rack
             name = self.machine.name
             self._sim.emit(facts.BootBegan(record.id, record.boot, name, record.cores, record.memory_bytes, *rule))
 

@@ -71,7 +71,7 @@ class InstancesLoad(PacedLoad):
     per_rack: int = Field(
         default=0, ge=0, description="Maximum instances of the load in one rack (count); default 0: no limit."
     )
-    spread: bool = Field(default=False, description="Whether they are spread over the racks evenly; default false.")
+    spread: bool = Field(default=False, description="Whether they are spread evenly over zones and racks; default false.")
     changes: InstanceChanges = Field(
         default_factory=InstanceChanges, description="What users do with an instance meanwhile; default nothing."
     )

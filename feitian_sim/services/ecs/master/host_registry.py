@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from feitian_sim.fuxi.resources import MILLICORES
+from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Stream
 from feitian_sim.runtime.failure_detector import FailureDetector
 from feitian_sim.services.ecs.config import HostsConfig
@@ -54,7 +55,7 @@ class Host:
 class HostRegistry:
     """Tracks the hosts and their allocations during one leadership term of the master.
 
-    ``machines``: the number of each machine, by its name. ``epoch``: the term's epoch.
+    ``machines``: each machine with servers, by its name. ``epoch``: the term's epoch.
     """
 
     def __init__(
@@ -62,11 +63,12 @@ class HostRegistry:
         config: HostsConfig,
         policy: HostPolicy,
         stream: Stream,
-        machines: Mapping[str, int],
+        machines: Mapping[str, Machine],
         now_ns: int,
         epoch: int,
     ) -> None:
-        self._machines = machines
+        self._machines = {name: number for number, name in enumerate(machines)}
+        self._zones = {name: machine.zone for name, machine in machines.items()}
         self._names = tuple(machines)
         self._table = HostTable(config.oversubscription, stream.child("ties"))
         self._placer = Placer(self._table, policy, stream)
@@ -100,7 +102,7 @@ class HostRegistry:
         host = self.hosts.get(name)
         if host is None:
             host = self.hosts[name] = Host(name)
-            self._table.add(name, name.partition("/")[0], Capacity(0, 0))
+            self._table.add(name, name.partition("/")[0], Capacity(0, 0), zone=self._zones[name])
         return host
 
     def _row(self, name: str) -> int:

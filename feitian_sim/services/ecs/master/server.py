@@ -44,8 +44,8 @@ class MasterContext:
     election: LeaderElection
     config: EcsConfig
     policy: HostPolicy
-    #: Number of each machine with servers, by name.
-    machines: Mapping[str, int]
+    #: The machines with servers, by name.
+    machines: Mapping[str, Machine]
     programs: Programs
     pangu: Callable[[ServerProcess, str], PanguClient]
     stream: Callable[[str], Stream]

@@ -1,11 +1,16 @@
-"""Placement groups: instances that must not share a host or a rack, or are spread over the racks. Pure."""
+"""Placement groups: instances that must not share a host or a rack, or are spread over zones and racks. Pure."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 import numpy as np
 
 from feitian_sim.kernel import record
 from feitian_sim.services.ecs.placement.hosts import HostTable, Integers, Mask
+
+#: Separates the name of a group from the name of a subgroup.
+SUBGROUP = "#"
 
 
 @record
@@ -13,7 +18,10 @@ class PlacementGroup:
     """A named group of VMs with its anti-affinity and rack-spreading rules.
 
     ``at_most_per_host`` and ``at_most_per_rack``: limits on the group's VMs; 0 for no limit. ``spread``: each VM goes to
-    the rack with the fewest VMs of the group, among the racks that have room.
+    the zone with the fewest VMs of the group, and there to the rack with the fewest, among those that have room.
+
+    A ``name`` such as ``db#writers`` is a subgroup of ``db``. Its VMs count as those of ``db``, but are first spread over
+    the zones among themselves.
     """
 
     name: str
@@ -23,7 +31,7 @@ class PlacementGroup:
 
 
 class GroupCounts:
-    """Counts each placement group's VMs per host and rack, and filters hosts by the group's rules.
+    """Counts each placement group's VMs per host, rack and zone, and filters hosts by the group's rules.
 
     The cost of a decision grows with the number of hosts at the group's limit, not with the number of its VMs.
     """
@@ -33,28 +41,32 @@ class GroupCounts:
         #: Instances of each group by host and by rack; only those that are not zero.
         self._on_host: dict[str, dict[int, int]] = {}
         self._in_rack: dict[str, dict[int, int]] = {}
+        #: The same by zone, for groups and for subgroups.
+        self._in_zone: dict[str, dict[int, int]] = {}
 
     def on_host(self, group: str, host: int) -> int:
         """Return how many VMs of a placement group are on a host."""
-        return self._on_host.get(group, {}).get(host, 0)
+        return self._on_host.get(whole_group(group), {}).get(host, 0)
 
-    def narrow(self, group: PlacementGroup, allowed: Mask) -> None:
-        """Set ``allowed`` to False for each host that the placement group's rules forbid."""
+    def narrow(self, group: PlacementGroup, allowed: Mask, leaving: Sequence[int] = ()) -> None:
+        """Set ``allowed`` to False for each host that the placement group's rules forbid.
+
+        ``leaving``: the host that the VM migrates from. The VM does not count against its own zone.
+        """
+        whole = whole_group(group.name)
         if group.at_most_per_host:
-            on_host = self._on_host.get(group.name, {})
+            on_host = self._on_host.get(whole, {})
             allowed[[host for host, count in on_host.items() if count >= group.at_most_per_host]] = False
         if group.at_most_per_rack or group.spread:
-            counts = self._rack_counts(group.name)[self._hosts.rack]
+            counts = _of_hosts(self._in_rack.get(whole, {}), self._hosts.rack)
             if group.at_most_per_rack:
                 allowed &= counts < group.at_most_per_rack
             if group.spread and allowed.any():
-                allowed &= counts == counts[allowed].min()
-
-    def _rack_counts(self, group: str) -> Integers:
-        counts = np.zeros(len(self._hosts.racks), dtype=np.int64)
-        for rack, count in self._in_rack.get(group, {}).items():
-            counts[rack] = count
-        return counts
+                zone = self._hosts.zone
+                own = np.isin(zone, [zone[host] for host in leaving if self.on_host(whole, host)])
+                in_zones = [_of_hosts(self._in_zone.get(name, {}), zone) - own for name in _levels(group.name)]
+                for there in (*in_zones, counts):
+                    allowed &= there == there[allowed].min()
 
     def enter(self, group: str, host: int) -> None:
         """Increment a placement group's counts for a VM that was placed on a host."""
@@ -65,10 +77,29 @@ class GroupCounts:
         self._change(group, host, -1)
 
     def _change(self, group: str, host: int, by: int) -> None:
-        for counts, place in ((self._on_host, host), (self._in_rack, int(self._hosts.rack[host]))):
-            of_group = counts.setdefault(group, {})
+        whole, rack, zone = whole_group(group), int(self._hosts.rack[host]), int(self._hosts.zone[host])
+        zones = [(self._in_zone, name, zone) for name in _levels(group)]
+        for counts, name, place in ((self._on_host, whole, host), (self._in_rack, whole, rack), *zones):
+            of_group = counts.setdefault(name, {})
             of_group[place] = of_group.get(place, 0) + by
             if not of_group[place]:
                 del of_group[place]
             if not of_group:
-                del counts[group]
+                del counts[name]
+
+
+def whole_group(group: str) -> str:
+    """The name of the group that a subgroup belongs to; for a group, its own."""
+    return group.partition(SUBGROUP)[0]
+
+
+def _levels(group: str) -> tuple[str, ...]:
+    """The name of a subgroup and that of its group; only the name, for a group."""
+    return (group, whole_group(group)) if SUBGROUP in group else (group,)
+
+
+def _of_hosts(counts: dict[int, int], domain: Integers) -> Integers:
+    """For each host, the count of its rack or zone; ``domain`` has the rack or zone of each host."""
+    table = np.zeros(int(domain.max(initial=0)) + 1, dtype=np.int64)
+    table[list(counts)] = list(counts.values())
+    return table[domain]

@@ -25,7 +25,7 @@ CPU, MEMORY, GPU = range(3)
 #: A whole GPU in thousandths.
 WHOLE_GPU = 1000
 #: Rows of the table before those of the individual GPUs.
-_RACK, _MODEL, _OPEN, _LARGEST, _WHOLE, _CHANGED, _RANK, _GPUS = range(6, 14)
+_RACK, _MODEL, _OPEN, _LARGEST, _WHOLE, _CHANGED, _RANK, _ZONE, _GPUS = range(6, 15)
 _FEWEST_COLUMNS = 64
 #: Number of distinct values of a uniform draw.
 _RANKS = 1 << 53
@@ -83,6 +83,8 @@ class HostTable:
         self.capacity: Integers = shown[3:6]
         #: Position of the rack in ``racks``.
         self.rack: Integers = shown[_RACK]
+        #: Index of the zone; all 0 without zones.
+        self.zone: Integers = shown[_ZONE]
         #: Free thousandths of each GPU; a row for each GPU number, 0 where a host has no such GPU.
         self.gpu_devices: Integers = shown[_GPUS:]
         #: Free thousandths of the emptiest GPU, and number of GPUs that are wholly free.
@@ -94,7 +96,7 @@ class HostTable:
         self._open: Integers = shown[_OPEN]
         self._changed: Integers = shown[_CHANGED]
 
-    def add(self, name: str, rack: str, capacity: Capacity, identity: str = "") -> int:
+    def add(self, name: str, rack: str, capacity: Capacity, identity: str = "", zone: int = 0) -> int:
         """Add a host and return its permanent index. Raises ValueError if the name already exists.
 
         ``identity``: the key that seeds the host's random tie-breaking rank; by default its name.
@@ -119,6 +121,7 @@ class HostTable:
         self.free[:, index] = self.capacity[:, index] = amounts
         self.gpu_devices[: capacity.gpus, index] = WHOLE_GPU
         self.rack[index] = self.racks.index(rack)
+        self.zone[index] = zone
         self.rank[index] = index if self._ties is None else self._ties.child(identity or name).integer(_RANKS)
         self._model[index] = self._models.setdefault(capacity.gpu_model, len(self._models))
         self.restore(index)

@@ -48,7 +48,7 @@ class Placer:
         if except_on:
             allowed[list(except_on)] = False
         if group is not None:
-            self.groups.narrow(group, allowed)
+            self.groups.narrow(group, allowed, except_on)
         host = chosen(self.policy, hosts, need, allowed, uniform)
         if host < 0:
             return None

@@ -1,0 +1,35 @@
+"""Warnings for a cluster with zones whose software does not survive the loss of one."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.runtime.lint import Problem
+from feitian_sim.scenario.partial_scenario import PartialScenario
+from feitian_sim.scenario.roles import roles
+
+
+def quorums_survive_a_zone(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if the servers of a replicated log that are outside some zone are no majority."""
+    scenario = draft.scenario
+    cluster, names = scenario.cluster, scenario.cluster.zone_names
+    if len(names) < 2 or (scenario.pangu is not None and scenario.pangu.model == "batched"):
+        return
+    zone_of, hosted = dict(zip(cluster.rack_names, cluster.rack_zones, strict=True)), roles(scenario)
+    for subsystem in scenario.subsystems:
+        for role in filter(hosted.__contains__, subsystem.quorums):
+            size = len(hosted[role])
+            zone, count = Counter(zone_of[rack_of(machine)] for machine in hosted[role]).most_common(1)[0]
+            if size - count > size // 2:
+                continue
+            if len(names) == 2:
+                remedy = "no placement in two zones avoids this; add a third zone, which may be small"
+            else:
+                remedy = "run 3 or 5 servers, with enough machines with disks in each of three zones"
+            yield draft.problem(
+                ("cluster", "zones"),
+                f"{role} has {count} of its {size} servers in zone {names[zone]}, and stops without a majority if that "
+                f"zone is lost: {remedy}",
+            )
