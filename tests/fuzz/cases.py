@@ -7,6 +7,7 @@ what the schema cannot express is written here: names that must exist, and keys 
 from __future__ import annotations
 
 import copy
+import csv
 import json
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -34,6 +35,8 @@ _SUBSYSTEMS = {subsystem.name: subsystem for subsystem in SUBSYSTEMS}
 _LOAD_NEEDS = {kind.name: kind.needs for kind in KINDS}
 _FAULTS = {get_args(fault.model_fields["kind"].annotation)[0]: fault for fault in get_args(get_args(FaultConfig)[0])}
 _CODES = ("replicas-2", "replicas-3", "replicas-1", "rs-2-1", "rs-3-2", "rs-1-1", "lrc-2-1-1", "lrc-4-2-1")
+#: Machines with their own names, in racks and zones of different sizes.
+_MACHINE_LISTS = ("three-zones.csv", "three-zones.csv", "two-zones.csv", "uneven-racks.csv")
 #: Faults beyond the assumptions of the protocols: they destroy or falsify stored data, or break the bound on clocks.
 _BEYOND_ASSUMPTIONS = (
     "clock-", "machine-loss", "disk-fail", "disk-wiped", "disk-lost-write", "disk-misdirect", "disk-stale-read",
@@ -41,6 +44,9 @@ _BEYOND_ASSUMPTIONS = (
 )  # fmt: skip
 #: The invariants of the kernel, the hardware and RPC, which hold under any fault.
 _UNCONDITIONAL = ("G", "HW", "KF")
+
+#: Keys of ``cluster`` and ``pangu`` that describe failure domains.
+_LAYOUTS = ("zones", "machine_list", "spread")
 
 _SECTIONS: dict[str, Node] = {
     "ots": {"workers": 2, "tables": [{"name": "usertable", "records": 200}]},
@@ -127,6 +133,7 @@ class Case:
         found = [f"commands:{self.command}", *(f"sections:{key}" for key in self.scenario)]
         if self.scenario.get("pangu", {}).get("model") == "batched":
             found.append("sections:batched")
+        found += [f"layouts:{key}" for key in _LAYOUTS if key in self.scenario.get("cluster", {}) | self.scenario.get("pangu", {})]
         for section in ("load", "faults", "operations"):
             found += [f"{section}:{item['kind']}" for item in self.scenario.get(section, ())]
         return list(dict.fromkeys(found))
@@ -138,6 +145,7 @@ def reachable() -> list[str]:
     return [
         *(f"commands:{command}" for command in ("run", "compare", "place", "durability")),
         *(f"sections:{section}" for section in sections),
+        *(f"layouts:{key}" for key in _LAYOUTS),
         *(f"{section}:{kind}" for section in ("load", "faults", "operations") for kind in kinds(section)),
     ]
 
@@ -180,7 +188,10 @@ def cases(draw: st.DrawFn, *, quick: bool = False) -> Case:
     _add_sections(values, scenario, wanted, load_kinds, is_batched)
     _add_references(values, scenario)
     scenario["load"] = [values.required(kinds("load")[load["kind"]], ("load", 0), load) for load in loads]
-    scenario["faults"] = [_fault(values, kind) for kind in _several(values, "faults", (0, 0, 1, 1, 2, 3))]
+    fault_kinds = _several(values, "faults", (0, 0, 1, 1, 2, 3))
+    if values.references["zone"] and values.chance(40):
+        fault_kinds.append(values.pick(("zone-loss", "zone-partition")))
+    scenario["faults"] = [_fault(values, kind) for kind in fault_kinds]
     if command == "durability":
         target = {"role": "pangu.chunkserver", "mode": "all"}
         scenario["faults"].insert(0, {"kind": "disk-fail", "rate": values.pick(("4%/year", "2/year")), "target": target})
@@ -261,12 +272,40 @@ def _cluster(values: Values) -> Node:
         "disks": values.pick((1, 2, 3)),
         "disk": values.pick(("ssd-1tb", "hdd-2tb")),
     }
-    cluster: Node = {"racks": racks, "machines_per_rack": per_rack, "machine": machine, "clients": {"machines": 2}}
+    cluster: Node = {"machine": machine, "clients": {"machines": 2}}
+    if values.chance(20):
+        return cluster | {"machine_list": values.pick(_MACHINE_LISTS)}
+    cluster |= {"racks": racks, "machines_per_rack": per_rack}
+    if values.chance(25):
+        cluster["zones"] = {"count": min(racks, values.pick((3, 3, 2, 4, 1)))}
     if values.chance(25):
         share = {"per_rack": 1} if per_rack > 1 and values.chance(50) else {"racks": 1}
         other = {"cores": values.pick((4, 32)), "disks": values.pick((1, 4)), "disk": values.pick(("hdd-4tb", "ssd-1tb"))}
         cluster["machines"] = [{"name": "old", **share, "machine": other}, {"name": "new"}]
     return cluster
+
+
+def _names(cluster: Node) -> tuple[list[str], list[str], list[str]]:
+    """The names of a cluster's zones, racks and servers."""
+    if "machine_list" in cluster:
+        rows = list(csv.DictReader((DATA / cluster["machine_list"]).read_text(encoding="utf-8").splitlines()))
+        zones, racks = (list(dict.fromkeys(row[key] for row in rows if key in row)) for key in ("zone", "rack"))
+        return zones, racks, [f"{row['rack']}/{row['name']}" for row in rows]
+    zones = [f"z{zone}" for zone in range(cluster.get("zones", {}).get("count", 0))]
+    racks = [f"r{rack}" for rack in range(cluster["racks"])]
+    return zones, racks, [f"{rack}/m{number}" for rack in racks for number in range(cluster["machines_per_rack"])]
+
+
+def _spread(values: Values, pangu: Node, cluster: Node) -> Node:
+    """A spread rule that the cluster can mostly keep: the tightest limit of each level, or a looser one."""
+    code = pangu.get("redundancy", "replicas-3")
+    width = sum(map(int, code.split("-")[1:]))
+    levels = zip(("zone", "rack", "machine"), _names(cluster), strict=True)
+    return {
+        level: -(-width // len(names)) + values.pick((0, 0, 1))
+        for level, names in levels
+        if names and not (level == "machine" and code.startswith("replicas")) and values.chance(70)
+    }
 
 
 def _load(values: Values, kind: str, index: int) -> Node:
@@ -305,8 +344,12 @@ def _add_sections(values: Values, scenario: Node, wanted: list[str], load_kinds:
         size = values.pick(("20GB", "1GB", "200GB") if is_batched else ("256MiB", "32MiB", "1GiB"))
         scenario["pangu"] |= {"dataset": {"bytes": size, "file_size": "1GiB" if is_batched else "32MiB"}}
         scenario["pangu"] |= {"model": "batched"} if is_batched else {"heartbeat": {"every": "1s", "timeout": "4s"}}
-        if values.chance(25):
-            scenario["pangu"]["redundancy"] = values.pick(_CODES[: 8 if scenario["cluster"]["racks"] == 7 else 4])
+        has_rule = values.chance(35)
+        if values.chance(50 if has_rule else 25):
+            is_wide = has_rule or scenario["cluster"].get("racks") == 7
+            scenario["pangu"]["redundancy"] = values.pick(_CODES[: 8 if is_wide else 4])
+        if has_rule:
+            scenario["pangu"]["spread"] = _spread(values, scenario["pangu"], scenario["cluster"])
     if "rds-oltp" in load_kinds:
         dataset = {"kind": "tpcc", "warehouses": 1}
         scenario["rds"]["databases"].append({"name": "orders", "cores": 1, "memory": "256MiB", "dataset": dataset})
@@ -322,9 +365,7 @@ def _add_sections(values: Values, scenario: Node, wanted: list[str], load_kinds:
 
 
 def _add_references(values: Values, scenario: Node) -> None:
-    cluster = scenario["cluster"]
-    racks = [f"r{rack}" for rack in range(cluster["racks"])]
-    machines = [f"{rack}/m{number}" for rack in racks for number in range(cluster["machines_per_rack"])]
+    zones, racks, machines = _names(scenario["cluster"])
     present = [subsystem for name, subsystem in _SUBSYSTEMS.items() if name in scenario]
     is_batched = scenario.get("pangu", {}).get("model") == "batched"
     roles = [role for subsystem in present for role in subsystem.roles]
@@ -337,6 +378,7 @@ def _add_references(values: Values, scenario: Node) -> None:
         **dict.fromkeys(("version", "compatible_with"), ("1.0", "1.1")),
         "leader": [] if is_batched else leaders,
         "rack": racks,
+        "zone": zones,
         "database": ("bank",),
         "application": ("app",),
         "pages.*": ("home",),
@@ -358,15 +400,17 @@ def _target(values: Values, unit: str) -> Node:
     machine, rack, mode = values.pick(references["machine"]), values.pick(references["rack"]), values.pick(("one", "all"))
     role = {"role": values.pick(references["role"]), "mode": values.pick(("one", "one", "all"))}
     leader = {"leader": values.pick(references["leader"])} if references["leader"] else role
-    several = {"rack": rack, "mode": mode}
+    zone = {"zone": values.pick(references["zone"] or ("z0",))}
+    several = (zone if references["zone"] and values.chance(40) else {"rack": rack}) | {"mode": mode}
     targets = {
+        "zone": (zone, {"zone": "*", "mode": mode}),
         "role": (role, leader),
         "rack": ({"rack": rack}, {"power_domain": "*", "mode": mode}),
         "switch": ({"switch": f"{rack}/switch"},),
         "link": ({"link": f"{machine}/nic"}, {"link": f"{rack}/uplink"}, {"link": "*", "mode": mode}),
         "disk": ({"disk": f"{machine}/d0"}, several, role),
     }
-    share = {"machine": "r*", "mode": "percent", "value": values.pick((30, 1, 100))}
+    share = {"machine": "[!c]*", "mode": "percent", "value": values.pick((30, 1, 100))}
     return values.pick(targets.get(unit, ({"machine": machine}, several, role, leader, share)))
 
 
@@ -385,7 +429,7 @@ def _fault(values: Values, kind: str) -> Node:
     elif kind == "operator-rolling-restart":
         fault["target"] = {"role": values.pick(values.references["role"]), "mode": "all"}
     else:
-        fault["target"] = _target(values, _FAULTS[kind].unit)
+        fault["target"] = _target(values, "zone" if kind.startswith("zone-") else _FAULTS[kind].unit)
     for key in ("duration", "restart_after", "replace_after"):
         if key in properties and (trigger != "at" or values.chance(70)):
             fault[key] = values.time(0.1, 0.01, 0.4)
@@ -394,9 +438,11 @@ def _fault(values: Values, kind: str) -> Node:
 
 
 def _operation(values: Values, kind: str) -> Node:
-    # The first machines of the first three racks usually run the masters, which must stay.
-    masters = ("r0/m0", "r1/m0", "r2/m0")
-    machines = [name for name in values.references["machine"] if name not in masters] or values.references["machine"]
+    # The first machines of the first three racks, or with zones of any rack, usually run the masters, which must stay.
+    references = values.references
+    racks = references["rack"][: None if references["zone"] else 3]
+    masters = [next(name for name in references["machine"] if name.startswith(f"{rack}/")) for rack in racks]
+    machines = [name for name in references["machine"] if name not in masters] or references["machine"]
     given_keys = {"at": values.time(0.2, 0, 0.5), "target": {"machine": values.pick(machines)}}
     return values.required(kinds("operations")[kind], ("operations", 0), given_keys)
 
