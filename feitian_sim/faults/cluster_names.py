@@ -7,7 +7,8 @@ rejected when the scenario is read. The names equal those of the hardware's part
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
 from functools import lru_cache
 
 from feitian_sim.hardware.config import ClusterConfig
@@ -33,6 +34,17 @@ class Places:
     power_domain_of: Mapping[str, str]
     #: The machines that run each role, as keys of a dict: ordered, and quick to look up.
     roles: Mapping[str, Mapping[str, None]]
+    zones: tuple[str, ...] = ()
+    #: Of each rack of servers and each machine; empty without zones.
+    zone_of: Mapping[str, str] = field(default_factory=dict)
+    #: The machines that have a name of their own in the machine list.
+    own_names: frozenset[str] = frozenset()
+
+    def is_called(self, name: str, pattern: str) -> bool:
+        """Whether ``pattern`` matches a part's name. The rack may be left out before a machine's own name: ``h1/d0``."""
+        if fnmatchcase(name, pattern):
+            return True
+        return "/".join(name.split("/")[:2]) in self.own_names and fnmatchcase(name.partition("/")[2], pattern)
 
     def runs(self, machine: str, role: str) -> bool:
         """Whether ``machine`` runs ``role``."""
@@ -65,13 +77,17 @@ def process_name(role: str, machine: str) -> str:
 
 def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places:
     """Return the names of all parts of ``cluster``; ``roles`` maps a role to the machines that run it."""
-    racks = tuple(f"r{rack}" for rack in range(cluster.racks))
+    racks, zones = cluster.rack_names, cluster.zone_names
     kinds = dict(cluster.inventory.named())
     servers = tuple(kinds)
     clients = tuple(f"{CLIENT_RACK}/m{number}" for number in range(cluster.client_config.machines))
     machines = servers + clients
     switches, links = _network_names(cluster, machines)
-    domain_size = cluster.power.racks_per_domain
+    zone_of: dict[str, str] = {}
+    if zones:
+        zone_of = {rack: zones[zone] for rack, zone in zip(racks, cluster.rack_zones, strict=True)}
+        zone_of |= {server: zone_of[rack_of(server)] for server in servers}
+        zone_of |= {client: zones[cluster.client_zone(number)] for number, client in enumerate(clients)}
     return Places(
         racks=(*racks, CLIENT_RACK),
         power_domains=tuple(f"p{domain}" for domain in range(cluster.power_domain_count)),
@@ -80,7 +96,10 @@ def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places
         kind_of={name: kind.name for name, kind in kinds.items() if kind.name},
         switches=switches,
         links=links,
-        power_domain_of={rack: f"p{number // domain_size}" for number, rack in enumerate(racks)},
+        power_domain_of={rack: f"p{domain}" for rack, domain in zip(racks, cluster.rack_power_domains, strict=True)},
+        zones=zones,
+        zone_of=zone_of,
+        own_names=cluster.own_names,
         roles={role: dict.fromkeys(names) for role, names in roles.items()},
     )
 
@@ -93,15 +112,14 @@ class _PlannedMachine:
     index: int
     rack: int
     rack_name: str
+    zone: int = 0
     up: bool = True
 
 
 @lru_cache(maxsize=8)
 def _network_names(cluster: ClusterConfig, machines: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """The names of switches and links, from the topology itself."""
-    stands = []
-    for index, name in enumerate(machines):
-        rack = rack_of(name)
-        stands.append(_PlannedMachine(name, index, cluster.racks if rack == CLIENT_RACK else int(rack[1:]), rack))
+    racks = {rack: index for index, rack in enumerate((*cluster.rack_names, CLIENT_RACK))}
+    stands = [_PlannedMachine(name, index, racks[rack_of(name)], rack_of(name)) for index, name in enumerate(machines)]
     topology = Topology(cluster, stands, Links())
     return tuple(topology.switches), tuple(topology.pairs)

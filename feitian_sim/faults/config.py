@@ -37,6 +37,7 @@ FaultConfig = Annotated[
     | processes.MemoryLeak
     | processes.ProcessRestartStorm
     | power.RackPowerLoss
+    | power.ZoneLoss
     | power.RackPdu
     | power.ClusterBrownout
     | operators.OperatorRollingRestart
@@ -46,6 +47,7 @@ FaultConfig = Annotated[
     | messages.NetworkDelay
     | networks.NetworkBandwidth
     | partitions.NetworkPartition
+    | partitions.ZonePartition
     | messages.NetworkDuplicate
     | messages.NetworkReorder
     | messages.NetworkCorrupt

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from feitian_sim.faults.timing import Streams
 
 #: The kind of part that a fault targets.
-Unit = Literal["machine", "disk", "rack", "switch", "link", "role", "groups"]
+Unit = Literal["machine", "disk", "rack", "zone", "switch", "link", "role", "groups"]
 
 _TRIGGERS = ("at", "every", "rate", "distribution", "trace")
 _HARDLY_SURVIVED = 1 - 1e-9
@@ -58,15 +58,18 @@ class Target(StrictModel):
 
     role: str | None = Field(default=None, description="Those that run this role: pangu.master, pangu.chunkserver.")
     leader: str | None = Field(default=None, description="The leader of this role when the fault is injected.")
+    zone: Names | None = Field(default=None, description="In these zones: z0, or as cluster.machine_list names them.")
     rack: Names | None = Field(default=None, description="In these racks: r3, or [r3, r4].")
     power_domain: Names | None = Field(default=None, description="In these power domains: p0.")
-    machine: Names | None = Field(default=None, description="These machines: r3/m12, or r3/*.")
+    machine: Names | None = Field(
+        default=None, description="These machines: r3/m12, r3/*, or a name from cluster.machine_list."
+    )
     machine_kind: Names | None = Field(
         default=None, description="Machines of these kinds, as cluster.machines names them."
     )
     disk: Names | None = Field(default=None, description="These disks: r3/m12/d0, or */d0.")
     switch: Names | None = Field(default=None, description="These switches: r3/switch.")
-    link: Names | None = Field(default=None, description="These links: r3/m12/nic, r3/uplink.")
+    link: Names | None = Field(default=None, description="These links: r3/m12/nic, r3/uplink, z0/uplink.")
     mode: Literal["one", "all", "fixed", "percent"] | None = Field(
         default=None, description="How many of several matches are hit; required when there are several."
     )

@@ -34,7 +34,7 @@ class NetworkPartition(Fault):
     )
     groups: tuple[Names, ...] | None = Field(
         default=None,
-        description="Explicit groups of machines or racks: [[r0, r1/m3], [r2]]. Machines in no group form the last side.",
+        description="Explicit groups of machines, racks or zones: [[r0, r1/m3], [r2]]. Machines in no group form the last side.",
     )
     direction: Literal["both", "out", "in"] = Field(
         default="both",
@@ -130,6 +130,31 @@ class NetworkPartition(Fault):
         return partial(network.heal, token)
 
 
+class ZonePartition(Fault):
+    """A zone, with its client machines, is cut off from all other zones; traffic within it is unaffected."""
+
+    unit: ClassVar[Unit] = "zone"
+    kind: Literal["zone-partition"]
+    target: Target = Field(description="Which zones: zone. Each is cut off by itself.")
+    direction: Literal["both", "out", "in"] = Field(
+        default="both",
+        description="What is lost between the zone and the others: both (default), only what it sends (out), or only "
+        "what it is sent (in).",
+    )
+    duration: DurationDistribution | None = Field(default=None, description=FOREVER)
+
+    def problems(self, where: Places) -> list[str]:
+        """Return an error if there is no other zone."""
+        return ["the only zone cannot be cut off from others: write more cluster.zones"] if len(where.zones) == 1 else []
+
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+        """Partition the network, and heal it when the fault ends."""
+        sides = [[context.datacenter.machine(name) for name in side] for side in _sides_of(target, context.places())]
+        network = context.datacenter.network
+        token = network.partition(sides[::-1] if self.direction == "in" else sides, one_way=self.direction != "both")
+        return partial(network.heal, token)
+
+
 def _group_problems(groups: tuple[tuple[str, ...], ...], where: Places) -> list[str]:
     problems: list[str] = []
     seen: dict[str, int] = {}
@@ -137,7 +162,7 @@ def _group_problems(groups: tuple[tuple[str, ...], ...], where: Places) -> list[
         for name in group:
             members = members_of(name, where)
             if not members:
-                problems.append(unknown("rack or machine", name, where.racks + where.machines))
+                problems.append(unknown("rack or machine", name, where.racks + where.zones + where.machines))
             for machine in members:
                 if seen.setdefault(machine, number) != number:
                     problems.append(f"{machine} is in two groups: a machine can be on one side only")

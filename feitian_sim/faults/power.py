@@ -1,4 +1,4 @@
-"""Power faults: a whole rack, a power strip (PDU) in a rack, and a cluster-wide brownout."""
+"""Power faults: a whole zone or rack, a power strip (PDU) in a rack, and a cluster-wide brownout."""
 
 from __future__ import annotations
 
@@ -18,15 +18,16 @@ from feitian_sim.kernel import Duration, DurationDistribution, Ratio, Stream, wr
 
 
 class RackPowerLoss(Fault):
-    """All machines of a rack (or of all racks of a power domain), and its switch, lose power at once."""
+    """All machines of a rack (or of all racks of a power domain or zone), and its switch, lose power at once."""
 
     unit: ClassVar[Unit] = "rack"
     loses_replicas: ClassVar[bool] = True
     kind: Literal["rack-power-loss"]
-    target: Target = Field(description="Which racks: rack or power_domain.")
+    target: Target = Field(description="Which racks: rack, power_domain or zone.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
-    by: Literal["rack", "power-domain"] = Field(
-        default="rack", description="What the target's mode draws: single racks, or whole power domains. Default rack."
+    by: Literal["rack", "power-domain", "zone"] = Field(
+        default="rack",
+        description="What the target's mode draws: single racks, whole power domains, or whole zones. Default rack.",
     )
     machine_loss_probability: Ratio = Field(
         default=0.0,
@@ -41,16 +42,17 @@ class RackPowerLoss(Fault):
 
     @model_validator(mode="after")
     def _domains_fail_whole(self) -> RackPowerLoss:
-        if self.by == "power-domain" and self.trigger in ("rate", "distribution") and not self.together:
-            raise ValueError(f"by: power-domain with {self.trigger} needs together: true, or each rack would fail alone")
+        if self.by != "rack" and self.trigger in ("rate", "distribution") and not self.together:
+            raise ValueError(f"by: {self.by} with {self.trigger} needs together: true, or each rack would fail alone")
         return self
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """Return the racks that lose power, selected individually or by whole power domains."""
+        """Return the racks that lose power, selected individually or by whole power domains or zones."""
         if self.by == "rack":
             return super().injection_targets(names, where, stream)
-        domains = select(self.target, tuple(dict.fromkeys(where.power_domain_of[rack] for rack in names)), stream)
-        return tuple(rack for rack in names if where.power_domain_of[rack] in domains)
+        domain_of = where.zone_of if self.by == "zone" else where.power_domain_of
+        domains = select(self.target, tuple(dict.fromkeys(domain_of[rack] for rack in names)), stream)
+        return tuple(rack for rack in names if domain_of[rack] in domains)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Cut the power. When it returns, machines that crashed for another reason stay down."""
@@ -73,13 +75,24 @@ class RackPowerLoss(Fault):
         return end
 
 
+class ZoneLoss(RackPowerLoss):
+    """All racks of a zone lose power at once.
+
+    The zone's client machines represent users, who do not go away: they keep running and use the other zones.
+    """
+
+    kind: Literal["zone-loss"]  # type: ignore[assignment]
+    target: Target = Field(description="Which zones: zone.")
+    by: Literal["zone"] = Field(default="zone", description="What the target's mode draws: whole zones. Default zone.")
+
+
 class RackPdu(Fault):
     """A power strip (PDU) fails: a random subset of a rack's machines loses power; the others keep running."""
 
     unit: ClassVar[Unit] = "rack"
     loses_replicas: ClassVar[bool] = True
     kind: Literal["rack-pdu"]
-    target: Target = Field(description="Which racks: rack or power_domain.")
+    target: Target = Field(description="Which racks: rack, power_domain or zone.")
     share: float = Field(
         default=0.5,
         gt=0,

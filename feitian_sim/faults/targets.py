@@ -22,15 +22,16 @@ if TYPE_CHECKING:
 
 #: The conditions that make sense for each unit.
 _KEYS: Mapping[Unit, tuple[str, ...]] = {
-    "machine": ("role", "leader", "rack", "power_domain", "machine", "machine_kind"),
-    "disk": ("role", "leader", "rack", "power_domain", "machine", "machine_kind", "disk"),
-    "rack": ("rack", "power_domain"),
-    "switch": ("switch", "rack"),
-    "link": ("link", "role", "leader", "rack", "machine", "machine_kind"),
-    "role": ("role", "leader", "rack", "power_domain", "machine", "machine_kind"),
-    "groups": ("role", "leader", "rack", "power_domain", "machine", "machine_kind"),
+    "machine": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind"),
+    "disk": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind", "disk"),
+    "rack": ("rack", "power_domain", "zone"),
+    "zone": ("zone",),
+    "switch": ("switch", "rack", "zone"),
+    "link": ("link", "role", "leader", "zone", "rack", "machine", "machine_kind"),
+    "role": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind"),
+    "groups": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind"),
 }
-_ALL_KEYS = ("role", "leader", "rack", "power_domain", "machine", "machine_kind", "disk", "switch", "link")
+_ALL_KEYS = ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind", "disk", "switch", "link")
 _LISTED = 8
 
 
@@ -54,21 +55,31 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
         no_disks = fault.unit == "disk" and not where.disks
         return ["the machines of this cluster have no disks: set cluster.machine.disks"] if no_disks else []
     problems = _key_problems(fault, target) or _name_problems(target, where)
-    return problems or _count_problems(fault, target, candidates(target, fault.unit, where))
+    unit = _drawn_unit(fault)
+    return problems or _count_problems(fault, target, candidates(target, unit, where))
+
+
+def _drawn_unit(fault: Fault) -> Unit:
+    """Return the unit that the target's keys and mode refer to."""
+    return "zone" if getattr(fault, "by", None) == "zone" else fault.unit
 
 
 def candidates(target: Target, unit: Unit, where: Places, leader: str | None = None) -> tuple[str, ...]:
     """Return the names that match all conditions of ``target``; ``leader`` is the leader's machine, if known."""
     if unit == "rack":
         # The rack of the clients stands for many places and is in no power domain.
-        return tuple(rack for rack in where.power_domain_of if _rack_fits(target, rack, where))
+        return tuple(
+            rack for rack in where.power_domain_of if _rack_fits(target, rack, where) and _in_zone(target, rack, where)
+        )
+    if unit == "zone":
+        return tuple(zone for zone in where.zones if _any(target.zone, zone))
     if unit == "switch":
-        return tuple(name for name in where.switches if _switch_fits(target, name))
+        return tuple(name for name in where.switches if _switch_fits(target, name, where))
     if unit == "link":
         return _links(target, where, leader)
     machines = dict.fromkeys(name for name in where.machines if _machine_fits(target, name, where, leader))
     if unit == "disk":
-        return tuple(disk for disk in where.disks if machine_of(disk) in machines and _any(target.disk, disk))
+        return tuple(disk for disk in where.disks if machine_of(disk) in machines and _called(target.disk, disk, where))
     return tuple(machines)
 
 
@@ -97,6 +108,14 @@ def _any(patterns: tuple[str, ...] | None, name: str) -> bool:
     return patterns is None or any(fnmatchcase(name, pattern) for pattern in patterns)
 
 
+def _called(patterns: tuple[str, ...] | None, name: str, where: Places) -> bool:
+    return patterns is None or any(where.is_called(name, pattern) for pattern in patterns)
+
+
+def _in_zone(target: Target, name: str, where: Places) -> bool:
+    return target.zone is None or (name in where.zone_of and _any(target.zone, where.zone_of[name]))
+
+
 def _rack_fits(target: Target, rack: str, where: Places) -> bool:
     domain = where.power_domain_of.get(rack)
     if target.power_domain is not None and (domain is None or not _any(target.power_domain, domain)):
@@ -111,7 +130,9 @@ def _machine_fits(target: Target, machine: str, where: Places, leader: str | Non
         return False
     if target.machine_kind is not None and not _any(target.machine_kind, where.kind_of.get(machine, "")):
         return False
-    return _rack_fits(target, rack_of(machine), where) and _any(target.machine, machine)
+    if not _in_zone(target, machine, where):
+        return False
+    return _rack_fits(target, rack_of(machine), where) and _called(target.machine, machine, where)
 
 
 def _holds_lease(machine: str, role: str, where: Places, leader: str | None) -> bool:
@@ -119,15 +140,19 @@ def _holds_lease(machine: str, role: str, where: Places, leader: str | None) -> 
     return machine == (where.first_of(role) if leader is None else leader)
 
 
-def _switch_fits(target: Target, switch: str) -> bool:
-    return _any(target.switch, switch) and _any(target.rack, rack_of(switch))
+def _switch_fits(target: Target, switch: str, where: Places) -> bool:
+    return _any(target.switch, switch) and _any(target.rack, rack_of(switch)) and _in_zone(target, rack_of(switch), where)
 
 
 def _links(target: Target, where: Places, leader: str | None) -> tuple[str, ...]:
     if target.link is not None:
-        return tuple(name for name in where.links if _any(target.link, name))
+        return tuple(name for name in where.links if _called(target.link, name, where))
     if all(getattr(target, key) is None for key in ("machine", "machine_kind", "role", "leader")):
-        return tuple(name for name in where.links if name.endswith("/uplink") and _any(target.rack, rack_of(name)))
+        if target.rack is None:
+            return tuple(f"{zone}/uplink" for zone in candidates(target, "zone", where))
+        return tuple(
+            f"{rack}/uplink" for rack in where.racks if _any(target.rack, rack) and _in_zone(target, rack, where)
+        )
     machines = (name for name in where.machines if _machine_fits(target, name, where, leader))
     return tuple(f"{machine}/nic" for machine in machines)
 
@@ -136,13 +161,17 @@ def _links(target: Target, where: Places, leader: str | None) -> tuple[str, ...]
 
 
 def _key_problems(fault: Fault, target: Target) -> list[str]:
-    allowed = _KEYS[fault.unit]
+    allowed = _KEYS[_drawn_unit(fault)]
     given = [key for key in _ALL_KEYS if getattr(target, key) is not None]
     kind = getattr(fault, "kind", type(fault).__name__)
     wrong = [f"target.{key} does not go with {kind}: say {' or '.join(allowed)}" for key in given if key not in allowed]
     if wrong:
         return wrong
-    return [] if given else [f"target names nothing: say {', '.join(allowed[:-1])} or {allowed[-1]}"]
+    return (
+        []
+        if given
+        else [f"target names nothing: say {' or '.join(filter(None, (', '.join(allowed[:-1]), allowed[-1])))}"]
+    )
 
 
 def _name_problems(target: Target, where: Places) -> list[str]:
@@ -152,6 +181,7 @@ def _name_problems(target: Target, where: Places) -> list[str]:
         if role is not None and role not in where.roles:
             problems.append(unknown("role", role, tuple(where.roles)))
     known = (
+        ("zone", target.zone, where.zones),
         ("rack", target.rack, where.racks),
         ("power_domain", target.power_domain, where.power_domains),
         ("machine", target.machine, where.machines),
@@ -162,7 +192,7 @@ def _name_problems(target: Target, where: Places) -> list[str]:
     )
     for key, patterns, names in known:
         for pattern in patterns or ():
-            if not any(fnmatchcase(name, pattern) for name in names):
+            if not any(where.is_called(name, pattern) for name in names):
                 problems.append(unknown(key, pattern, names))
     return problems
 
@@ -183,7 +213,7 @@ def _listed(names: Sequence[str]) -> str:
 
 
 def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> list[str]:
-    unit = {"role": "process", "groups": "machine"}.get(fault.unit, fault.unit)
+    unit = {"role": "process", "groups": "machine"}.get(fault.unit, _drawn_unit(fault))
     if not names:
         return [f"target matches no {unit}: its conditions hold together nowhere"]
     if fault.unit == "groups":
@@ -197,7 +227,9 @@ def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> lis
 
 
 def members_of(name: str, where: Places) -> tuple[str, ...]:
-    """Return the machines that match ``name``, which is a rack, a machine or a pattern."""
+    """Return the machines that match ``name``, which is a zone, a rack, a machine or a pattern."""
+    if name in where.zones:
+        return tuple(machine for machine in where.machines if where.zone_of[machine] == name)
     return tuple(
-        machine for machine in where.machines if fnmatchcase(machine, name) or fnmatchcase(rack_of(machine), name)
+        machine for machine in where.machines if where.is_called(machine, name) or fnmatchcase(rack_of(machine), name)
     )

@@ -238,13 +238,13 @@ def _named(good: Sequence[Row], _unit: Unit, _cluster: ClusterConfig) -> list[st
 
 def _folded(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | None]:
     seen = _FirstSeen()
-    disks = _disk_counts(cluster)
+    there = _servers(cluster)
     names: list[str | None] = []
     for row in good:
         lap, rack = divmod(seen.number(row.rack), cluster.racks)
-        lap, machine = divmod(seen.number(row.rack, row.machine) + lap, len(disks[rack]))
-        _, disk = divmod(seen.number(row.rack, row.machine, row.disk) + lap, max(1, disks[rack][machine]))
-        names.append(_name(unit, rack, machine, disk))
+        lap, machine = divmod(seen.number(row.rack, row.machine) + lap, len(there[rack]))
+        _, disk = divmod(seen.number(row.rack, row.machine, row.disk) + lap, max(1, there[rack][machine][1]))
+        names.append(_name(unit, there[rack][machine][0], disk))
     return names
 
 
@@ -252,20 +252,21 @@ def _cut(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | 
     racks = _ranks(row.rack for row in good)
     machines = _ranks(row.machine for row in good)
     disks = _ranks(row.disk for row in good)
-    there = _disk_counts(cluster)
+    there = _servers(cluster)
     names: list[str | None] = []
     for row in good:
         rack, machine, disk = racks[row.rack], machines[row.machine], disks[row.disk]
         inside = rack < cluster.racks and machine < len(there[rack])
         if unit == "disk":
-            inside = inside and disk < there[rack][machine]
-        names.append(_name(unit, rack, machine, disk) if inside else None)
+            inside = inside and disk < there[rack][machine][1]
+        names.append(_name(unit, there[rack][machine][0], disk) if inside else None)
     return names
 
 
-def _disk_counts(cluster: ClusterConfig) -> list[list[int]]:
-    """Return the number of disks in each machine, grouped by rack."""
-    return [[kind.machine.disk_count for kind in kinds] for kinds in cluster.inventory.by_rack()]
+def _servers(cluster: ClusterConfig) -> list[list[tuple[str, int]]]:
+    """Return the name and the number of disks of each server, grouped by rack."""
+    names = (name for name, _ in cluster.inventory.named())
+    return [[(next(names), kind.machine.disk_count) for kind in kinds] for kinds in cluster.inventory.by_rack()]
 
 
 def _ranks(keys: Iterable[Key]) -> dict[Key, int]:
@@ -277,6 +278,5 @@ def _numbers_by_value(key: Key) -> tuple[tuple[int, int, str], ...]:
     return tuple((0, int(part), part) if part.isdecimal() else (1, 0, part) for part in key)
 
 
-def _name(unit: Unit, rack: int, machine: int, disk: int) -> str:
-    name = f"r{rack}/m{machine}"
-    return f"{name}/d{disk}" if unit == "disk" else name
+def _name(unit: Unit, machine: str, disk: int) -> str:
+    return f"{machine}/d{disk}" if unit == "disk" else machine

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from itertools import groupby
 from typing import Annotated, Any, Self
 
 from pydantic import Field, PrivateAttr, ValidationInfo, field_validator, model_validator
+from pydantic_core import PydanticKnownError
 
 from feitian_sim.hardware.disk_models import DISKS, DiskConfig, DiskGroup, known_disk
 from feitian_sim.hardware.inventory import Inventory, Kind, ListedMachines, inventory_of, problem_of_kinds
@@ -30,6 +32,11 @@ __all__ = [
 
 _SERVERS_PER_CLIENT = 10
 _FEWEST_CLIENTS = 4
+#: Marks a required key that is missing.
+_MISSING = object()
+FAT_TREE_WITH_ZONES = (
+    "a fat tree is the network of one site, and this cluster has zones: write cluster.network.kind: tree"
+)
 
 
 class MachineConfig(StrictModel):
@@ -153,12 +160,13 @@ class MachineKind(StrictModel):
 
 
 class MachineList(StrictModel):
-    """A list of machines in a file: each row is a machine; they fill the racks in the order of the file."""
+    """A list of machines in a file: each row is a machine; without a rack column they fill the racks in order."""
 
     file: str = Field(
         description="CSV file with a header (.gz too): the node lists of Alibaba's GPU clusters as they are published "
         "(sn, cpu_milli, memory_mib, gpu, model; or cpu_num, gpu_capacity_num, gpu_model), or columns called as the keys "
-        "of cluster.machine, and kind. What it does not say is as in cluster.machine. It is searched beside the "
+        "of cluster.machine, and name, zone, rack, kind, disk_capacity and fill (used share of the disks). What it does "
+        "not say is as in cluster.machine. It is searched beside the "
         "scenario, then in --data DIR, $FEITIAN_DATA, ../shared/data. Source: set by the experiment.",
         examples=["alibaba_openb2023/openb_nodes.csv"],
     )
@@ -176,7 +184,7 @@ class PowerConfig(StrictModel):
     racks_per_domain: int = Field(
         default=1,
         ge=1,
-        description="Neighbouring racks on one power feed (count); default 1. Source: the smallest domain, a "
+        description="Neighbouring racks of a zone on one power feed (count); default 1. Source: the smallest domain, a "
         "rack's own distribution unit; a row on one feed has 10 or more (Dean, LADIS 2009: 500-1000 machines).",
     )
 
@@ -248,9 +256,19 @@ class CostConfig(StrictModel):
 class ClusterConfig(StrictModel):
     """Hardware of the cluster: racks of machines, of one kind or of several, a network and power domains."""
 
-    racks: int = Field(ge=1, description="Racks (count); no default. Source: set by the experiment.")
+    # Both are 0 where they are left out, until the machine list is installed.
+    racks: int = Field(
+        default_factory=int,
+        validate_default=False,
+        ge=1,
+        description="Racks (count); no default, but machine_list may give them. Source: set by the experiment.",
+    )
     machines_per_rack: int = Field(
-        ge=1, description="Machines in each rack, at most (count); no default. Source: set by the experiment."
+        default_factory=int,
+        validate_default=False,
+        ge=1,
+        description="Machines in each rack, at most (count); no default, but a rack column of machine_list may give "
+        "them. Source: set by the experiment.",
     )
     zones: ZonesConfig | None = Field(
         default=None,
@@ -309,6 +327,27 @@ class ClusterConfig(StrictModel):
     #: The machines of ``machine_list``, once the file was read.
     _listed: ListedMachines | None = PrivateAttr(default=None)
 
+    @model_validator(mode="before")
+    @classmethod
+    def _size_is_required_without_a_list(cls, keys: Any) -> Any:
+        if isinstance(keys, dict) and keys.get("machine_list") is None:
+            return {"racks": _MISSING, "machines_per_rack": _MISSING, **keys}
+        return keys
+
+    @field_validator("racks", "machines_per_rack", mode="before")
+    @classmethod
+    def _is_given(cls, value: Any) -> Any:
+        if value is _MISSING:
+            raise PydanticKnownError("missing")
+        return value
+
+    @field_validator("network", mode="after")
+    @classmethod
+    def _zones_need_a_tree(cls, network: Any, about: ValidationInfo) -> Any:
+        if isinstance(network, FatTreeNetwork) and about.data.get("zones") is not None:
+            raise ValueError(FAT_TREE_WITH_ZONES)
+        return network
+
     @field_validator("zones", mode="before")
     @classmethod
     def _zones_from_count(cls, zones: Any) -> Any:
@@ -345,6 +384,32 @@ class ClusterConfig(StrictModel):
     def install(self, listed: ListedMachines) -> None:
         """Set the machines that were read from ``machine_list``; called once, before any other query."""
         self._listed = listed
+        sizes = [len(filling) for _, filling in self.inventory.racks]
+        # The model is frozen for its users; these keys follow from the list.
+        vars(self).update(racks=len(sizes), machines_per_rack=self.machines_per_rack or max(sizes))
+        if listed.rows[0].zone and self.zones is None:
+            vars(self).update(zones=ZonesConfig())
+
+    @property
+    def own_names(self) -> frozenset[str]:
+        """The full names (``A/h1``) of the servers that the machine list names."""
+        rows = self._listed.rows if self._listed else ()
+        return frozenset(f"{row.rack}/{row.name}" for row in rows if row.name == row.label)
+
+    @property
+    def initial_fill(self) -> tuple[float, ...] | None:
+        """Used over raw bytes of each server, by index; None unless the machine list has a fill. An empty cell is 0."""
+        fills = [row.fill for row in self._listed.rows] if self._listed else []
+        return tuple(fill or 0.0 for fill in fills) if any(fill is not None for fill in fills) else None
+
+    @property
+    def initial_used_bytes(self) -> tuple[int, ...] | None:
+        """Raw bytes in use on each server, by index; None unless the machine list has a fill."""
+        fills = self.initial_fill
+        if fills is None:
+            return None
+        servers = zip(fills, self.inventory.named(), strict=True)
+        return tuple(round(fill * kind.machine.capacity_bytes) for fill, (_, kind) in servers)
 
     @property
     def inventory(self) -> Inventory:
@@ -354,18 +419,31 @@ class ClusterConfig(StrictModel):
     @property
     def zone_names(self) -> tuple[str, ...]:
         """The names of the zones; empty if the cluster has none."""
-        return tuple(f"z{zone}" for zone in range(self.zones.count or 0)) if self.zones else ()
+        if self.zones is None:
+            return ()
+        listed = tuple(dict.fromkeys(zone for _, zone in self.inventory.places if zone))
+        return listed or tuple(f"z{zone}" for zone in range(self.zones.count or 0))
 
     @property
     def rack_names(self) -> tuple[str, ...]:
         """The names of the racks of servers, by index."""
-        return tuple(f"r{rack}" for rack in range(self.racks))
+        return tuple(name for name, _ in self.inventory.places) or tuple(f"r{rack}" for rack in range(self.racks))
 
     @property
     def rack_zones(self) -> tuple[int, ...]:
         """The zone index of each rack of servers; all 0 if the cluster has no zones."""
-        zones = len(self.zone_names)
-        return tuple(rack * zones // self.racks for rack in range(self.racks))
+        zones = self.zone_names
+        listed = tuple(zones.index(zone) for _, zone in self.inventory.places if zone)
+        return listed or tuple(rack * len(zones) // self.racks for rack in range(self.racks))
+
+    @property
+    def rack_power_domains(self) -> tuple[int, ...]:
+        """The power domain index of each rack of servers. No power domain spans zones."""
+        domains: list[int] = []
+        for _, racks in groupby(self.rack_zones):
+            first = domains[-1] + 1 if domains else 0
+            domains += [first + position // self.power.racks_per_domain for position, _ in enumerate(racks)]
+        return tuple(domains)
 
     def client_zone(self, client: int) -> int:
         """The zone index of a client machine, by its position among the clients: they take the zones in turn."""
@@ -403,8 +481,8 @@ class ClusterConfig(StrictModel):
 
     @property
     def power_domain_count(self) -> int:
-        """Number of power domains; the last may have fewer racks."""
-        return -(-self.racks // self.power.racks_per_domain)
+        """Number of power domains; the last of each zone may have fewer racks."""
+        return self.rack_power_domains[-1] + 1
 
     @property
     def capacity_bytes(self) -> int:

@@ -93,7 +93,8 @@ class DataCenter:
         self._listeners: dict[Callable[[Machine | None], object], None] = {}
         #: Racks of servers, by index, without the clients' rack.
         self.racks: tuple[Rack, ...] = tuple(
-            Rack(sim, name, index, index // config.power.racks_per_domain) for index, name in enumerate(config.rack_names)
+            Rack(sim, name, index, domain)
+            for index, (name, domain) in enumerate(zip(config.rack_names, config.rack_power_domains, strict=True))
         )
         self.client_rack = Rack(sim, CLIENT_RACK, config.racks, NO_POWER_DOMAIN)
         #: Servers, by index.
@@ -127,10 +128,11 @@ class DataCenter:
         sim.final_probes.append(self.energy.emit_work)
 
     def _fill(self, rack: Rack, first: int, kinds: Sequence[Kind], zones: Sequence[int]) -> tuple[Machine, ...]:
+        listed = self.config.inventory.names[first : first + len(kinds)]
         rack.machines = tuple(
             Machine(
                 self.sim,
-                f"{rack.name}/m{position}",
+                listed[position] if listed else f"{rack.name}/m{position}",
                 first + position,
                 rack.index,
                 rack.name,
@@ -144,10 +146,8 @@ class DataCenter:
         return rack.machines
 
     def _power_domains(self) -> tuple[PowerDomain, ...]:
-        size = self.config.power.racks_per_domain
         return tuple(
-            PowerDomain(index, self.racks[index * size : (index + 1) * size])
-            for index in range(self.config.power_domain_count)
+            PowerDomain(index, tuple(racks)) for index, racks in groupby(self.racks, lambda rack: rack.power_domain)
         )
 
     # By name

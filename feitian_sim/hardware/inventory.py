@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from functools import lru_cache
+from itertools import groupby
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
@@ -28,16 +29,24 @@ class Kind:
 
 @dataclass(frozen=True, slots=True)
 class ListedMachine:
-    """One row of a machine list: the machine's label, the name of its kind, and its hardware."""
+    """One row of a machine list: the machine's label, the name of its kind, its hardware and its place.
+
+    ``name``, ``rack`` and ``zone`` are empty, and ``fill`` (used over raw bytes) is None, where the row has none.
+    """
 
     label: str
     kind: str
     machine: MachineConfig
+    name: str = ""
+    rack: str = ""
+    zone: str = ""
+    fill: float | None = None
+    line: int = 0
 
 
 @dataclass(frozen=True, slots=True)
 class ListedMachines:
-    """The machines read from a machine-list file, in file order."""
+    """The machines read from a machine-list file, zone by zone and rack by rack; each has its rack."""
 
     rows: tuple[ListedMachine, ...]
 
@@ -61,6 +70,10 @@ class Inventory:
     racks: tuple[tuple[int, Filling], ...]
     #: The name that each server has in the list from which it was read, by its index; empty without a list.
     labels: tuple[str, ...] = ()
+    #: The full name (``A/h1``) of each server of a list, by its index; empty without a list.
+    names: tuple[str, ...] = ()
+    #: The name and the zone (empty if the list has none) of each rack of a list, by its index; empty without a list.
+    places: tuple[tuple[str, str], ...] = ()
 
     @property
     def count(self) -> int:
@@ -87,14 +100,15 @@ class Inventory:
 
     def named(self) -> Iterator[tuple[str, Kind]]:
         """The name and the kind of each server, by index."""
+        names = iter(self.names)
         for rack, kinds in enumerate(self.by_rack()):
             for position, kind in enumerate(kinds):
-                yield f"r{rack}/m{position}", kind
+                yield next(names, None) or f"r{rack}/m{position}", kind
 
 
 def matches(pattern: str, name: str, kind: str) -> bool:
-    """Whether ``pattern`` names this server: by its name, with * and ?, or by its kind."""
-    return fnmatchcase(name, pattern) or kind == pattern
+    """Whether ``pattern`` names this server: by its name, with * and ?, by its name without the rack, or by its kind."""
+    return fnmatchcase(name, pattern) or fnmatchcase(name.partition("/")[2], pattern) or kind == pattern
 
 
 @lru_cache(maxsize=64)
@@ -107,7 +121,7 @@ def inventory_of(
 ) -> Inventory:
     """Build a cluster's inventory from ``listed``, else from ``kinds``, else from copies of ``machine``."""
     if listed is not None:
-        return _from_list(machines_per_rack, listed.rows)
+        return _from_list(listed.rows)
     if not kinds:
         return Inventory((Kind("", machine, racks * machines_per_rack),), ((racks, ((0, machines_per_rack),)),))
     found: list[tuple[int, Filling]] = []
@@ -128,14 +142,19 @@ def inventory_of(
     return Inventory(there, tuple(found))
 
 
-def _from_list(machines_per_rack: int, listed: Sequence[ListedMachine]) -> Inventory:
+def _from_list(listed: Sequence[ListedMachine]) -> Inventory:
     numbers: dict[str, int] = {}
     of = [numbers.setdefault(row.kind, len(numbers)) for row in listed]
     first = {earlier_row.kind: earlier_row.machine for earlier_row in reversed(listed)}
     kinds = tuple(Kind(name, first[name], of.count(number)) for name, number in numbers.items())
-    filled = range(0, len(of), machines_per_rack)
-    racks = tuple((1, tuple((number, 1) for number in of[start : start + machines_per_rack])) for start in filled)
-    return Inventory(kinds, racks, tuple(labelled_row.label for labelled_row in listed))
+    racks = {place: list(rows) for place, rows in groupby(listed, lambda row: (row.rack, row.zone))}
+    return Inventory(
+        kinds,
+        tuple((1, tuple((numbers[row.kind], 1) for row in rows)) for rows in racks.values()),
+        tuple(row.label for row in listed),
+        tuple(f"{row.rack}/{row.name}" for row in listed),
+        tuple(racks),
+    )
 
 
 def problem_of_kinds(kinds: Sequence[MachineKind], racks: int, machines_per_rack: int) -> str:

@@ -8,6 +8,7 @@ so that one solver shares the capacity of all.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import pairwise
 
 import numpy as np
 import numpy.typing as npt
@@ -24,6 +25,8 @@ class Links:
     def __init__(self, hop_ns: Mapping[str, int] | None = None) -> None:
         self._hop_ns = hop_ns or {}
         self._latency_ns: list[int] = []
+        #: Latency between two links that follow each other on a path: out of one zone and into another.
+        self.between_ns: dict[tuple[int, int], int] = {}
         self.names: list[str] = []
         self.classes: list[str] = []
         self.by_name: dict[str, int] = {}
@@ -123,7 +126,8 @@ class Links:
 
     def way_ns(self, path: tuple[int, ...]) -> int:
         """Propagation latency over these links, one after the other, without faults."""
-        return sum(map(self._latency_ns.__getitem__, path))
+        way_ns = sum(map(self._latency_ns.__getitem__, path))
+        return way_ns + sum(self.between_ns.get(hop, 0) for hop in pairwise(path)) if self.between_ns else way_ns
 
     def added_ns(self, path: tuple[int, ...]) -> int:
         """The delay that faults add to these links."""

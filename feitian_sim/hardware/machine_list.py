@@ -1,26 +1,30 @@
 """Reads machine lists: CSV files with one row per machine.
 
-Columns are named after the keys of ``cluster.machine`` (``cores``, ``memory``, ``gpus``, ...), plus optional ``name`` and
-``kind``. Published node lists with other column names are read unchanged (:data:`PUBLISHED`). Values that the file omits
+Columns are named after the keys of ``cluster.machine`` (``cores``, ``memory``, ``gpus``, ...), plus the optional ``name``,
+``zone``, ``rack``, ``kind``, ``fill`` and ``disk_capacity``.
+Published node lists with other column names are read unchanged (:data:`PUBLISHED`). Values that the file omits
 default to ``cluster.machine``.
 """
 
 from __future__ import annotations
 
 import csv
+import re
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import count
 from pathlib import Path
 from types import MappingProxyType
 from typing import Any
 
-from pydantic import ValidationError
+from pydantic import TypeAdapter, ValidationError
 from pydantic_core import ErrorDetails
 
-from feitian_sim.hardware.config import ClusterConfig, MachineConfig
+from feitian_sim.hardware.config import FAT_TREE_WITH_ZONES, ClusterConfig, DiskConfig, FatTreeNetwork, MachineConfig
 from feitian_sim.hardware.inventory import ListedMachine, ListedMachines
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import Ratio, ScenarioError
 from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
-from feitian_sim.kernel.units import format_size
+from feitian_sim.kernel.units import format_size, rounded_size
 from feitian_sim.kernel.value_errors import format_value_error
 
 Cells = Mapping[str, str]
@@ -35,7 +39,7 @@ def _whole(row: Cells, column: str) -> int:
 
 def _openb(row: Cells) -> dict[str, str]:
     return {
-        "name": row["sn"],
+        "label": row["sn"],
         "cores": str(_whole(row, "cpu_milli") // 1000),
         "memory": f"{row['memory_mib']}MiB",
         "gpus": row["gpu"],
@@ -45,7 +49,7 @@ def _openb(row: Cells) -> dict[str, str]:
 
 def _spot(row: Cells) -> dict[str, str]:
     return {
-        "name": row["node_name"],
+        "label": row["node_name"],
         "cores": row["cpu_num"],
         "gpus": row["gpu_capacity_num"],
         "gpu": row["gpu_model"],
@@ -61,9 +65,19 @@ PUBLISHED: Mapping[tuple[str, ...], Callable[[Cells], dict[str, str]]] = Mapping
     }
 )
 #: Columns that are no key of ``cluster.machine``.
-_OWN = ("name", "kind")
+_OWN = ("name", "zone", "rack", "kind", "fill", "disk_capacity")
 #: Number of invalid cells after which checking stops.
 _SHOWN = 5
+_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
+#: The names that other parts have: ``clients/m0``, ``core/switch``, ``A/uplink``, and those of a fat tree.
+_RESERVED = MappingProxyType(
+    {
+        "name": re.compile(r"switch|uplink\d*|shuffle"),
+        "rack": re.compile(r"clients|core\d*|pod\d+-agg\d+"),
+        "zone": re.compile(r"clients|core"),
+    }
+)
+_FILL: TypeAdapter[float] = TypeAdapter(Ratio, config={"defer_build": True})
 
 
 def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[Path]) -> None:
@@ -80,13 +94,90 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
         if requested.take > len(found):
             raise ScenarioError(f"machine_list.take: {path} has {len(found)} machines, not {requested.take}")
         found = [found[place * len(found) // requested.take] for place in range(requested.take)]
-    needed = -(-len(found) // cluster.machines_per_rack)
-    if needed != cluster.racks:
+    has_racks = any(row.rack for row in found)
+    if not has_racks and not cluster.machines_per_rack:
+        raise ScenarioError(f"{path} names no racks: add the column rack, or write cluster.machines_per_rack")
+    racks = _by_rack(found, None if has_racks else cluster.machines_per_rack)
+    rows = [
+        replace(row, rack=rack, name=row.name or f"m{position}")
+        for rack, members in racks.items()
+        for position, row in enumerate(members)
+    ]
+    if wrong := [f"{path}:{line}: {problem}" for line, problem in sorted(_place_problems(rows))]:
+        raise ScenarioError("\n".join(wrong[:_SHOWN]))
+    if cluster.racks not in (0, len(racks)):
         raise ScenarioError(
-            f"{len(found)} machines of {path} fill {needed} racks of {cluster.machines_per_rack}, and there are "
-            f"{cluster.racks}: write racks: {needed}, or machine_list.take for fewer machines"
+            f"{path} names {len(racks)} racks, and cluster.racks is {cluster.racks}: leave cluster.racks out"
+            if has_racks
+            else f"{len(found)} machines of {path} fill {len(racks)} racks of {cluster.machines_per_rack}, and there are "
+            f"{cluster.racks}: write racks: {len(racks)}, or machine_list.take for fewer machines"
         )
-    cluster.install(ListedMachines(tuple(found)))
+    largest = max(racks, key=lambda rack: len(racks[rack]))
+    if 0 < cluster.machines_per_rack < len(racks[largest]):
+        raise ScenarioError(
+            f"rack {largest} of {path} has {len(racks[largest])} machines, and cluster.machines_per_rack is "
+            f"{cluster.machines_per_rack}: leave cluster.machines_per_rack out"
+        )
+    cluster.install(ListedMachines(tuple(rows)))
+
+
+def _by_rack(rows: Sequence[ListedMachine], per_rack: int | None) -> dict[str, list[ListedMachine]]:
+    """Group machines by rack, zone by zone, in the order of first appearance.
+
+    With ``per_rack`` the machines of each zone fill racks of that size. Otherwise a machine without a rack gets its own.
+    """
+    zones: dict[str, list[ListedMachine]] = {}
+    for row in rows:
+        zones.setdefault(row.zone, []).append(row)
+    racks: dict[str, list[ListedMachine]] = {}
+    for members in zones.values():
+        first = len(racks)
+        for position, row in enumerate(members):
+            rack = f"r{first + position // per_rack}" if per_rack else row.rack or row.name or f"line{row.line}"
+            racks.setdefault(rack, []).append(row)
+    return racks
+
+
+def _place_problems(rows: Sequence[ListedMachine]) -> Iterator[tuple[int, str]]:
+    """Yield the line and the problem of each machine whose names are ambiguous or contradict another's."""
+    has_zones = any(row.zone for row in rows)
+    zone_of: dict[str, str] = {}
+    lines: dict[str, int] = {}
+    for row in sorted(rows, key=lambda row: row.line):
+        for column, reserved in _RESERVED.items():
+            if reserved.fullmatch(name := getattr(row, column)):
+                yield row.line, f"column {column}: {name!r} names a part of the network or the clients: choose another"
+        if has_zones and not row.zone:
+            yield row.line, "column zone: is empty, and other machines have a zone: give every machine one, or none"
+        elif (zone := zone_of.setdefault(row.rack, row.zone)) != row.zone:
+            yield row.line, f"rack {row.rack} is in the zones {zone} and {row.zone}: give each rack a name of its own"
+        keys = (f"{row.rack}/{row.name}", *([row.name] if row.name == row.label else []))
+        if (first := min(lines.setdefault(key, row.line) for key in keys)) != row.line:
+            yield row.line, f"the machine of line {first} is called {row.name} too: give each machine a name of its own"
+
+
+def problem_of_zones(cluster: ClusterConfig) -> str:
+    """Explain why ``cluster.zones`` does not fit the racks, once a machine list is installed; empty if it does."""
+    if cluster.zones is None:
+        return ""
+    names, count = cluster.zone_names, cluster.zones.count
+    if not names:
+        return "there are no zones: write count, or add the column zone to cluster.machine_list"
+    if count not in (None, len(names)):
+        return f"cluster.machine_list names {len(names)} zones ({', '.join(names)}), not {count}: leave count out"
+    if len(names) > cluster.racks:
+        return f"{len(names)} zones need as many racks, and there are {cluster.racks}: write more racks or fewer zones"
+    if both := sorted({*names} & {*cluster.rack_names}):
+        return f"a zone and a rack are both called {both[0]}, and so would their uplinks be: rename one of them"
+    if isinstance(cluster.network, FatTreeNetwork):
+        return FAT_TREE_WITH_ZONES
+    seen: list[set[str]] = []
+    for pair in cluster.zones.pairs:
+        ends = {*pair.between}
+        if len(ends & {*names}) < 2 or ends in seen:
+            return f"pairs: [{', '.join(pair.between)}] must be two different zones of {', '.join(names)}, listed once"
+        seen.append(ends)
+    return ""
 
 
 def read_machines(path: Path, common: MachineConfig) -> list[ListedMachine]:
@@ -101,15 +192,15 @@ def read_machines(path: Path, common: MachineConfig) -> list[ListedMachine]:
         try:
             cells = _cells(written)
             row = row_of(cells)
-            label, kind = row.pop("name", ""), row.pop("kind", "")
+            name, rack, zone = (_name(row, column) for column in ("name", "rack", "zone"))
+            label, kind, fill = row.pop("label", name), row.pop("kind", ""), _fill(row.pop("fill", ""))
             reported = tuple((key, cell) for key, cell in row.items() if cell)
             machine = known.get(reported)
             if machine is None:
                 machine = known[reported] = _machine({**defaults, **dict(reported)}, cells)
-            kind = kind or _kind_name(machine)
-            if kinds.setdefault(kind, machine) != machine:
+            if kind and kinds.setdefault(kind, machine) != machine:
                 raise ValueError(f"this machine is not like the others of the kind {kind!r}: name another")
-            found.append(ListedMachine(label, kind, machine))
+            found.append(ListedMachine(label, kind, machine, name, rack, zone, fill, line))
         except ValueError as error:
             wrong += [f"{path}:{line}: {message}" for message in str(error).splitlines()]
         if len(wrong) >= _SHOWN:
@@ -119,7 +210,25 @@ def read_machines(path: Path, common: MachineConfig) -> list[ListedMachine]:
         raise ScenarioError("\n".join(wrong))
     if not found:
         raise ScenarioError(f"{path}: there is no machine in it: a row for each is needed, below the header")
-    return found
+    unnamed = _kind_names([*dict.fromkeys(row.machine for row in found if not row.kind)], kinds)
+    return [row if row.kind else replace(row, kind=unnamed[row.machine]) for row in found]
+
+
+def _name(row: dict[str, str], column: str) -> str:
+    """Remove a name from ``row`` and return it. Raises ValueError if it is invalid."""
+    name = row.pop(column, "")
+    if name and not _NAME.fullmatch(name):
+        raise ValueError(
+            f"column {column}: must start with a letter or digit, followed by letters, digits, . _ or -; found {name!r}"
+        )
+    return name
+
+
+def _fill(cell: str) -> float | None:
+    try:
+        return _FILL.validate_python(cell) if cell else None
+    except ValidationError as error:
+        raise ValueError(f"column fill: {format_value_error(error.errors()[0])}") from None
 
 
 def _rows(path: Path) -> Iterator[tuple[int, dict[str, str], Callable[[Cells], dict[str, str]]]]:
@@ -146,10 +255,23 @@ def _cells(row: Mapping[Any, str | None]) -> dict[str, str]:
 
 def _machine(reported: dict[str, Any], columns: Container[str]) -> MachineConfig:
     """The machine that a row describes. Raises ValueError with a line for each wrong cell."""
+    capacity = reported.pop("disk_capacity", None)
     try:
         machine = MachineConfig.model_validate(reported)
     except ValidationError as error:
         raise ValueError("\n".join(_format(detail, columns) for detail in error.errors())) from None
+    if capacity is not None:
+        if not isinstance(machine.disks, int):
+            raise ValueError(
+                "column disk_capacity: cluster.machine.disks has several kinds of disks: add the column disks"
+            )
+        try:
+            disk = DiskConfig.model_validate(
+                {**machine.disk_groups[0].config.model_dump(mode="json"), "capacity": capacity}
+            )
+        except ValidationError as error:
+            raise ValueError(f"column disk_capacity: {format_value_error(error.errors()[0])}") from None
+        machine = machine.model_copy(update={"disk": disk})
     # Machines without GPUs are of one kind, whatever model they would have.
     return machine if machine.gpus else machine.model_copy(update={"gpus": None, "gpu": None})
 
@@ -160,7 +282,22 @@ def _format(error: ErrorDetails, columns: Container[str]) -> str:
     return place + format_value_error(error)
 
 
-def _kind_name(machine: MachineConfig) -> str:
-    """A name for a kind of machine that the list leaves unnamed: ``96c-384GiB-8xV100M32``."""
-    name = f"{machine.cores}c-{format_size(machine.memory)}"
-    return f"{name}-{machine.gpus}x{machine.gpu or 'gpu'}" if machine.gpus else name
+def _kind_names(machines: Sequence[MachineConfig], named: Mapping[str, MachineConfig]) -> dict[MachineConfig, str]:
+    """Name the kinds of machines that the list leaves unnamed: ``96c-384GiB-8xV100M32``.
+
+    Where that is ambiguous, the disks follow (``24c-96GiB-12x4TB``), and then a number (``24c-96GiB-12x4TB-2``).
+    """
+    plain = [
+        f"{machine.cores}c-{format_size(machine.memory)}"
+        + (f"-{machine.gpus}x{machine.gpu or 'gpu'}" if machine.gpus else "")
+        for machine in machines
+    ]
+    taken = dict(named)
+    names = {}
+    for machine, stem in zip(machines, plain, strict=True):
+        if plain.count(stem) > 1:
+            size = rounded_size(machine.capacity_bytes // max(1, machine.disk_count)).replace(" ", "")
+            stem += f"-{machine.disk_count}x{size}" if machine.disk_count else "-diskless"
+        choices = (f"{stem}-{number}" if number > 1 else stem for number in count(1))
+        names[machine] = next(name for name in choices if taken.setdefault(name, machine) == machine)
+    return names

@@ -26,6 +26,7 @@ from typing import TYPE_CHECKING, Any
 from feitian_sim.hardware.facts import FrameDropped, MessageLeft
 from feitian_sim.hardware.message_faults import MessageFault, MessageInjector
 from feitian_sim.hardware.message_trace import MessageTracer
+from feitian_sim.hardware.topology import ZONE
 from feitian_sim.kernel import MILLISECOND, SECOND, Owner, Stream
 
 if TYPE_CHECKING:
@@ -220,6 +221,9 @@ class Messenger:
             message = _Message(pair, 0, take_ns, tail_ns, 0, deliver, args, on_loss)
             self._sim.call_later(lead_ns + self._latency.local + take_ns + tail_ns, self._hand_over, message)
             return
+        if source.zone != target.zone and self._network.connected(source, target):
+            # As for a flow: once on each of the two links.
+            self._network.count_bytes(ZONE, 2 * size_bytes)
         outcome = None if self.injector is None else self.injector.outcome(source, target, self._path(pair))
         if outcome is not None or not (pair.is_healthy if pair.checked == self._network.changes else self._check(pair)):
             parcel = size_bytes, lead_ns, take_ns, tail_ns

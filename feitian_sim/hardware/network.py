@@ -21,7 +21,7 @@ from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.message_faults import MessageInjector
 from feitian_sim.hardware.messages import Messenger
 from feitian_sim.hardware.sharing import DISK_PIECE_BYTES, SharedLink, TrafficClass
-from feitian_sim.hardware.topology import CORE, NIC, RACK, Station, Topology
+from feitian_sim.hardware.topology import CORE, NIC, RACK, ZONE, Station, Topology
 from feitian_sim.kernel import Owner, SimulatedError, Simulation
 from feitian_sim.kernel.units import bytes_per_s
 
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from feitian_sim.hardware.disk_queue import Place
 
 #: The link classes whose traffic is counted: bytes that crossed a link of the class, each direction by itself.
+#: A cluster with zones also has the class ``zone``, which includes messages.
 TRAFFIC_CLASSES = ("nic", "rack", "core", "disk-read", "disk-write")
 
 
@@ -208,7 +209,7 @@ class Network:
         self._flows.release(flow, delay_ns)
 
     def count_bytes(self, link_class: str, size_bytes: int) -> None:
-        """Add the bytes of a small disk request to the traffic counter of ``link_class``."""
+        """Add the bytes of a message or a small disk request to the traffic counter of ``link_class``."""
         self._flows.count_bytes(link_class, size_bytes)
 
     def _trace(self, flow: Flow) -> None:
@@ -216,7 +217,7 @@ class Network:
         for link in flow.path:
             if link in self.disks:
                 self.disks[link].trace(link, flow.size_bytes, flow.place, flow.start_ns, is_bulk=True)
-            elif links.classes[link] in (NIC, RACK, CORE):
+            elif links.classes[link] in (NIC, RACK, CORE, ZONE):
                 self.sim.emit(
                     LinkCrossed(links.names[link], flow.size_bytes, flow.start_ns, links.nominal_bytes_per_s(link))
                 )
@@ -280,7 +281,8 @@ class Network:
     def carried(self) -> dict[str, Carried]:
         """Return, per link class, the bytes carried so far and the flows' energy, without side effects."""
         carried = self._flows.carried()
-        return {link_class: carried.get(link_class, (0, 0)) for link_class in TRAFFIC_CLASSES}
+        classes = (*TRAFFIC_CLASSES, ZONE) if self.topology.zone_links else TRAFFIC_CLASSES
+        return {link_class: carried.get(link_class, (0, 0)) for link_class in classes}
 
     def traffic(self) -> dict[str, int]:
         """Bytes that flows and disks have carried over each class of link so far; reading changes nothing."""

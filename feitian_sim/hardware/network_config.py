@@ -37,6 +37,16 @@ class NetLatency(StrictModel):
     )
 
 
+class ZonePair(StrictModel):
+    """The latency between two particular zones, such as a distant site and a near one."""
+
+    between: tuple[str, str] = Field(description="The two zones (names); no default. Source: set by the experiment.")
+    latency: Duration = Field(
+        description="Replaces cluster.zones.latency for them, one way, in time units; no default. Source: half of the "
+        "round trip that ping measures."
+    )
+
+
 class ZonesConfig(StrictModel):
     """Availability zones: groups of racks that can fail or be cut off together. A number is short for ``count``."""
 
@@ -45,6 +55,30 @@ class ZonesConfig(StrictModel):
         ge=1,
         description="Zones (count), called z0, z1, ..., each with an equal share of consecutive racks; default: those "
         "that machine_list names. Source: set by the experiment.",
+    )
+    latency: Duration = Field(
+        default="350us",
+        validate_default=True,
+        description="Added between two zones, one way, in time units; default 350us. Source: IBM Cloud's network latency "
+        "tables (August 2026), taken as round trips: the median is 0.76 ms between the zones of a region (0.13 to 2.16), "
+        "and 0.10 ms within a zone.",
+    )
+    pairs: tuple[ZonePair, ...] = Field(
+        default=(),
+        description="Pairs of zones with another latency (no unit); default none. Source: set by the experiment.",
+        examples=[[{"between": ["z0", "z1"], "latency": "5ms"}]],
+    )
+    bandwidth: Bandwidth | None = Field(
+        default=None,
+        gt=0,
+        description="The link from each zone to all others, each way, in bandwidth units; default none: the sum of the "
+        "zone's NICs. Source: the neutral choice, under which it limits nothing.",
+    )
+    transfer_gb_usd: float = Field(
+        default=0.02,
+        ge=0,
+        description="Price of a gigabyte (10^9 bytes) from one zone to another (US dollars); default 0.02. Source: "
+        "Amazon EC2's list price of 2024, 0.01 out of one zone plus 0.01 into the other; state yours.",
     )
 
 

@@ -3,12 +3,16 @@
 Routes are sequences of directed links. In a fat tree the path is chosen by a hash of the two machines and the flow's
 number (ECMP), which is the same in every run, among the paths whose links are up. Routing converges at once (milliseconds
 in a real fabric, far below application timeouts), and the other flows keep their path.
+
+A path between zones also crosses the uplink of each of the two zones. The client machines share a switch, but each is
+attached in its own zone.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from hashlib import blake2b
+from itertools import permutations
 from typing import TYPE_CHECKING, Protocol
 
 from feitian_sim.hardware.config import ClusterConfig
@@ -20,7 +24,7 @@ from feitian_sim.kernel.units import bytes_per_s
 if TYPE_CHECKING:
     import networkx as nx
 
-NIC, RACK, CORE = "nic", "rack", "core"
+NIC, RACK, CORE, ZONE = "nic", "rack", "core", "zone"
 
 
 class Station(Protocol):
@@ -41,6 +45,10 @@ class Station(Protocol):
     @property
     def rack_name(self) -> str:
         """Name of its rack."""
+
+    @property
+    def zone(self) -> int:
+        """Index of its zone; 0 without zones."""
 
     @property
     def up(self) -> bool:
@@ -79,6 +87,32 @@ class Topology:
         self._fabric: _Tree | _FatTree = (
             _Tree(self, config, network) if isinstance(network, TreeNetwork) else _FatTree(self, config, network)
         )
+        self._zones = [machine.zone for machine in machines]
+        self._rack_zones = config.rack_zones
+        #: The links out of and into each zone; empty without zones.
+        self.zone_links = self._join_zones(config)
+
+    def _join_zones(self, config: ClusterConfig) -> list[tuple[int, int]]:
+        if config.zones is None:
+            return []
+        names, links = config.zone_names, self._links
+        rates = [0.0] * len(names)
+        for zone, nic in zip(self._zones, self._nic_up, strict=True):
+            rates[zone] += links.nominal_bytes_per_s(nic)
+        if config.zones.bandwidth is not None:
+            rates = [bytes_per_s(config.zones.bandwidth)] * len(names)
+        joined = [self._join(f"{name}/uplink", name, "core", rate, ZONE) for name, rate in zip(names, rates, strict=True)]
+        stated = {frozenset(pair.between): pair.latency for pair in config.zones.pairs}
+        for (first, (up, _)), (last, (_, down)) in permutations(zip(names, joined, strict=True), 2):
+            links.between_ns[up, down] = stated.get(frozenset((first, last)), config.zones.latency)
+        return joined
+
+    def _across(self, way: tuple[int, ...], first: int, last: int) -> tuple[int, ...]:
+        """Insert the links from zone ``first`` to zone ``last`` in the middle of ``way``."""
+        if first == last:
+            return way
+        middle = len(way) // 2
+        return (*way[:middle], self.zone_links[first][0], self.zone_links[last][1], *way[middle:])
 
     def graph(self) -> nx.DiGraph[str]:
         """The graph of machines, switches and links, for drawing and other algorithms; capacities in bytes per second."""
@@ -99,14 +133,15 @@ class Topology:
         if source == target:
             return ()
         first, last = self._racks[source], self._racks[target]
-        if first == last:
-            return self._nic_up[source], self._nic_down[target]
-        between = self._fabric.between(first, last, source, target, flow)
+        between = () if first == last else self._fabric.between(first, last, source, target, flow)
+        if self.zone_links:
+            between = self._across(between, self._zones[source], self._zones[target])
         return (self._nic_up[source], *between, self._nic_down[target])
 
     def between_racks(self, first: int, last: int, flow: int = 0) -> tuple[int, ...]:
         """Return the links between two racks' switches for an aggregate transfer; empty within a rack."""
-        return () if first == last else self._fabric.between(first, last, -1 - first, -1 - last, flow)
+        way = () if first == last else self._fabric.between(first, last, -1 - first, -1 - last, flow)
+        return self._across(way, self._rack_zones[first], self._rack_zones[last]) if self.zone_links else way
 
     def _join(
         self, name: str, lower: str, other: str, rate: float, link_class: str, pair: str | None = None
@@ -116,7 +151,7 @@ class Topology:
         down = self._links.add(f"{name}/down", rate, link_class)
         self.pairs.setdefault(pair or name, []).extend((up, down))
         for end in (lower, other):
-            if end.endswith("switch"):
+            if end.endswith("/switch"):
                 self.switches.setdefault(end, []).extend((up, down))
         self._ends[up], self._ends[down] = (lower, other, rate), (other, lower, rate)
         return up, down

@@ -9,7 +9,7 @@ from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
 from feitian_sim.hardware.facts import Busiest
-from feitian_sim.hardware.topology import CORE, NIC, RACK
+from feitian_sim.hardware.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND
 
 if TYPE_CHECKING:
@@ -29,6 +29,7 @@ RESOURCE_TYPES = (
     ResourceType("nic", "NIC", "cluster.machine.nic"),
     ResourceType("uplink", "uplink", "cluster.network.uplink"),
     ResourceType("core", "network core", "cluster.network.core"),
+    ResourceType("zone_link", "zone link", "cluster.zones.bandwidth"),
     ResourceType("fabric", "fat-tree link", "cluster.network.link"),
     ResourceType("client_nic", "client NIC", "cluster.clients.nic"),
     ResourceType("client_uplink", "client uplink", "cluster.clients.uplink"),
@@ -91,7 +92,7 @@ class Utilization:
                 bulk_s = max(by_link.get(link, 0.0) for link in (*disk.read_links, *disk.write_links))
                 if bulk_s or disk.queue_busy_ns:
                     found["disk", disk.name, 0] = bulk_s + disk.queue_busy_ns / SECOND
-        types = {NIC: "nic", RACK: "uplink", CORE: "core"}
+        types = {NIC: "nic", RACK: "uplink", CORE: "core", ZONE: "zone_link"}
         for link, busy_s in by_link.items():
             link_type, name = types.get(network.links.classes[link]), network.links.names[link]
             if link_type is None:

@@ -203,7 +203,14 @@ class DrainConfig(StrictModel):
 class DatasetConfig(StrictModel):
     """Files that exist when the simulation starts, placed by the policy."""
 
-    bytes: Size = Field(gt=0, description="Size of all files together, each counted once, in size units; no default.")
+    # 0 where it is left out, until the scenario is loaded.
+    bytes: Size = Field(
+        default_factory=int,
+        validate_default=False,
+        gt=0,
+        description="Size of all files together, each counted once, in size units; no default, but the column fill of "
+        "cluster.machine_list may give it.",
+    )
     file_size: SizeDistribution = Field(
         default=written("1GiB"), description="Size of each file: a size or a distribution; default 1GiB."
     )

@@ -47,7 +47,7 @@ STATES = (
 )
 _UNDER_FAULT, _DISK_FAILED, _CUT_OFF, _DOWN, _OFF = range(1, len(STATES))
 #: Faults whose effect is reported by the hardware's own facts.
-_REPORTED_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "disk-fail", "switch-loss")
+_REPORTED_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "zone-loss", "disk-fail", "switch-loss")
 _VERSION_TONES = (("blue", "●"), ("green", "■"), ("purple", "▲"), ("sky", "◆"))
 
 

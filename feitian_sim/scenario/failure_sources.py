@@ -35,12 +35,12 @@ _DESTROYING = ("disk-fail", "disk-wiped", "machine-loss")
 _DAMAGING = {"disk-sector-error": 1, "disk-bitrot": 1, "disk-lost-write": 1, "disk-misdirect": 2}
 _STOPPING = (
     "machine-crash", "rack-power-loss", "rack-pdu", "switch-loss", "link-loss", "disk-hang", "process-kill",
-    "process-pause",
+    "process-pause", "zone-loss",
 )  # fmt: skip
 #: Faults that may delay repairs: those that the simulation of years follows, and those that it does not.
 _DELAYING = (
     "process-restart-storm", "cluster-brownout", "operator-rolling-restart", "network-bandwidth", "network-partition",
-    "network-flap", "disk-slow",
+    "network-flap", "disk-slow", "zone-partition",
 )  # fmt: skip
 _IGNORED = ("disk-full", "disk-readonly", "disk-io-error", "network-clog", "network-swizzle", "process-crash-at")
 #: The other faults of these families affect CPUs, clocks, single messages or writes in progress: no stored data.

@@ -10,10 +10,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.hardware.machine_list import install_listed
+from feitian_sim.hardware.machine_list import install_listed, problem_of_zones
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
+from feitian_sim.pangu.config import DatasetConfig
 from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
@@ -277,4 +278,25 @@ def _with_listed_machines(
     except ScenarioError as error:
         key = ("cluster", "machine_list")
         return replace(draft, unsound=draft.unsound | {key[:1]}), [draft.problem(key, str(error))]
-    return draft, []
+    if problem := problem_of_zones(draft.scenario.cluster):
+        return replace(draft, unsound=draft.unsound | {("cluster",)}), [draft.problem(("cluster", "zones"), problem)]
+    return _with_dataset_size(draft)
+
+
+def _with_dataset_size(draft: PartialScenario) -> tuple[PartialScenario, list[Problem]]:
+    """Derive ``pangu.dataset.bytes`` from the fill of the listed machines, where it is left out."""
+    pangu, used = draft.scenario.pangu, draft.scenario.cluster.initial_used_bytes
+    if pangu is None or (pangu.dataset is not None and pangu.dataset.bytes):
+        return draft, []
+    size_bytes = sum(used or ()) * pangu.scheme.data_count // pangu.scheme.width
+    if size_bytes:
+        dataset = (pangu.dataset or DatasetConfig()).model_copy(update={"bytes": size_bytes})
+        pangu = pangu.model_copy(update={"dataset": dataset})
+        return replace(draft, scenario=draft.scenario.model_copy(update={"pangu": pangu})), []
+    if pangu.dataset is None:
+        return draft, []
+    key = ("pangu", "dataset")
+    problem = draft.problem(
+        key, "the key bytes is missing: write it, or give a fill in cluster.machine_list", at_key=True
+    )
+    return replace(draft, unsound=draft.unsound | {key}), [problem]

@@ -28,7 +28,7 @@ _SIMULATED = (
     "machine-crash", "machine-loss", "process-kill", "process-pause", "process-restart-storm", "rack-power-loss",
     "rack-pdu", "cluster-brownout", "operator-rolling-restart", "switch-loss", "link-loss", "network-bandwidth",
     "network-partition", "network-flap", "disk-fail", "disk-slow", "disk-hang", "disk-sector-error", "disk-bitrot",
-    "disk-lost-write", "disk-misdirect", "disk-wiped",
+    "disk-lost-write", "disk-misdirect", "disk-wiped", "zone-loss", "zone-partition",
 )  # fmt: skip
 #: The keys that the batched model does not read: it has no clients, messages, master processes or foreground traffic.
 IGNORED_KEYS = (
