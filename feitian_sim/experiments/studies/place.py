@@ -7,7 +7,7 @@ that a run would start with.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -24,7 +24,7 @@ from feitian_sim.pangu.survey.levels import Level, Service
 from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
-from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, roles
 from feitian_sim.scenario.source.in_memory import Origin
 
 PLACEMENT = "pangu.placement"
@@ -111,7 +111,7 @@ def survey_of(loaded: Loaded) -> Survey:
     """
     config = _config_of(loaded)
     own = next((part for part in loaded.policies if part.key == PLACEMENT), None)
-    policy = own.create() if own is not None else placement_from(config.placement)
+    policy, of_replicas = (own.create() if own is not None else placement_from(config.placement) for _ in range(2))
     sim = Simulation(loaded.scenario.seed, 0)
     datacenter = DataCenter(sim, loaded.scenario.cluster)
     # Machines that an operation adds later are switched off.
@@ -120,11 +120,17 @@ def survey_of(loaded: Loaded) -> Survey:
     view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
     requested = config.survey or SurveyConfig()
-    work: Callable[[], Survey] = lambda: survey(  # noqa: E731
-        sim, made_layout(sim, view, policy, config)[0], policy, loaded.scenario.cluster, config, requested
-    )
+    hosts = roles(loaded.scenario)
+    quorums = {
+        role: [datacenter.machine(name).index for name in hosts[role]] for role in (NUWA_ROLE, MASTER_ROLE) if role in hosts
+    }
     try:
-        return work()
+        layout = made_layout(sim, view, policy, config)[0]
+        if config.code is not None:
+            # New data is replicated, and coded later.
+            of_replicas.prepare(view, config.replicas, sim.stream("pangu.placement", "", "replicas"))
+        service = Service(policy if config.code is None else of_replicas, config.replicas, quorums)
+        return survey(sim, layout, policy, loaded.scenario.cluster, config, requested, service)
     except ScenarioError:
         raise
     except Exception as error:
@@ -139,7 +145,7 @@ def warnings_of(found: Survey) -> tuple[str, ...]:
     warnings = []
     for name, level in distinct_levels(found).items():
         if level.rebuild == "no legal place":
-            warnings.append(f"no spare failure domain: the pieces of a lost {name} have no legal place until it is replaced")
+            warnings.append(f"no spare failure domain: the pieces of a lost {name} may have no legal place")
         elif level.rebuild == "data is lost" and level.domains > 1:
             warnings.append(f"the loss of one {name} destroys {level.one_lost.expected_chunks:,.1f} chunks on average")
         elif level.rebuild != "yes" and level.rebuilt_fill_ratio:

@@ -47,13 +47,12 @@ def _grouped(by_label: dict[str, T]) -> list[tuple[T, str]]:
 
 def _level_row(name: str, level: Level) -> tuple[str, ...]:
     # Where data is lost too, the other limits do not matter.
-    limits = ("reads",) if "reads" in level.limited_by else level.limited_by
-    limits = ("quorums" if all(role in limits for role in _QUORUMS) and one in _QUORUMS else one for one in limits)
+    limits = ["reads"] if "reads" in level.limited_by else [_QUORUMS.get(one, one) for one in level.limited_by]
     return (
         name.replace("_", " "),
         f"{level.domains:,}",
         str(level.tolerated),
-        f"{level.tolerated_available} ({', '.join(dict.fromkeys(_QUORUMS.get(one, one) for one in limits))})",
+        f"{level.tolerated_available} ({', '.join(limits).replace('Nuwa, masters', 'quorums')})",
         level.rebuild.replace("the fill ", ""),
         _percent(level.one_lost.any_loss_ratio),
         _percent(level.two_lost.any_loss_ratio) if level.domains > 1 else "-",
@@ -76,13 +75,16 @@ def _survives(survey: Survey) -> str:
 
 
 def _holds(survey: Survey) -> list[str]:
-    names = {name.replace("_", " "): level for name, level in survey.levels.items()}
     reserve = _reserve_name(survey)
-    stuck = [name for name in distinct_levels(survey) if names[name].rebuild == "no legal place"]
+    stuck = [
+        f"{'some' if level.usable_tb else 'a'} {name}{'s' * bool(level.usable_tb)}"
+        for name, level in distinct_levels(survey).items()
+        if level.rebuild == "no legal place"
+    ]
     return [
         f"Usable at the fill limit of {_percent(survey.fill_limit_ratio)}: {_tb(survey.usable_at_limit_tb)} TB"
         + (f", or {_tb(survey.usable_with_reserve_tb)} TB with room to rebuild a {reserve}." if reserve else "."),
-        *([f"A lost {' or '.join(stuck)} cannot be rebuilt: the others have no legal place for its pieces."] * bool(stuck)),
+        *([f"Cannot rebuild {' or '.join(stuck)}: the others have no legal place for the pieces."] * bool(stuck)),
         f"The raw {_tb(survey.raw_tb)} TB are {_percent(survey.fill_ratio)} full. Disk {survey.first_full_disk} fills "
         f"first; it is {_percent(survey.first_full_disk_fill_ratio)} full.",
     ]

@@ -72,14 +72,14 @@ class Hierarchy:
             each = (low + high) / 2
         return low * width
 
-    def remaining_ratio(self, limits: Limits, width: int, capacity_bytes: Ints) -> float:
-        """The share of the legal capacity that remains after the worst loss of one domain; 0 without a legal place."""
+    def remaining_ratios(self, limits: Limits, width: int, capacity_bytes: Ints) -> list[float]:
+        """For each kind of domain, the share of the legal capacity that remains without one; 0 without a legal place."""
         capacity = capacity_bytes.astype(np.float64)
         whole, lost = self._most(limits, width, capacity), self._nodes[self._depth]
         # Domains are interchangeable if they, and the domains above them, are equal in capacity and in disks.
         sizes = [np.bincount(nodes, by)[nodes] for nodes in self._nodes[self._depth :] for by in (capacity, None)]
         kinds = np.unique(lost[np.unique(np.column_stack(sizes), axis=0, return_index=True)[1]])
-        return min(self._most(limits, width, capacity * (lost != kind)) for kind in kinds) / whole if whole else 0.0
+        return [self._most(limits, width, capacity * (lost != kind)) / max(whole, 1.0) for kind in kinds]
 
     def blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
         """For 1 to ``most`` lost domains, the worst choice if it leaves no legal place: the number, and the lost disks."""

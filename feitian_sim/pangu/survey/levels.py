@@ -31,9 +31,9 @@ class Level:
     can be read, a new chunk can be placed, and every quorum keeps its majority; ``limited_by`` names what ends with one
     more: ``reads``, ``writes`` or a role such as ``nuwa.server``.
 
-    ``rebuild``: whether the others can restore the pieces of any one domain under the spread rule. If they have legal
-    places, ``rebuilt_fill_ratio`` is the estimated fill of the fullest server afterwards, and ``usable_tb`` the user data
-    for which that fill is the fill limit; otherwise both are None.
+    ``rebuild``: whether the others can restore the pieces of any one domain under the spread rule. After the worst
+    loss whose pieces have legal places, ``rebuilt_fill_ratio`` is the estimated fill of the fullest server, and
+    ``usable_tb`` the user data for which that fill is the fill limit. Both are None if there is no such loss.
     """
 
     domains: int
@@ -105,14 +105,15 @@ def levels_of(
             lost = np.cumsum(sorted(shares.values(), reverse=True))
             bounds[role] = int((2 * lost < len(members)).sum())
         available = min(bounds.values())
-        left_tb = full_tb * tree.remaining_ratio(limits, layout.replicas, disks.capacity_bytes[present]) * (tolerated > 0)
+        remaining = tree.remaining_ratios(limits, layout.replicas, disks.capacity_bytes[present]) if tolerated else []
+        left_tb = full_tb * min(filter(None, remaining), default=0.0)
         fill = data_tb / left_tb if left_tb else None
         levels[name] = Level(
             domains=count,
             tolerated=tolerated,
             tolerated_available=available,
             limited_by=tuple(what for what, bound in bounds.items() if bound == available),
-            rebuild=_rebuild(tolerated, fill, fill_limit),
+            rebuild=_rebuild(tolerated, fill if all(remaining) else None, fill_limit),
             rebuilt_fill_ratio=fill,
             usable_tb=left_tb * fill_limit or None,
             one_lost=one,

@@ -15,20 +15,19 @@ import numpy.typing as npt
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
-from feitian_sim.pangu.dataset import Dataset, laid_out
+from feitian_sim.pangu.dataset import Dataset, by_server, laid_out
 from feitian_sim.pangu.facts import BurstSurveyed, LayoutSurveyed
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.disks import disks_by_rank
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
 from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of, limits_of
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import (
-    DomainRisk,
     Movement,
     Spread,
     apart_ratio,
-    domain_risk,
     fill_ratio,
     growth_optimum,
     moved_ratio,
@@ -39,7 +38,7 @@ from feitian_sim.pangu.survey.measures import (
     usable_tb,
     usd_per_year,
 )
-from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk, stripe_domain_risk
+from feitian_sim.pangu.survey.stripe_losses import stripe_burst_risk
 
 #: Chunks whose place is computed in two clusters and compared.
 _SAMPLE = 100_000
@@ -194,7 +193,13 @@ def _disks_of(layout: Layout, policy: PlacementPolicy, cluster: ClusterConfig) -
     """Assign each piece to its disk, as the models do for preloaded data."""
     capacities = [[disk.capacity for disk in kind.machine.disk_configs] for _, kind in cluster.inventory.named()]
     counts = [len(of_server) for of_server in capacities]
-    rows = PLACEHOLDER
+    ranks, flat = policy.group_ranks(layout.view, layout.rows), layout.rows.ravel()
+    rows, first = np.empty(layout.rows.shape, dtype=np.int32), np.cumsum(counts) - counts
+    for server, pieces in enumerate(by_server(flat[:, None], len(counts))):
+        rank = np.arange(len(pieces))
+        if ranks is not None:
+            rank = np.where(ranks.ravel()[pieces] < 0, rank, ranks.ravel()[pieces])
+        rows.reshape(-1)[pieces] = first[server] + disks_by_rank(server, rank, capacities[server])
     return Disks(np.repeat(np.arange(len(counts)), counts), np.array(list(chain(*capacities)), dtype=np.int64), rows)
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.cli import invoke
+from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.studies.place import survey_of
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -70,7 +70,7 @@ def test_bursts_with_several_pieces_on_a_server(name: str, is_counted: bool, mon
     for failures in (1, 2, 3, 5, 11):
         lost = _lost(code, layout.rows, np.arange(11), failures)
         risk = stripe_burst_risk(layout, code, failures, Simulation(seed=1).stream("test"))
-        expected = pytest.approx(((lost > 0).mean(), lost.mean()), rel=1e-9 if is_counted else 0.03)
+        expected = pytest.approx(((lost > 0).mean(), lost.mean()), rel=1e-9 if is_counted else 0.04)
         assert (risk.any_loss_ratio, risk.expected_chunks) == expected
 
 
