@@ -38,7 +38,9 @@ from feitian_sim.pangu.operator import OPERATOR_PORT, Operator
 from feitian_sim.pangu.placement import PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Servers
+from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.survey import survey
 from feitian_sim.pangu.trace_facts import DrainStatus
@@ -67,9 +69,13 @@ class PanguCell:
         self._config = config
         self._rebalancer: Rebalancer = context.policy("pangu.rebalance", lambda: rebalancer_from(config.rebalance))
         chosen: PlacementPolicy = context.policy("pangu.placement", lambda: placement_from(config.placement))
-        self._policy = self._rebalancer.placement(chosen)
+        servers = ClusterView.of(datacenter.machines)
+        self._policy = self._rebalancer.placement(with_spread(chosen, config, servers, Replication(config.replicas)))
         # A policy is prepared for groups of one width.
-        self._stripe_policy = self._policy if config.code is None else self._policy.model_copy(deep=True)
+        self._stripe_policy = self._policy
+        if config.code is not None:
+            for_stripes = with_spread(chosen.model_copy(deep=True), config, servers, config.code)
+            self._stripe_policy = self._rebalancer.placement(for_stripes)
         # Machines that are switched off at the start, to be added later.
         self._absent: tuple[int, ...] = ()
         self._dataset = datasets.EMPTY

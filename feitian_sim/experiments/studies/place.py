@@ -19,6 +19,7 @@ from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
 from feitian_sim.scenario import Loaded, load
@@ -118,6 +119,7 @@ def survey_of(loaded: Loaded) -> Survey:
     machines = datacenter.machines
     view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
+    policy = with_spread(policy, config, view, config.scheme)
     requested = config.survey or SurveyConfig()
     work: Callable[[], Survey] = lambda: survey(  # noqa: E731
         sim, made_layout(sim, view, policy, config)[0], policy, loaded.scenario.cluster, config, requested

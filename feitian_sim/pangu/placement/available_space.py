@@ -13,6 +13,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
     DistinctRacksPlacement,
+    Sampling,
     Servers,
     free_servers,
     on_other_domains,
@@ -65,6 +66,10 @@ class AvailableSpacePlacement(DistinctRacksPlacement):
         if gap == 0.0 or abs(gap) < self.tolerance:
             return first
         return second if (gap > 0.0) == emptier else first
+
+    def sampling(self) -> Sampling:
+        """Under a spread rule, choose one of two legal servers, favoring the emptier."""
+        return Sampling(2, self.preference, self.tolerance)
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]

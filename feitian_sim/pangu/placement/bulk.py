@@ -9,7 +9,7 @@ policy sees lags by at most one block, and no server is filled beyond its capaci
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 
 import numpy as np
 import numpy.typing as npt
@@ -65,11 +65,12 @@ def fill_in_blocks(
     sizes: Ints,
     draw: Callable[[ClusterView, int, int], Ints],
     block_rows: int = 1 << 16,
+    one: Callable[[ClusterView, int], Sequence[int]] | None = None,
 ) -> Servers:
     """Return a row of servers for each chunk size in ``sizes``, sampled with ``draw(view, count, size)``.
 
-    Rows that overfill a server are resampled. If ``draw`` finds no room for the largest chunk, ``place`` is called for
-    each chunk in turn. Raises :class:`PlacementImpossible`.
+    Rows that overfill a server are resampled. If ``draw`` finds no room for the largest chunk, each chunk in turn is
+    placed by ``one(view, size)``, by default with ``place``. Raises :class:`PlacementImpossible`.
     """
     filling = view.copy()
     rows = np.empty((len(sizes), replicas), dtype=np.int32)
@@ -79,7 +80,9 @@ def fill_in_blocks(
             try:
                 drawn = draw(filling, len(left), int(sizes[left].max()))
             except PlacementImpossible:
-                _one_by_one(policy, filling, stream, rows, left, sizes)
+                for row, size in zip(left.tolist(), sizes[left].tolist(), strict=True):
+                    rows[row] = one(filling, size) if one else policy.place(filling, replicas, stream, size_bytes=size)
+                    np.add.at(filling.used_bytes, rows[row], size)
                 break
             taken = _bytes_by_server(filling, drawn, sizes[left])
             if (taken <= filling.capacity_bytes - filling.used_bytes).all():
@@ -194,11 +197,3 @@ def _fitting(view: ClusterView, rows: Ints, sizes: Ints) -> npt.NDArray[np.bool_
     fit = np.ones(len(rows), dtype=np.bool_)
     fit[order[taken > room[ordered]] // rows.shape[1]] = False
     return fit
-
-
-def _one_by_one(
-    policy: PlacementPolicy, view: ClusterView, stream: Stream, rows: Servers, left: Ints, sizes: Ints
-) -> None:
-    for row in left.tolist():
-        rows[row] = policy.place(view, rows.shape[1], stream, size_bytes=int(sizes[row]))
-        view.used_bytes[rows[row]] += sizes[row]

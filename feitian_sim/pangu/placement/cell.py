@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal
+from typing import ClassVar, Literal
 
 import numpy as np
 import numpy.typing as npt
@@ -39,6 +39,9 @@ class CellPlacement(PlacementPolicy):
     Cells have at most ``cell_size`` servers, but no fewer than R, and differ in size by at most one. A repair that finds
     no room in the chunk's cell uses a server outside it.
     """
+
+    spreads_over: ClassVar[tuple[str, ...]] = ("zone", "rack")
+    keeps_no_rule: ClassVar[str] = "its cells decide which servers share a chunk; use placement: copyset"
 
     kind: Literal["cell"] = "cell"
     cell_size: int = Field(

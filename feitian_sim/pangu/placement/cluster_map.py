@@ -47,7 +47,8 @@ class ClusterMap:
     """The servers of a cluster, dead or alive, and the placement groups computed from them."""
 
     def __init__(self, view: ClusterView) -> None:
-        self.rack = view.rack.copy()
+        self.view = view.copy()
+        self.rack = self.view.rack
         #: By server, its capacity: the share of the groups that it gets.
         self.weight = view.capacity_bytes.astype(np.float64)
         self.numbers, inverse, sizes = np.unique(self.rack, return_inverse=True, return_counts=True)

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Sequence
 from typing import Literal
 
 import numpy as np
-from pydantic import Field
+from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.fixed_groups import FixedGroupsPlacement
+from feitian_sim.pangu.placement.policy import Ints, Mask
+from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
 
 
 class CopysetPlacement(FixedGroupsPlacement):
@@ -26,11 +29,56 @@ class CopysetPlacement(FixedGroupsPlacement):
     kind: Literal["copyset"] = "copyset"
     scatter_width: int = Field(default=4, ge=1, description="Servers that share chunks with a server (count).")
 
+    _given: SpreadRule | None = PrivateAttr(default=None)
+
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Generate the random copysets (fixed sets of servers) from all servers that have disks."""
         rounds = max(1, -(-self.scatter_width // max(1, replicas - 1)))
-        groups = [group for _ in range(rounds) for group in _one_round(view, replicas, stream)]
+        if self._given is None:
+            groups = [group for _ in range(rounds) for group in _one_round(view, replicas, stream)]
+        else:
+            groups = _under(self._given, view, replicas, rounds, stream)
         self._sets = np.array(groups, dtype=np.int64).reshape(len(groups), replicas)
+
+    def given(self, rule: SpreadRule) -> CopysetPlacement:
+        """Return a copy whose copysets keep ``rule``."""
+        made = self.model_copy(deep=True)
+        made._given = rule
+        return made
+
+    def chooser(
+        self, view: ClusterView, existing: Sequence[int], stream: Stream, writer: int | None, size_bytes: int
+    ) -> Chooser:
+        """Choose the legal servers of a random copyset, one that contains ``existing``; otherwise any legal server."""
+        sets = self.copysets if len(existing) else self.groups_on(view, view.usable((), size_bytes))
+        for server in existing:
+            sets = sets[(sets == server).any(axis=1)]
+        members = sets[stream.integer(len(sets))].tolist() if len(sets) else []
+
+        def choose(legal: Ints, so_far: Sequence[int]) -> int:
+            left = [server for server in members if members.count(server) > so_far.count(server) and server in legal]
+            return int(left[0] if left else stream.choice(legal))
+
+        return choose
+
+    def groups_on(self, view: ClusterView, usable: Mask) -> Ints:
+        """Return the copysets whose servers are all ``usable``."""
+        sets: Ints = self.copysets[usable[self.copysets].all(axis=1)]
+        return sets
+
+
+def _under(rule: SpreadRule, view: ClusterView, replicas: int, rounds: int, stream: Stream) -> list[list[int]]:
+    """Build as many copysets as ``rounds`` permutations give, each from the legal servers that are in the fewest."""
+    uses, space = np.zeros(view.count, dtype=np.int64), np.full(view.count, replicas)
+
+    def least_used(legal: Ints, _: Sequence[int]) -> int:
+        server = int(stream.choice(legal[uses[legal] == uses[legal].min()]))
+        uses[server] += 1
+        return server
+
+    count = -(-rounds * int((view.capacity_bytes > 0).sum()) // replicas)
+    groups = (rule.completed(view, space, (), replicas, least_used, relaxed=False) for _ in range(count))
+    return [group for group in groups if len(group) == replicas]
 
 
 def _one_round(view: ClusterView, replicas: int, stream: Stream) -> list[list[int]]:

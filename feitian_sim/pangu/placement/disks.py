@@ -7,6 +7,10 @@ server, and far fewer sets of disks would share data than in a real cluster.
 
 A replica's *rank* is its position in the server's fill order. Under a policy with placement groups it is the rank of its
 group on the server, so all chunks of a group share their disks, as in Ceph.
+
+Pieces of one stripe on one server go to distinct disks. The first takes the disk of its rank. Each later one takes that
+of :func:`other_rank`, for the first attempt that gives a disk which the stripe does not use yet. Its own rank would put
+it on the neighboring disk, so that few pairs of disks would share stripes.
 """
 
 from __future__ import annotations
@@ -16,6 +20,9 @@ from typing import Any
 
 import numpy as np
 import numpy.typing as npt
+
+#: Attempts of :func:`other_rank`, after which a piece takes the first disk that its stripe does not use.
+ATTEMPTS = 64
 
 
 def position(server: Any, rank: Any, disks: Any) -> Any:
@@ -35,13 +42,43 @@ def position(server: Any, rank: Any, disks: Any) -> Any:
     return (slot + (offset + 0.5) / 2.0**32) / disks
 
 
+def other_rank(rank: Any, attempt: Any, disks: Any) -> Any:
+    """Return the rank that gives a pseudo-random disk to a piece whose stripe has an earlier piece on the server.
+
+    Takes integers or int64 arrays, and can be compiled like :func:`position`. ``attempt`` counts from 0.
+    """
+    return ((rank * ATTEMPTS + attempt) % 0x3FFFFFFF + 0x40000000) * disks
+
+
 def boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:
     """Return the cumulative capacity fractions of a server's disks, which map a :func:`position` to a disk."""
     ends: npt.NDArray[np.float64] = np.cumsum(capacities, dtype=np.int64) / max(1, sum(capacities))
     return ends
 
 
-def disks_by_rank(server: int, ranks: npt.NDArray[np.integer], capacities: Sequence[int]) -> npt.NDArray[np.int64]:
-    """Return the disk index on ``server`` for each replica, given its position in the fill order (``ranks``)."""
-    points = position(server, ranks.astype(np.int64), max(1, len(capacities)))
-    return np.asarray(np.searchsorted(boundaries(capacities), points, side="right"), dtype=np.int64)
+def disks_by_rank(
+    server: int,
+    ranks: npt.NDArray[np.integer],
+    capacities: Sequence[int],
+    stripes: npt.NDArray[np.integer] | None = None,
+) -> npt.NDArray[np.int64]:
+    """Return the disk index on ``server`` for each replica, given its position in the fill order (``ranks``).
+
+    ``stripes`` gives the stripe of each piece, if several of one may be on the server; these get distinct disks.
+    """
+    count, ends, ranks = max(1, len(capacities)), boundaries(capacities), ranks.astype(np.int64)
+    disks = np.asarray(np.searchsorted(ends, position(server, ranks, count), side="right"), dtype=np.int64)
+    if stripes is None:
+        return disks
+    order = np.argsort(stripes, kind="stable")
+    earlier = np.arange(len(order)) - np.searchsorted(stripes[order], stripes[order])
+    for nth in range(1, int(earlier.max(initial=0)) + 1):
+        left = np.flatnonzero(earlier == nth)
+        for attempt in range(ATTEMPTS + count):
+            if not len(left):
+                break
+            points = position(server, other_rank(ranks[order[left]], attempt, count), count)
+            disks[order[left]] = np.searchsorted(ends, points, side="right") if attempt < ATTEMPTS else attempt - ATTEMPTS
+            before = disks[order[left[:, np.newaxis] - np.arange(1, nth + 1)]]
+            left = left[(before == disks[order[left], np.newaxis]).any(axis=1)]
+    return disks

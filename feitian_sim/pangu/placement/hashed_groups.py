@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Sequence
+from functools import partial
 from typing import ClassVar
 
 import numpy as np
@@ -26,6 +27,7 @@ from feitian_sim.pangu.placement.policy import (
     free_servers,
     on_other_domains,
 )
+from feitian_sim.pangu.placement.rule import NEVER, Chooser, SpreadRule
 
 #: Replicas of groups on a server by default: the number of placement groups per OSD at which Ceph aims.
 _GROUPS_PER_SERVER = 100
@@ -57,6 +59,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     #: The map of the cluster of ``prepare``, and that of the last other cluster.
     _own: ClusterMap | None = PrivateAttr(default=None)
     _other: ClusterMap | None = PrivateAttr(default=None)
+    _given: SpreadRule | None = PrivateAttr(default=None)
 
     @abstractmethod
     def choose(self, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
@@ -111,17 +114,43 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
         """Assign each chunk to a uniformly random placement group, replacing full servers as if they were dead."""
-        cluster = self._map_of(view)
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
-            table = self._table(cluster, filling.usable((), size_bytes)).rows
-            table = table[(table >= 0).all(axis=1)]
+            table = self.groups_on(filling, filling.usable((), size_bytes))
             if not len(table) or replicas > table.shape[1]:
                 raise PlacementImpossible("no group has room on servers of enough racks")
             drawn: Ints = table[(stream.uniforms(rows) * len(table)).astype(np.int64), :replicas]
             return drawn
 
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
+
+    def given(self, rule: SpreadRule) -> HashedGroupsPlacement:
+        """Return a copy whose placement groups keep ``rule``."""
+        made = self.model_copy(deep=True)
+        made._given = rule
+        return made
+
+    def chooser(
+        self, view: ClusterView, existing: Sequence[int], stream: Stream, writer: int | None, size_bytes: int
+    ) -> Chooser:
+        """Choose the servers of the chunk's placement group where they are legal, and otherwise by their hash."""
+        cluster = self._map_of(view)
+        group, row = self._group_of(cluster, view, existing, stream)
+        members = row.tolist()
+
+        def choose(legal: Ints, so_far: Sequence[int]) -> int:
+            for server in members:
+                if members.count(server) > so_far.count(server) and server in legal:
+                    return int(server)
+            return int(legal[np.argmax(self.lengths(cluster, np.array([group]), legal)[0])])
+
+        return choose
+
+    def groups_on(self, view: ClusterView, usable: Mask) -> Ints:
+        """Return the servers of the complete placement groups, if only the ``usable`` servers are used."""
+        table = self._table(self._map_of(view), usable).rows
+        complete: Ints = table[(table >= 0).all(axis=1)]
+        return complete
 
     def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers:
         """For each chunk and each of its servers, return its placement group's index on that server; -1 if it has no
@@ -195,14 +224,48 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     def _rows(self, cluster: ClusterMap, groups: Ints, usable: Mask) -> Ints:
         step = max(1, _MAX_PAIRS_PER_BATCH // max(1, len(cluster.rack)))
         rows = np.full((len(groups), self._replicas), -1, dtype=np.int64)
+        choose = self.choose if self._given is None else partial(self._choose_under, self._given)
         for first in range(0, len(groups), step):
-            rows[first : first + step] = self.choose(cluster, groups[first : first + step], usable, self._replicas)
+            rows[first : first + step] = choose(cluster, groups[first : first + step], usable, self._replicas)
+        return rows
+
+    def _choose_under(self, rule: SpreadRule, cluster: ClusterMap, groups: Ints, usable: Mask, count: int) -> Ints:
+        """Like :meth:`choose`, but each piece goes to the longest straw among the servers that ``rule`` prefers.
+
+        A straw ``ln(u) / weight`` is minus an exponential waiting time. A server that wins adds another to its own, so
+        that every piece is drawn in proportion to the weights.
+        """
+        view, keys, index = cluster.view, mixed(self._seed, groups), np.arange(len(groups))
+
+        def straw(hashes: npt.NDArray[np.uint64], servers: Ints) -> npt.NDArray[np.float64]:
+            uniform = ((mixed(hashes, servers) >> np.uint64(11)).astype(np.float64) + 0.5) * 2.0**-53
+            drawn: npt.NDArray[np.float64] = np.log(uniform) / np.maximum(cluster.weight[servers], 1.0)
+            return drawn
+
+        lengths = straw(keys[:, np.newaxis], np.arange(view.count)[np.newaxis, :])
+        rows, complete = np.zeros((len(groups), count), dtype=np.int64), np.ones(len(groups), dtype=np.bool_)
+        for place in range(count):
+            costs = np.where(usable, rule.costs(view, rows[:, :place]), NEVER)
+            lowest = costs.min(axis=1, keepdims=True)
+            rows[:, place] = best = np.where(costs == lowest, lengths, -np.inf).argmax(axis=1)
+            complete &= lowest[:, 0] < NEVER
+            held = (rows[:, : place + 1] == best[:, np.newaxis]).sum(axis=1)
+            lengths[index, best] += straw(mixed(keys, ~held), best)
+        if rule.crosses(view) and rule.room(view, usable * count, count) == count:
+            for row in np.flatnonzero(~(complete & rule.holds(view, rows))).tolist():
+                longest = partial(_longest, lengths[row])
+                rows[row], complete[row] = rule.completed(view, usable * count, (), count, longest, relaxed=False), True
+        rows[~complete] = -1
         return rows
 
     def _prepared(self) -> ClusterMap:
         if self._own is None:
             raise RuntimeError(f"{type(self).__name__}.prepare must be called before anything is placed")
         return self._own
+
+
+def _longest(lengths: npt.NDArray[np.float64], legal: Ints, _: Sequence[int]) -> int:
+    return int(legal[lengths[legal].argmax()])
 
 
 def _add(view: ClusterView, chosen: list[int], servers: Ints, usable: Mask, wanted: int) -> list[int]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal
+from typing import ClassVar, Literal
 
 import numpy as np
 import numpy.typing as npt
@@ -15,6 +15,7 @@ from feitian_sim.pangu.placement.policy import (
     Ints,
     Mask,
     PlacementPolicy,
+    Sampling,
     Servers,
     all_differ,
     free_servers,
@@ -30,6 +31,8 @@ class HdfsPlacement(PlacementPolicy):
     and the loss of two racks can lose a chunk. Assumes equal servers: small ones fill first, until HDFS's Balancer evens
     out the utilization.
     """
+
+    spreads_over: ClassVar[tuple[str, ...]] = ("zone",)
 
     kind: Literal["hdfs"] = "hdfs"
 
@@ -55,6 +58,10 @@ class HdfsPlacement(PlacementPolicy):
             if len(near):
                 return int(stream.choice(near))
         return int(stream.choice(free))
+
+    def sampling(self) -> Sampling:
+        """Under a spread rule, choose by the HDFS pattern as far as it is legal."""
+        return Sampling(pairs=True)
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]

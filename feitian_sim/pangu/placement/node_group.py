@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal
+from typing import ClassVar, Literal
 
 import numpy as np
 import numpy.typing as npt
@@ -38,6 +38,9 @@ class NodeGroupPlacement(PlacementPolicy):
     ring interleaves the racks instead, with each rack's servers evenly spaced, so that the next servers are on other
     racks. If no server in the window fits, the first suitable server after the window is used.
     """
+
+    spreads_over: ClassVar[tuple[str, ...]] = ("zone", "rack")
+    keeps_no_rule: ClassVar[str] = "its window of the ring decides which servers share a chunk; use placement: copyset"
 
     kind: Literal["node-group"] = "node-group"
     machine_window: int = Field(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from math import inf
-from typing import Literal
+from typing import ClassVar, Literal
 
 import numpy as np
 import numpy.typing as npt
@@ -17,6 +17,7 @@ from feitian_sim.pangu.placement.policy import (
     Ints,
     Mask,
     PlacementPolicy,
+    Sampling,
     Servers,
     all_differ,
     distinct,
@@ -37,6 +38,8 @@ class PanguPlacement(PlacementPolicy):
     IEEE TPDS 2001). Servers of different sizes reach equal utilization, except that a server larger than ``sample`` times
     the mean is not sampled often enough.
     """
+
+    spreads_over: ClassVar[tuple[str, ...]] = ("zone", "power_domain", "rack")
 
     kind: Literal["pangu"] = "pangu"
     sample: int = Field(default=4, ge=1, description="Servers drawn, of which the least full is taken; default 4.")
@@ -59,6 +62,10 @@ class PanguPlacement(PlacementPolicy):
             # With as few power domains as replicas, sharing one is better than failing.
             free = on_other_domains(view, free, chosen, view.power_domain, "power domains", relaxed=True)
         return self._emptiest(view, free, stream)
+
+    def sampling(self) -> Sampling:
+        """Under a spread rule, choose the least full of ``sample`` legal servers."""
+        return Sampling(self.sample)
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]

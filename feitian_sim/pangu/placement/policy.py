@@ -14,13 +14,14 @@ dead server would otherwise cause an error much later and somewhere else.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, ClassVar
+from typing import Any, ClassVar, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Stream, StrictModel
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
 
 _RULES = ("place_many", "place", "next_server")
 
@@ -31,6 +32,19 @@ Mask = npt.NDArray[np.bool_]
 
 class PlacementImpossible(SimulatedError):
     """No server can take a replica; the message says why."""
+
+
+class Sampling(NamedTuple):
+    """How a policy chooses among legal servers, for the compiled loop: the emptiest of ``choices`` random ones.
+
+    The emptier of two wins with probability ``preference``, and the earlier one if their used shares differ by less than
+    ``tolerance``. ``pairs`` prefers the second and third replica together on a rack other than the first's.
+    """
+
+    choices: int = 1
+    preference: float = 1.0
+    tolerance: float = 0.0
+    pairs: bool = False
 
 
 class PlacementPolicy(StrictModel):
@@ -44,6 +58,51 @@ class PlacementPolicy(StrictModel):
     #: Whether the place of a chunk is computed from the present servers (hashing), so that chunks move when these
     #: change; otherwise the master remembers it.
     computes: ClassVar[bool] = False
+    #: The levels over which a built-in policy spreads most evenly if there are zones or too few racks (:mod:`.spread`).
+    spreads_over: ClassVar[tuple[str, ...]] = ()
+    #: Why the policy's design cannot keep a spread rule, and the remedy; empty if it can.
+    keeps_no_rule: ClassVar[str] = ""
+
+    @property
+    def rule(self) -> SpreadRule | None:
+        """The spread rule in effect (:func:`.spread.with_spread`); None if the policy only has its own rule."""
+        return None
+
+    def given(self, rule: SpreadRule) -> PlacementPolicy:
+        """Return the copy of this policy that will choose under ``rule``. Optional, for policies with fixed groups."""
+        return self.model_copy(deep=True)
+
+    def chooser(
+        self, view: ClusterView, existing: Sequence[int], stream: Stream, writer: int | None, size_bytes: int
+    ) -> Chooser:
+        """Return the function that chooses each server of one chunk among those that a spread rule allows.
+
+        Optional: the default calls ``place`` for one server at a time, with all others excluded.
+        """
+        # The rule replaces that of a policy that only samples, so the chunk's other servers do not matter to it.
+        alone = is_vectorised(self, "sampling", "place", "next_server") and (how := self.sampling()) and not how.pairs
+
+        def choose(legal: Ints, so_far: Sequence[int]) -> int:
+            barred = np.ones(view.count, dtype=np.bool_)
+            barred[legal] = False
+            beside = [] if alone else [server for server in dict.fromkeys(so_far) if barred[server]]
+            exclude = np.flatnonzero(barred).tolist()
+            (server,) = chosen(
+                self, view, 1, stream, writer=writer, exclude=exclude, existing=beside, size_bytes=size_bytes
+            )
+            if barred[server]:
+                raise _invalid_result(self, f"gave {view.names[server]}, which pangu.spread forbids: obey `exclude`")
+            return int(server)
+
+        return choose
+
+    def sampling(self) -> Sampling | None:
+        """Describe a choice that only samples servers, so that bulk placement under a rule is compiled. Optional."""
+        return None
+
+    def groups_on(self, view: ClusterView, usable: Mask) -> Ints | None:
+        """Return the fixed groups of ``usable`` servers, int64[n, replicas], for bulk placement under a rule. Optional."""
+        return None
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Set up the policy's fixed state; called once before any placement, with its own random stream."""
@@ -132,6 +191,8 @@ class PlacementPolicy(StrictModel):
 
 class DistinctRacksPlacement(PlacementPolicy):
     """The base class of policies that put each replica of a chunk on a different rack."""
+
+    spreads_over: ClassVar[tuple[str, ...]] = ("zone", "rack")
 
     def next_server(
         self,
@@ -237,7 +298,7 @@ def chosen(
     existing: Sequence[int] = requested.get("existing", ())
     if len(servers) != replicas:
         raise _invalid_result(policy, f"gave {len(servers)} servers where {replicas} were requested: {servers}")
-    if len(dict.fromkeys((*servers, *existing))) != replicas + len(existing):
+    if len(dict.fromkeys((*servers, *existing))) != replicas + len(existing) and not _shares_machines(policy):
         raise _invalid_result(
             policy, f"gave a server twice, or one that has the chunk already: {servers} beside {existing}"
         )
@@ -269,7 +330,7 @@ def chosen_many(
         raise _invalid_result(
             policy, f"gave {rows[outside][0]}, which is no server: there are {view.count}, counted from 0"
         )
-    for place in range(1, replicas):
+    for place in range(1, 1 if _shares_machines(policy) else replicas):
         twice = (rows[:, :place] == rows[:, [place]]).any(axis=1)
         if twice.any():
             raise _invalid_result(policy, f"gave a server twice for one chunk: {rows[twice][0].tolist()}")
@@ -278,6 +339,10 @@ def chosen_many(
         name = view.names[int(rows[dead][0])]
         raise _invalid_result(policy, f"gave {name}, which is dead or has no disks: choose from view.candidates()")
     return rows
+
+
+def _shares_machines(policy: PlacementPolicy) -> bool:
+    return policy.rule is not None and policy.rule.machine > 1
 
 
 def _invalid_result(policy: PlacementPolicy, text: str) -> ScenarioError:

@@ -13,6 +13,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
     DistinctRacksPlacement,
     Ints,
+    Sampling,
     Servers,
 )
 
@@ -26,6 +27,10 @@ class RackSpreadPlacement(DistinctRacksPlacement):
     """
 
     kind: Literal["rack-spread"] = "rack-spread"
+
+    def sampling(self) -> Sampling:
+        """Under a spread rule, choose uniformly among the legal servers."""
+        return Sampling()
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]

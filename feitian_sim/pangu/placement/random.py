@@ -11,7 +11,7 @@ import numpy.typing as npt
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.bulk import draw_fitting, not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers, free_servers
+from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Sampling, Servers, free_servers
 
 
 class RandomPlacement(PlacementPolicy):
@@ -36,6 +36,10 @@ class RandomPlacement(PlacementPolicy):
     ) -> int:
         """Choose a random free server that does not hold the chunk yet."""
         return int(stream.choice(free_servers(view, chosen, exclude, size_bytes)))
+
+    def sampling(self) -> Sampling:
+        """Under a spread rule, choose uniformly among the legal servers."""
+        return Sampling()
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]

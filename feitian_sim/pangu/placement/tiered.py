@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal
+from typing import ClassVar, Literal
 
 import numpy as np
 import numpy.typing as npt
@@ -32,6 +32,8 @@ class TieredPlacement(FixedGroupsPlacement):
     assumes equal servers: a copyset with a full member gets no more chunks. With a single replica there are no tiers. If
     a tier has no room, the other tier is used.
     """
+
+    keeps_no_rule: ClassVar[str] = "its tiers decide which racks share a chunk; use placement: copyset"
 
     kind: Literal["tiered"] = "tiered"
     scatter_width: int = Field(

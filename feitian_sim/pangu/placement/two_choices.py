@@ -13,6 +13,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
     DistinctRacksPlacement,
+    Sampling,
     Servers,
     free_servers,
     on_other_domains,
@@ -57,6 +58,10 @@ class TwoChoicesPlacement(DistinctRacksPlacement):
         drawn = free[(stream.uniforms(self.choices) * len(free)).astype(np.int64)]
         # The first drawn of equally full ones: with the lowest index, all chunks would go to the same server.
         return int(drawn[int(np.argmin(view.used_ratio()[drawn]))])
+
+    def sampling(self) -> Sampling:
+        """Under a spread rule, choose the least full of ``choices`` legal servers."""
+        return Sampling(self.choices)
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]

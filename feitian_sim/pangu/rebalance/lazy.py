@@ -12,6 +12,7 @@ from pydantic import Field, PrivateAttr
 from feitian_sim.kernel import Ratio, Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementImpossible, PlacementPolicy, Servers, obeying
+from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.rebalance.rebalancer import Move, Rebalancer, Situation
 
 
@@ -58,6 +59,11 @@ class EmptierFirst(PlacementPolicy):
         made._inner = inner
         return made
 
+    @property
+    def rule(self) -> SpreadRule | None:
+        """The spread rule of the inner policy."""
+        return self._inner.rule
+
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Delegates to the inner policy."""
         self._inner.prepare(view, replicas, stream)
@@ -92,6 +98,11 @@ class EmptierFirst(PlacementPolicy):
         if missing:
             chosen += self._inner.place(
                 view, missing, stream, writer=writer, exclude=exclude, existing=chosen, size_bytes=size_bytes
+            )
+        if self.rule is not None and fuller and not self.satisfied(view, chosen):
+            # Completing a chunk relaxes the rule, as a repair does.
+            return self._inner.place(
+                view, replicas, stream, writer=writer, exclude=exclude, existing=existing, size_bytes=size_bytes
             )
         return tuple(chosen[len(existing) :])
 

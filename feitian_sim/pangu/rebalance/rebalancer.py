@@ -138,9 +138,12 @@ def keeps_rule(policy: PlacementPolicy, view: ClusterView, before: Sequence[int]
     """Return whether changing a chunk's servers from ``before`` to ``after`` is an acceptable placement.
 
     ``after`` must obey the placement rule or, if ``before`` breaks it too, span at least as many racks and power domains.
+    Under a spread rule, it must be no further from the rule than ``before``.
     """
     if policy.satisfied(view, after):
         return True
+    if policy.rule is not None:
+        return bool(policy.rule.excess(view, [after])[0] <= policy.rule.excess(view, [before])[0])
     if policy.satisfied(view, before):
         return False
     return all(

@@ -29,6 +29,8 @@ from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.batched.layout import Layout, laid_out
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
 from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out
 from feitian_sim.scenario.load import Loaded
@@ -111,7 +113,9 @@ class BatchedRuns:
             self.datacenter = DataCenter(sim, scenario.cluster)
             self._planned = operations.prepare(sim, self.datacenter, scenario.operations, self._roles)
             self._rebalancer: Rebalancer = self._own("pangu.rebalance") or rebalancer_from(config.rebalance)
-            policy = self._rebalancer.placement(self._own("pangu.placement") or placement_from(config.placement))
+            chosen = self._own("pangu.placement") or placement_from(config.placement)
+            servers = ClusterView.of(self.datacenter.machines)
+            policy = self._rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
             self.layout: Layout = laid_out(sim, self.datacenter, policy, config)
 
     def _own(self, key: str) -> Any:

@@ -1,0 +1,190 @@
+"""Spread rules: the most pieces (replicas or fragments) of one chunk or stripe in a failure domain of each level.
+
+Machines lie in racks, and racks in zones and in power domains. While these nest, the legal sets of servers form a laminar
+matroid, so choosing one legal server after another finds a placement whenever there is one. Only power domains that cross
+the borders of zones need a look ahead, which is a maximum flow (:meth:`SpreadRule.room`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.pangu.placement.cluster_view import ClusterView, Ints
+
+Mask = npt.NDArray[np.bool_]
+#: Chooses the next server from the candidates, given the servers chosen so far.
+Chooser = Callable[[Ints, Sequence[int]], int]
+
+#: The levels of failure domains, the most important first.
+LEVELS = ("zone", "power_domain", "rack", "machine")
+#: Bits for each level in a cost; a stripe has fewer than 2**6 pieces.
+BITS = 6
+#: The lowest cost of a server that breaks the rule, and the cost of one that cannot take the piece at all.
+ILLEGAL, NEVER = 1 << BITS * len(LEVELS), 1 << 60
+
+
+def domains(view: ClusterView, level: str) -> npt.NDArray[np.int32]:
+    """Return each server's failure domain at one of :data:`LEVELS`: int32[servers]."""
+    found: npt.NDArray[np.int32] = np.arange(view.count, dtype=np.int32) if level == "machine" else getattr(view, level)
+    return found
+
+
+@dataclass(frozen=True, slots=True)
+class SpreadRule:
+    """The most pieces in one domain of each level; None for no limit.
+
+    A list of holders names a server once for each piece on it. With ``even``, placement also prefers, among the legal
+    servers, the domains with the fewest pieces so far.
+    """
+
+    zone: int | None = None
+    power_domain: int | None = None
+    rack: int | None = None
+    machine: int = 1
+    even: bool = False
+
+    def __str__(self) -> str:
+        return "{" + ", ".join(f"{level}: {limit}" for level, limit in self.limits.items()) + "}"
+
+    @property
+    def limits(self) -> dict[str, int]:
+        """The limit of each level that has one, from the top."""
+        return {level: limit for level in LEVELS if (limit := getattr(self, level)) is not None}
+
+    def slots(self, view: ClusterView, size_bytes: int | None = None) -> Ints:
+        """Return the most pieces of one stripe that each server can hold, even against the rule: int64[servers].
+
+        That is one, or one on each disk if the rule lets pieces share a machine. With ``size_bytes``, return instead how
+        many pieces of that size fit into the free space of each server that accepts them.
+        """
+        if size_bytes is not None:
+            return view.usable() * ((view.capacity_bytes - view.used_bytes) // max(size_bytes, 1))
+        return (view.capacity_bytes > 0) * (view.disks if self.machine > 1 else np.ones_like(view.disks))
+
+    def holds(self, view: ClusterView, rows: npt.ArrayLike) -> Mask:
+        """Return whether each row of servers, int[n, pieces], keeps the rule: bool[n]."""
+        kept: Mask = self.excess(view, rows) == 0
+        return kept
+
+    def excess(self, view: ClusterView, rows: npt.ArrayLike) -> Ints:
+        """Return how far each row of servers, int[n, pieces], is from the rule: int64[n], 0 if it holds.
+
+        The k-th piece too many in a domain counts k, and any excess at one level outweighs all at the levels below.
+        """
+        servers = np.asarray(rows, dtype=np.int64)
+        total = np.zeros(len(servers), dtype=np.int64)
+        for level, limit in self.limits.items():
+            ordered = np.sort(domains(view, level)[servers], axis=1)
+            most: int | Ints = limit
+            if level == "machine" and limit > 1:
+                most = np.clip(view.disks[ordered], 1, limit)
+            places = np.arange(servers.shape[1])
+            starts = np.ones(ordered.shape, dtype=np.bool_)
+            starts[:, 1:] = ordered[:, 1:] != ordered[:, :-1]
+            nth = places + 1 - np.maximum.accumulate(places * starts, axis=1)
+            total = (total << 2 * BITS) + np.maximum(nth - most, 0).sum(axis=1)
+        return total
+
+    def costs(self, view: ClusterView, rows: Ints) -> Ints:
+        """Return the cost of one more piece on each server beside each row of holders: int64[n, servers].
+
+        The lowest cost gives the most even spread. It is below ``ILLEGAL`` if the piece keeps the rule, and ``NEVER`` on
+        a server that has no slot left. Liveness and free space are not considered.
+        """
+        total = np.zeros((len(rows), view.count), dtype=np.int64)
+        for level, limit in self.limits.items():
+            domain = domains(view, level)
+            count = int(domain.max()) + 1
+            cells = domain[rows] + count * np.arange(len(rows))[:, np.newaxis]
+            held = np.bincount(cells.ravel(), minlength=count * len(rows)).reshape(len(rows), count)
+            cost = np.maximum(held + 1 - limit, 0) * ILLEGAL + held * self.even
+            total += (cost << BITS * (len(LEVELS) - 1 - LEVELS.index(level)))[:, domain]
+        # The last level is always the machine.
+        total[held >= self.slots(view)] = NEVER
+        return total
+
+    def allowed(self, view: ClusterView, holders: Sequence[int]) -> Mask:
+        """Return the servers on which one more piece beside ``holders`` exceeds no limit: bool[servers].
+
+        Liveness and free space are not considered.
+        """
+        legal: Mask = self.costs(view, np.array([holders], dtype=np.int64))[0] < ILLEGAL
+        return legal
+
+    def room(self, view: ClusterView, space: Ints | Mask, wanted: int, holders: Sequence[int] = ()) -> int:
+        """Return how many of ``wanted`` more pieces have a legal place, if each server has ``space`` for so many."""
+
+        def left(level: str) -> Ints:
+            domain = domains(view, level)
+            held = np.bincount(domain[list(holders)], minlength=int(domain.max()) + 1)
+            limit = self.limits.get(level, wanted + len(holders))
+            return np.maximum((np.minimum(self.slots(view), limit) if level == "machine" else limit) - held, 0)
+
+        by_rack = np.minimum(left("rack"), np.bincount(view.rack, np.minimum(left("machine"), space)).astype(np.int64))
+        # A network: source, zones, power domains (joined to the zones by their racks), sink.
+        edges: dict[str, dict[str, int]] = {"source": {f"z{at}": most for at, most in enumerate(left("zone").tolist())}}
+        edges |= {f"p{at}": {"sink": most} for at, most in enumerate(left("power_domain").tolist())}
+        for rack, server in zip(*np.unique(view.rack, return_index=True), strict=True):
+            out, to = edges.setdefault(f"z{view.zone[server]}", {}), f"p{view.power_domain[server]}"
+            out[to] = out.get(to, 0) + int(by_rack[rack])
+        return next((found for found in range(wanted) if not _augment(edges, "source", {})), wanted)
+
+    def completed(
+        self, view: ClusterView, space: Ints, holders: Sequence[int], count: int, choose: Chooser, *, relaxed: bool
+    ) -> list[int]:
+        """Return up to ``count`` more servers beside ``holders``, each with ``space`` for so many pieces.
+
+        ``choose`` picks each among the best. The result is shorter if there is no legal placement or, if ``relaxed``, no
+        placement at all.
+        """
+        chosen, space = list(holders), space.copy()
+        looks_ahead = count > 1 and self.crosses(view) and self.room(view, space, count, holders) == count
+        while len(chosen) < len(holders) + count:
+            costs = np.where(space > 0, self.costs(view, np.array([chosen], dtype=np.int64))[0], NEVER)
+            after = len(holders) + count - len(chosen) - 1
+            while (lowest := costs.min()) < (NEVER if relaxed else ILLEGAL):
+                server = choose(np.flatnonzero(costs == lowest), chosen)
+                space[server] -= 1
+                if not (looks_ahead and after) or self.room(view, space, after, [*chosen, server]) == after:
+                    break
+                space[server] += 1
+                costs[view.rack == view.rack[server]] = NEVER
+            else:
+                break
+            chosen.append(server)
+        return chosen[len(holders) :]
+
+    def crosses(self, view: ClusterView) -> bool:
+        """Return whether the rule limits both zones and power domains, and a power domain lies in several zones."""
+        if self.zone is None or self.power_domain is None:
+            return False
+        zone_of = np.zeros(int(view.power_domain.max()) + 1, dtype=np.int32)
+        zone_of[view.power_domain] = view.zone
+        return bool((zone_of[view.power_domain] != view.zone).any())
+
+    def tightened(self, view: ClusterView, width: int, lowest: Mapping[str, int]) -> SpreadRule:
+        """Return this rule with the smallest limits, from ``lowest`` up, under which ``width`` pieces have a place.
+
+        The levels of ``lowest`` are tightened in its order, so that an earlier one has priority.
+        """
+        rule, space = self, np.full(view.count, width)
+        for level, start in lowest.items():
+            tried = (replace(rule, **{level: limit}) for limit in range(start, width + 1))  # type: ignore[arg-type]
+            rule = next((tighter for tighter in tried if tighter.room(view, space, width) == width), rule)
+        return rule
+
+
+def _augment(edges: dict[str, dict[str, int]], node: str, seen: dict[str, None]) -> bool:
+    """Send one unit from ``node`` to the sink of a residual network, if there is a path (Ford and Fulkerson)."""
+    seen[node] = None
+    for to, capacity in edges.get(node, {}).items():
+        if capacity > 0 and to not in seen and (to == "sink" or _augment(edges, to, seen)):
+            edges[node][to] -= 1
+            back = edges.setdefault(to, {})
+            back[node] = back.get(node, 0) + 1
+            return True
+    return False

@@ -1,0 +1,203 @@
+"""Decides which spread rule is in effect, and makes a placement policy keep it.
+
+The rule says which servers are legal, and the policy chooses among them (:meth:`PlacementPolicy.chooser`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, ClassVar
+
+import numpy as np
+from pydantic import PrivateAttr
+
+from feitian_sim.kernel import ScenarioError, Stream
+from feitian_sim.pangu.placement.bulk import fill_in_blocks
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.policy import (
+    Ints,
+    Mask,
+    PlacementImpossible,
+    PlacementPolicy,
+    Servers,
+    is_vectorised,
+)
+from feitian_sim.pangu.placement.rule import SpreadRule
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu.config import PanguConfig
+    from feitian_sim.pangu.redundancy import Redundancy
+
+__all__ = ["SpreadRule", "rule_for", "under_rule", "with_spread"]
+
+
+def with_spread(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, scheme: Redundancy) -> PlacementPolicy:
+    """Return ``policy`` under the rule in effect for ``scheme`` (:func:`rule_for`), or itself if there is none.
+
+    Call it before ``prepare``. Raises :class:`ScenarioError` if the policy cannot keep the rule.
+    """
+    rule = rule_for(policy, config, view, scheme) if policy.rule is None else None
+    return policy if rule is None else under_rule(policy, rule, is_code=scheme.is_code)
+
+
+def under_rule(policy: PlacementPolicy, rule: SpreadRule, *, is_code: bool = False) -> PlacementPolicy:
+    """Return a copy of ``policy`` that keeps ``rule``. Raises :class:`ScenarioError` if its design cannot."""
+    if policy.keeps_no_rule:
+        raise ScenarioError(f"the placement policy cannot keep the spread rule {rule}: {policy.keeps_no_rule}")
+    made = (_ComputedUnderRule if policy.computes else _UnderRule)()
+    made._inner, made._rule, made._is_code = policy.given(rule), rule, is_code
+    return made
+
+
+def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, scheme: Redundancy) -> SpreadRule | None:
+    """Return the rule for ``scheme`` on all servers with disks, dead or alive; None if the policy keeps its own.
+
+    A stated rule (``pangu.spread``) is for ``config.scheme``. In a coded cell, the replicas of new data get its limits in
+    proportion, rounded up. Without one, a built-in policy gets the most even rule if there are zones or too few racks,
+    and any policy does if there are fewer machines than the pieces of a stripe.
+    """
+    width = scheme.width
+    if config.spread is not None:
+        stated = SpreadRule(**config.spread.model_dump(exclude={"machine"}))
+        if scheme.is_code:
+            return SpreadRule(**config.spread.model_dump())
+        if config.code is None:
+            return stated
+        scaled = {level: -(-limit * width // config.code.width) for level, limit in stated.limits.items()}
+        return SpreadRule(even=True).tightened(view, width, scaled | {"machine": 1})
+    has_disks = view.capacity_bytes > 0
+    # A user's subclass of a built-in policy may have changed its rule.
+    own = policy.spreads_over if type(policy).__module__.startswith(f"{__package__}.") else ()
+    zoned = len(np.unique(view.zone[has_disks])) > 1
+    too_small = ("rack" in own and len(np.unique(view.rack[has_disks])) < width) or (
+        scheme.is_code and has_disks.sum() < width
+    )
+    if not too_small and not (zoned and "zone" in own and not policy.keeps_no_rule):
+        return None
+    levels = [level for level in own if level != "zone" or zoned]
+    if len(np.unique(view.power_domain)) in (1, len(np.unique(view.rack))):
+        levels = [level for level in levels if level != "power_domain"]
+    loosest = SpreadRule(machine=width if scheme.is_code else 1, even=True)
+    apart = loosest.tightened(view, width, dict.fromkeys(["machine", *levels], 1))
+    if not scheme.is_code:
+        return apart
+    # Pieces share a machine more than they must only if the stripe then survives the loss of a larger domain.
+    even = loosest.tightened(view, width, dict.fromkeys([*levels, "machine"], 1))
+    gains = any(
+        even.limits[level] < scheme.fewest_fatal <= apart.limits[level] for level in levels if level in apart.limits
+    )
+    return even if gains else apart
+
+
+class _UnderRule(PlacementPolicy):
+    """Restricts a policy to the servers that a spread rule allows. The rule replaces the policy's own."""
+
+    _inner: PlacementPolicy = PrivateAttr()
+    _rule: SpreadRule = PrivateAttr()
+    _is_code: bool = PrivateAttr()
+
+    def __repr__(self) -> str:
+        return f"{self._inner!r} under {self._rule}"
+
+    @property
+    def rule(self) -> SpreadRule:
+        return self._rule
+
+    def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
+        self._inner.prepare(view, replicas, stream)
+
+    def rejection_reason(self, width: int) -> str:
+        return self._inner.rejection_reason(width)
+
+    def place(
+        self,
+        view: ClusterView,
+        replicas: int,
+        stream: Stream,
+        *,
+        writer: int | None = None,
+        exclude: Sequence[int] = (),
+        existing: Sequence[int] = (),
+        size_bytes: int = 0,
+    ) -> tuple[int, ...]:
+        """Choose legal servers, or the most even ones for a repair, and for new replicas while domains are down.
+
+        A new stripe waits for legal servers instead, since its data is safe in replicas until then.
+        """
+        rule, space = self._rule, self._rule.slots(view, size_bytes)
+        space[list(exclude)] = 0
+        choose = self._inner.chooser(view, existing, stream, writer, size_bytes)
+        servers = rule.completed(view, space, existing, replicas, choose, relaxed=bool(len(existing)))
+        if len(servers) < replicas and not len(existing) and not self._is_code and self._lacks(view, replicas, exclude):
+            servers += rule.completed(
+                view, _without(space, servers), servers, replicas - len(servers), choose, relaxed=True
+            )
+        if len(servers) < replicas:
+            raise PlacementImpossible(
+                f"under the spread rule {rule}, living servers with {size_bytes} bytes free can take "
+                f"{len(existing) + len(servers)} of {len(existing) + replicas} pieces"
+            )
+        return tuple(servers)
+
+    def place_many(self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: Ints) -> Servers:
+        inner, rule = self._inner, self._rule
+        if rule.even and self._lacks(view, replicas, ()):
+            # Machines are still to be added: the dataset gets the most even spread over those that are there.
+            present = view.copy()
+            present.capacity_bytes[~view.alive] = 0
+            looser = SpreadRule(machine=replicas if rule.machine > 1 else 1, even=True)
+            rule = looser.tightened(present, replicas, rule.limits)
+
+        def one(filling: ClusterView, size_bytes: int) -> Sequence[int]:
+            choose = inner.chooser(filling, (), stream, None, size_bytes)
+            servers = rule.completed(filling, rule.slots(filling, size_bytes), (), replicas, choose, relaxed=False)
+            return servers if len(servers) == replicas else self.place(filling, replicas, stream, size_bytes=size_bytes)
+
+        if is_vectorised(inner, "sampling", "place", "next_server") and (sampling := inner.sampling()):
+            # Compiled by numba, so imported only where chunks are placed in bulk.
+            from feitian_sim.pangu.placement.by_rule import place_by_rule
+
+            return place_by_rule(rule, sampling, view, replicas, stream, sizes, one)
+
+        def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
+            groups = inner.groups_on(filling, filling.usable((), size_bytes * rule.machine))
+            if groups is None or not len(groups := groups[rule.holds(view, groups)]) or groups.shape[1] != replicas:
+                raise PlacementImpossible("no group has room")
+            drawn: Ints = groups[(stream.uniforms(rows) * len(groups)).astype(np.int64)]
+            return drawn
+
+        return fill_in_blocks(self, view, replicas, stream, sizes, draw, one=one)
+
+    def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers | None:
+        return self._inner.group_ranks(view, rows, first)
+
+    def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
+        for level, limit in self._rule.limits.items():
+            found = list(servers if level == "machine" else map(getattr(view, level).item, servers))
+            if len(found) > limit and max(map(found.count, found)) > limit:
+                return False
+        return self._rule.machine == 1 or all(found.count(server) <= max(1, view.disks[server]) for server in found)
+
+    def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
+        return self._rule.holds(view, rows)
+
+    def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
+        if is_vectorised(self._inner, "sampling", "place", "next_server") and (sampling := self._inner.sampling()):
+            from feitian_sim.pangu.placement.by_rule import repair_by_rule
+
+            return repair_by_rule(self._rule, sampling, view, free, holders, stream)
+        return super().repair_many(view, free, holders, stream)
+
+    def _lacks(self, view: ClusterView, width: int, exclude: Sequence[int]) -> bool:
+        """Return whether the rule cannot be kept on the servers that are up, however much space they have."""
+        space = (view.alive & view.accepting) * width
+        space[list(exclude)] = 0
+        return self._rule.room(view, space, width) < width
+
+
+class _ComputedUnderRule(_UnderRule):
+    computes: ClassVar[bool] = True
+
+
+def _without(space: Ints, servers: Sequence[int]) -> Ints:
+    return space - np.bincount(np.array(servers, dtype=np.int64), minlength=len(space))
