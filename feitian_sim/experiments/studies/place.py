@@ -19,6 +19,7 @@ from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.pangu.survey.levels import Level, Service
 from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
@@ -119,6 +120,7 @@ def survey_of(loaded: Loaded) -> Survey:
     machines = datacenter.machines
     view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
+    policy = with_spread(policy, config, view, config.scheme)
     requested = config.survey or SurveyConfig()
     hosts = roles(loaded.scenario)
     quorums = {
