@@ -19,6 +19,7 @@ from feitian_sim.trust import Trust, announcing, trusting
 GROUPS: dict[str, dict[str, tuple[str, str]]] = {
     "Write a scenario": {
         "init": ("feitian_sim.cli.init", "Write an example scenario to start from."),
+        "import": ("feitian_sim.cli.import_", "Write a scenario from a dump of your cluster or disk."),
         "lint": ("feitian_sim.cli.lint", "Check scenario files without running them."),
         "show": ("feitian_sim.cli.lint", "Print a scenario with all defaults and settings filled in."),
         "estimate": ("feitian_sim.cli.estimate", "Estimate run time and memory roughly."),

@@ -68,6 +68,7 @@ READS_RESULTS = {
     "export wfformat": "{run}",
 }
 NO_INPUT = {"list", "explain", "schema", "init", "doctor", "completion"}
+READS_DUMPS = {f"import {kind}" for kind in ("ceph", "hdfs", "kubernetes", "fio")}
 
 
 def commands(group: click.Group = feitian, prefix: str = "") -> Iterator[tuple[str, click.Command]]:
@@ -133,7 +134,7 @@ def test_lint_runs_code(capsys: pytest.CaptureFixture[str]):
 def test_every_command_is_classified():
     """A new command has to be added to one of the tables above, and to SECURITY.md."""
     found = dict(commands())
-    assert sorted(found) == sorted([*SIMULATES, *READS_SCENARIO, *REPLAYS, *READS_RESULTS, *NO_INPUT])
+    assert sorted(found) == sorted([*SIMULATES, *READS_SCENARIO, *REPLAYS, *READS_RESULTS, *NO_INPUT, *READS_DUMPS])
     levels = main.TRUST | {f"dayu {name}": level for name, level in dayu.TRUST.items()}
     assert levels == dict.fromkeys(SIMULATES, Trust.NAMED) | dict.fromkeys(READS_SCENARIO, Trust.READ)
     with_option = {name for name, command in found.items() if any(param.name == "trust" for param in command.params)}

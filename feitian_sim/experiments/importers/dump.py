@@ -1,0 +1,112 @@
+"""Reads the input of an importer. It is not trusted: every error names the file and the field."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import math
+import re
+import zlib
+from dataclasses import dataclass
+from pathlib import Path
+from typing import NoReturn
+
+from feitian_sim.kernel import ScenarioError
+
+#: Limit on the size of a dump after decompression. The report of a Ceph cluster with 10,000 disks has about 100 MB.
+_MAX_BYTES = 1 << 30
+
+
+def read_text(path: Path) -> str:
+    """Return the text of a file or pipe, which may be compressed with gzip. Raises ScenarioError."""
+    try:
+        with path.open("rb") as file:
+            data = (gzip.GzipFile(fileobj=file) if file.peek(2).startswith(b"\x1f\x8b") else file).read(_MAX_BYTES + 1)
+    except (OSError, EOFError, zlib.error) as error:
+        raise ScenarioError(f"{path} cannot be read: {getattr(error, 'strerror', None) or error}") from None
+    if len(data) > _MAX_BYTES:
+        raise ScenarioError(f"{path} has more than 1 GiB, which is too large for a dump")
+    # PowerShell redirects output as UTF-16.
+    return data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig", errors="replace")
+
+
+def read_json(path: Path, command: str) -> Field:
+    """Return the JSON object in a file, skipping text before and after it. Raises ScenarioError.
+
+    ``command`` is the command that writes such a file; errors name it.
+    """
+    text = read_text(path)
+    start = re.search(r'^(?:report \d+\s*)?(\{)\s*["}]', text, re.MULTILINE) or re.search(r'(\{)\s*"', text)
+    if start is None:
+        raise ScenarioError(f"{path} has no JSON object: expected the output of {command}")
+    try:
+        return Field(json.JSONDecoder().raw_decode(text, start.start(1))[0], path)
+    except json.JSONDecodeError as error:
+        keys = re.findall(r'"([^"\n]{1,80})"\s*:', text[max(0, error.pos - 2000) : error.pos])
+        where = f" at or after the field {keys[-1]!r}" if keys else ""
+        raise ScenarioError(
+            f"{path}:{error.lineno}: the JSON is truncated or damaged{where} ({error.msg}): "
+            f"expected the complete output of {command}"
+        ) from None
+    except (RecursionError, ValueError):
+        raise ScenarioError(f"{path}: the JSON is nested too deeply or has an overlong number") from None
+
+
+@dataclass(frozen=True)
+class Field:
+    """A JSON value with its position. ``field["key"]`` descends; the accessors raise ScenarioError.
+
+    A missing key gives a field whose value is None, so it is an error only when it is read without a default.
+    """
+
+    value: object
+    file: Path
+    name: str = ""
+
+    def __bool__(self) -> bool:
+        """Return whether the field is present."""
+        return self.value is not None
+
+    def __getitem__(self, key: str) -> Field:
+        """Return a member of this object."""
+        if self and not isinstance(self.value, dict):
+            self.expected("an object")
+        value = self.value.get(key) if isinstance(self.value, dict) else None
+        return Field(value, self.file, f"{self.name}.{key}" if self.name else key)
+
+    def items(self, *, optional: bool = False) -> list[Field]:
+        """Return the elements of this list; none if it is ``optional`` and missing."""
+        if optional and not self:
+            return []
+        if not isinstance(self.value, list):
+            self.expected("a list")
+        return [Field(item, self.file, f"{self.name}[{index}]") for index, item in enumerate(self.value)]
+
+    def text(self, default: str | None = None) -> str:
+        """Return this string."""
+        value = self.value if self else default
+        return value if isinstance(value, str) else self.expected("a string")
+
+    def number(self, default: float | None = None, *, least: float = 0) -> float:
+        """Return this finite number, which may be written as a string and must be at least ``least``."""
+        value = self.value if self else default
+        try:
+            number = float(value) if isinstance(value, int | float | str) else math.nan
+        except (ValueError, OverflowError):
+            number = math.nan
+        if not (least <= number and abs(number) < 2**63):
+            self.expected("a number" if math.isinf(least) else f"a number of at least {least:g}")
+        return number
+
+    def whole(self, default: int | None = None, *, least: float = 0) -> int:
+        """The same as :meth:`number`, for an integer."""
+        number = self.number(default, least=least)
+        return int(number) if number.is_integer() else self.expected("a whole number")
+
+    def expected(self, what: str) -> NoReturn:
+        """Raise the error that this field is not ``what``."""
+        self.fail(f"expected {what}; " + (f"found {self.value!r:.60}" if self else "the field is missing"))
+
+    def fail(self, message: str) -> NoReturn:
+        """Raise an error about this field."""
+        raise ScenarioError(f"{self.file}: {self.name or 'the document'}: {message}")

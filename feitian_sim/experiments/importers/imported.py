@@ -1,0 +1,103 @@
+"""The result of an importer, and how it is written: a commented scenario and its machine list."""
+
+from __future__ import annotations
+
+import csv
+import io
+import os
+import textwrap
+from contextlib import ExitStack
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ruamel.yaml import YAML
+from ruamel.yaml.comments import CommentedMap
+
+from feitian_sim.experiments.results.confinement import make_folder, text_file
+from feitian_sim.experiments.results.store import wrapping_os_errors
+from feitian_sim.kernel import EnvironmentFailure
+
+
+@dataclass
+class Imported:
+    """A scenario with an account of where its values come from. All texts may contain untrusted names."""
+
+    #: What the scenario is; the first comment of the file.
+    title: str = ""
+    #: The scenario as plain data. ``cluster.machine_list`` is added when it is written, if there are ``machines``.
+    scenario: dict[str, Any] = field(default_factory=dict)
+    #: The comment above a key, by its dotted path, such as ``pangu.chunk_size``.
+    comments: dict[str, str] = field(default_factory=dict)
+    #: The rows of the machine list, all with the same columns.
+    machines: list[dict[str, str]] = field(default_factory=list)
+    read: list[str] = field(default_factory=list)
+    assumed: list[str] = field(default_factory=list)
+    ignored: list[str] = field(default_factory=list)
+
+    def account(self) -> list[str]:
+        """Return the lists of what was read, assumed and ignored, as printable lines."""
+        lines = []
+        for heading, entries in (("Read", self.read), ("Assumed", self.assumed), ("Ignored", self.ignored)):
+            lines.append(f"{heading}:" if entries else f"{heading}: nothing")
+            for entry in entries:
+                lines += _wrapped(entry, "  - ", "    ")
+        return lines
+
+    def files(self, name: str) -> dict[str, str]:
+        """Return the contents by file name: the machine list, if any, then the scenario ``name``."""
+        files, scenario = {}, self.scenario
+        if self.machines:
+            listed = f"{Path(name).stem}.machines.csv"
+            scenario = scenario | {"cluster": {"machine_list": {"file": listed}} | scenario.get("cluster", {})}
+            rows = io.StringIO()
+            writer = csv.DictWriter(rows, list(self.machines[0]), lineterminator="\n")
+            writer.writeheader()
+            writer.writerows(self.machines)
+            files[listed] = rows.getvalue()
+        text = io.StringIO()
+        text.writelines(f"# {line}".rstrip() + "\n" for line in [*_wrapped(self.title), "", *self.account()])
+        yaml = YAML()
+        yaml.width = 120
+        yaml.indent(mapping=2, sequence=4, offset=2)
+        yaml.dump(self._commented(scenario, ()), text)
+        return files | {name: text.getvalue()}
+
+    def write(self, path: Path, *, force: bool = False) -> list[Path]:
+        """Write the scenario to ``path`` and the machine list beside it, and return their paths.
+
+        No file appears before both are complete. Raises EnvironmentFailure, also if one exists and ``force`` is false.
+        """
+        files = self.files(path.name)
+        paths = [path.with_name(name) for name in reversed(files)]
+        for target in paths:
+            if os.path.isdir(target):
+                raise EnvironmentFailure(f"{target} is a folder: choose another file with -o")
+            if os.path.lexists(target) and not force:
+                raise EnvironmentFailure(f"{target} exists already: choose another file with -o, or give --force")
+        with wrapping_os_errors(path.parent), ExitStack() as stack:
+            make_folder(path.parent)
+            for target in paths:
+                file = stack.enter_context(text_file(path.parent, target.name))
+                file.write(files[target.name])
+                file.flush()
+        return paths
+
+    def _commented(self, value: Any, path: tuple[str, ...]) -> Any:
+        if isinstance(value, list):
+            return [self._commented(item, (*path, "[]")) for item in value]
+        if not isinstance(value, dict):
+            return value
+        mapping = CommentedMap({key: self._commented(item, (*path, key)) for key, item in value.items()})
+        comments = {key: text for key in value if (text := self.comments.get(".".join((*path, key))))}
+        for key, text in comments.items():
+            mapping.yaml_set_comment_before_after_key(key, before="\n".join(_wrapped(text)), indent=2 * len(path))
+        if len(path) > 1 and not any(key.startswith(".".join((*path, ""))) for key in self.comments):
+            mapping.fa.set_flow_style()
+        return mapping
+
+
+def _wrapped(text: str, first: str = "", following: str = "") -> list[str]:
+    """Wrap ``text``, replacing the characters that could end a YAML comment or control a terminal."""
+    printable = "".join(character if character.isprintable() else "?" for character in text)
+    return textwrap.wrap(printable, 114, initial_indent=first, subsequent_indent=following, break_on_hyphens=False)
