@@ -37,6 +37,45 @@ def _output_options(command: Callable[..., None]) -> Callable[..., None]:
     )(command)
 
 
+@import_command.command("ceph")
+@click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
+@click.option("--pool", metavar="NAME", help="The pool whose layout is kept; default: the one that stores the most.")
+@click.option("--device-class", metavar="CLASS", help="Keep the disks of this class; default: those that the pool uses.")
+@_output_options
+def ceph_command(files: tuple[Path, ...], pool: str | None, device_class: str | None, output: Path, force: bool) -> None:
+    """Import `ceph report`, `ceph osd df tree -f json`, or both.
+
+    A report gives a pool's redundancy, rule and placement groups; a tree gives the fill of each host.
+    """
+    from feitian_sim.experiments.importers.ceph import import_ceph
+
+    _write(import_ceph(files, pool, device_class), output, force, "place")
+
+
+@import_command.command("hdfs")
+@click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
+@click.option(
+    "--disks", type=click.IntRange(1, 1000), help="Disks in each datanode; default: one for each 4 TB, up to 12."
+)
+@_output_options
+def hdfs_command(files: tuple[Path, ...], disks: int | None, output: Path, force: bool) -> None:
+    """Import `hdfs dfsadmin -report`: datanodes, racks, capacity and fill."""
+    from feitian_sim.experiments.importers.hdfs import import_hdfs
+
+    _write(import_hdfs(files, disks), output, force, "place")
+
+
+@import_command.command("kubernetes")
+@click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
+@click.option("--all-nodes", is_flag=True, help="Keep unschedulable and control plane nodes.")
+@_output_options
+def kubernetes_command(files: tuple[Path, ...], all_nodes: bool, output: Path, force: bool) -> None:
+    """Import `kubectl get nodes -o json`: zones, cores, memory and GPUs."""
+    from feitian_sim.experiments.importers.kubernetes import import_kubernetes
+
+    _write(import_kubernetes(files, all_nodes=all_nodes), output, force, "run")
+
+
 def _write(imported: Imported, output: Path, force: bool, next_command: str) -> None:
     """Write the files, and print the account and the subcommand to try next."""
     if not output.name:

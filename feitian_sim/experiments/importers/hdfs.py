@@ -1,0 +1,127 @@
+"""Imports ``hdfs dfsadmin -report`` of Hadoop 1 to 3. Source of the format: ``DatanodeInfo.getDatanodeReport``."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from feitian_sim.experiments.importers.dump import Field, read_text
+from feitian_sim.experiments.importers.imported import Imported
+from feitian_sim.experiments.importers.layout import Host, size, some, storage_scenario
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.pangu.redundancy import Replication
+
+_SECTION = re.compile(r"([A-Za-z ]{1,30}) datanodes(?: \((\d{1,9})\))?:", re.IGNORECASE)
+_TOTALS = re.compile(r"Datanodes available: \d+ \((\d{1,9}) total")
+_STATES = ("Normal", "Decommissioned", "Decommission in progress", "In maintenance", "Entering maintenance")
+_DEFAULT_RACK = "/default-rack"
+
+
+@dataclass
+class _Block:
+    """The lines about one datanode, or the summary above them."""
+
+    file: Path
+    label: str
+    section: str = ""
+    values: dict[str, str] = field(default_factory=dict)
+
+    def __getitem__(self, key: str) -> Field:
+        return Field(self.values.get(key), self.file, f"{self.label}: {key}")
+
+    def bytes(self, key: str) -> int:
+        found = re.fullmatch(r"(\d{1,19})(?: ?\(.*\))?", self[key].text() if self[key] else "")
+        return int(found[1]) if found else self[key].expected("a number of bytes")
+
+    @property
+    def name(self) -> str:
+        address = self.values["Name"].split(" (")[0]
+        return self.values.get("Hostname") or address.rpartition(":")[0] or address
+
+    @property
+    def state(self) -> str:
+        state = self["Decommission Status"]
+        if state.value not in _STATES:
+            state.expected(f"one of {', '.join(_STATES)}")
+        if state.value != "Normal":
+            return state.text().lower()
+        return "dead" if self.section == "dead" or not self.bytes("Configured Capacity") else ""
+
+
+def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
+    """Import the datanodes that are in service, each with ``disks`` disks. Raises ScenarioError."""
+    result = Imported(
+        "An HDFS cluster, imported by `feitian import hdfs`. This simulates Pangu on its hardware with its layout, not "
+        "HDFS's own protocols."
+    )
+    # A node that is being decommissioned is listed twice.
+    nodes: dict[str, _Block] = {}
+    for path in paths:
+        summary, *blocks = _blocks(path)
+        result.read.append(f"The summary gives a configured capacity of {size(summary.bytes('Configured Capacity'))}.")
+        for block in blocks:
+            nodes.setdefault(block.values["Name"].split(" (")[0], block)
+    states: dict[str, list[_Block]] = {}
+    for node in nodes.values():
+        states.setdefault(node.state, []).append(node)
+    live = states.pop("", [])
+    if not live:
+        raise ScenarioError(f"{paths[0]}: Live datanodes: none has the Decommission Status Normal and a capacity")
+    for state, group in states.items():
+        capacity = size(sum(node.bytes("Configured Capacity") for node in group))
+        result.ignored.append(f"Datanodes in the state '{state}', with {capacity}: {some(node.name for node in group)}.")
+    if other := sum(node.bytes("Non DFS Used") for node in live if node["Non DFS Used"]):
+        result.ignored.append(f"Non DFS Used, {size(other)}: that space counts as free.")
+    result.ignored.append("Erasure coding policies, storage types, upgrade domains, caches and block counts.")
+    racked = any(node["Rack"].text(_DEFAULT_RACK) != _DEFAULT_RACK for node in live)
+    hosts = []
+    for node in live:
+        capacity, used = node.bytes("Configured Capacity"), node.bytes("DFS Used")
+        zone, _, rack = node["Rack"].text(_DEFAULT_RACK).strip("/").partition("/")
+        zone, rack = (zone, rack.replace("/", "-")) if rack else ("", zone)
+        count = disks or min(12, max(1, round(capacity / 4e12)))
+        hosts.append(Host(node.name, zone, rack if racked else "", count, capacity, used))
+    if disks is None:
+        result.assumed.append(
+            "A datanode has one hard disk for each 4 TB, from 1 to 12. State their number with --disks."
+        )
+    several = len({(host.zone, host.rack) for host in hosts}) > 1
+    result.assumed.append(
+        "The report has no replication factor, so this is HDFS's default: 3 replicas "
+        + ("on at least two racks." if several else "on any machines.")
+    )
+    placement, spread = ("hdfs", {"rack": 2}) if several else ("rack-spread", {"machine": 1})
+    return storage_scenario(result, "hdfs", hosts, Replication(3), placement, spread, 128 << 20)
+
+
+def _blocks(path: Path) -> list[_Block]:
+    """Return the summary and the datanodes, after checking that all which are announced are there and complete."""
+    blocks = [_Block(path, "the summary of `hdfs dfsadmin -report`")]
+    announced: dict[str, int] = {}
+    section, total = "", None
+    for number, line in enumerate(map(str.strip, read_text(path).splitlines()), 1):
+        key, colon, value = (part.strip() for part in line.partition(":"))
+        if heading := _SECTION.fullmatch(line):
+            section = heading[1].lower()
+            announced |= {section: int(heading[2])} if heading[2] else {}
+        elif totals := _TOTALS.match(line):
+            total = int(totals[1])
+        elif colon:
+            if key == "Name":
+                blocks.append(_Block(path, f"the datanode in line {number}", section))
+            blocks[-1].values.setdefault(key, value)
+    blocks[0].bytes("Configured Capacity")
+    if total is None and not section:
+        raise ScenarioError(f"{path}: Live datanodes: the section is missing; run the report as the HDFS superuser")
+    for block in blocks[1:]:
+        if not block["Last contact"]:
+            block["Last contact"].expected("this line in a complete report")
+    counts = [(f"{name} datanodes", n, sum(block.section == name for block in blocks)) for name, n in announced.items()]
+    for name, expected, found in [*counts, ("datanodes available", total or 0, len(blocks) - 1)]:
+        if found < expected:
+            raise ScenarioError(
+                f"{path}: {name.capitalize()}: expected {expected}; found {found}: the report is truncated"
+            )
+    return blocks

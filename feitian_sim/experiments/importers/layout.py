@@ -1,0 +1,195 @@
+"""What the cluster importers share: safe names, failure domains, and the scenario of a storage cluster."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from feitian_sim.experiments.importers.imported import Imported
+from feitian_sim.kernel.units import format_size
+from feitian_sim.pangu.redundancy import Redundancy, Replication
+
+_MIB = 1 << 20
+#: The chunk size is doubled until the dataset has at most this many pieces, or this many on each disk if that is more.
+_PIECES, _PIECES_PER_DISK = 200_000, 200
+#: Pangu's preloaded data needs some free space on every machine.
+_MAX_FILL = 0.98
+
+
+@dataclass(frozen=True)
+class Host:
+    """A machine as the dump names it; ``zone`` and ``rack`` are empty if it has none. Sizes are bytes of all disks."""
+
+    name: str
+    zone: str = ""
+    rack: str = ""
+    disks: int = 0
+    capacity: float = 0
+    used: float = 0
+    solid_state: bool = False
+
+
+def size(value: float) -> str:
+    """Format bytes for people, in decimal units."""
+    power = min(4, int(math.log10(max(1, value)) // 3))
+    return f"{value / 1000**power:,.1f} {('B', 'kB', 'MB', 'GB', 'TB')[power]}"
+
+
+def some(names: Iterable[str]) -> str:
+    """List the first few names, and count the others."""
+    found = [f"{name:.60}" for name in names]
+    return ", ".join(found[:5]) + (f" and {len(found) - 5} more" if len(found) > 5 else "")
+
+
+def safe_name(name: str) -> str:
+    """Return a name that is valid in a machine list, and that no spreadsheet takes for a formula."""
+    return re.sub(r"[^A-Za-z0-9._-]+", "-", name).strip("._-")[:100] or "unnamed"
+
+
+def _unique(names: Sequence[str], result: Imported) -> list[str]:
+    """Return a distinct, safe name for each entry. Those that are valid already keep theirs."""
+    taken = {"clients"}
+    found = list(names)
+    for index in sorted(range(len(names)), key=lambda index: safe_name(names[index]) != names[index]):
+        name = stem = safe_name(names[index])
+        suffix = 1
+        while name in taken:
+            suffix += 1
+            name = f"{stem}-{suffix}"
+        taken.add(name)
+        found[index] = name
+    if changed := [f"{old:.25} as {new}" for old, new in zip(names, found, strict=True) if old != new]:
+        result.assumed.append(f"Names that are repeated, reserved or have other characters are changed: {some(changed)}.")
+    return found
+
+
+def list_machines(hosts: Sequence[Host], result: Imported) -> None:
+    """Set ``result.machines`` to the name, zone and rack of each host, in order, and account for the domains."""
+    names = _unique([host.name for host in hosts], result)
+    zoned = len({host.zone for host in hosts}) > 1
+    keys = list(dict.fromkeys(host.zone for host in hosts)) if zoned else []
+    zones = dict(zip(keys, _unique([key or "no-zone" for key in keys], result), strict=True))
+    places = [(host.zone, host.rack, "" if host.rack else name) for host, name in zip(hosts, names, strict=True)]
+    distinct = list(dict.fromkeys(places))
+    uses = Counter(rack for _, rack, _ in distinct)
+    labels = [own or (f"{zone}-{rack}" if uses[rack] > 1 else rack) for zone, rack, own in distinct]
+    racks = dict(zip(distinct, _unique(labels, result), strict=True))
+    result.machines = [
+        {"name": name} | ({"zone": zones[host.zone]} if zoned else {}) | {"rack": racks[place]}
+        for host, name, place in zip(hosts, names, places, strict=True)
+    ]
+    rackless = uses[""]
+    result.read.append(
+        f"Zones: {len(zones) or 'none'}; racks: {len(racks) - rackless or 'none'}; machines: {len(hosts)}."
+    )
+    if rackless:
+        result.assumed.append(f"Each machine without a rack ({rackless}) is a rack of its own. Edit the column rack.")
+    if "" in zones:
+        result.assumed.append(f"The machines without a zone form the zone {zones['']}.")
+    if zoned:
+        result.assumed.append("The links between zones have the default latency, bandwidth and price (cluster.zones).")
+
+
+def storage_scenario(
+    result: Imported,
+    name: str,
+    hosts: Sequence[Host],
+    scheme: Redundancy,
+    placement: str | dict[str, Any],
+    spread: dict[str, int],
+    chunk_size: int,
+) -> Imported:
+    """Complete ``result`` as a scenario in which these hosts store their used bytes, and one of them is lost.
+
+    ``spread`` is the most pieces in a domain by level; ``chunk_size`` is in bytes, and is enlarged for large datasets.
+    """
+    list_machines(hosts, result)
+    capacity, used = sum(host.capacity for host in hosts), sum(host.used for host in hosts)
+    disks = sum(host.disks for host in hosts)
+    result.read.append(f"Raw capacity: {size(capacity)}, of which {size(used)} ({used / capacity:.1%}) is used.")
+    if not scheme.is_code and scheme.width > min(len(hosts), 8):
+        wanted, scheme = scheme.width, Replication(min(len(hosts), 8))
+        result.assumed.append(f"Replicas: {scheme.width}, not {wanted}. Pangu keeps one on a machine, and at most 8.")
+    spread = _feasible(result, hosts, scheme, spread)
+    if full := [host.name for host in hosts if host.used > _MAX_FILL * host.capacity]:
+        result.assumed.append(f"Machines that are fuller are {_MAX_FILL:.0%} full: {some(full)}.")
+    for row, host in zip(result.machines, hosts, strict=True):
+        each = host.capacity / host.disks
+        row["disks"] = str(host.disks)
+        row["disk"] = "ssd-1tb" if host.solid_state else "hdd-2tb" if each < 3e12 else f"hdd-{4 if each < 8e12 else 12}tb"
+        row["disk_capacity"] = format_size(max(1, round(each)))
+        row["fill"] = f"{100 * min(_MAX_FILL, host.used / host.capacity):.8f}".rstrip("0").rstrip(".") + "%"
+    result.assumed.append(
+        f"Disks are as fast as the presets {some(sorted({row['disk'] for row in result.machines}))} (to measure yours, "
+        "see `feitian import fio`). Cores, memory, the network and the repair limits are the defaults."
+    )
+    chunk = chunk_size
+    while used / chunk > max(_PIECES, _PIECES_PER_DISK * disks):
+        chunk *= 2
+    if chunk > chunk_size:
+        result.assumed.append(
+            f"Chunks have {format_size(chunk)}, not {format_size(chunk_size)}, to keep runs short. The bytes to repair "
+            "are the same, but there are fewer chunks to lose, and fewer fixed costs of repair."
+        )
+    dataset = {"file_size": format_size(chunk * scheme.data_count)}
+    if used < _MIB * scheme.width:
+        dataset["bytes"] = "1MiB"
+        for row in result.machines:
+            del row["fill"]
+        result.assumed.append("The cluster is almost empty, so the dataset has 1MiB. Set pangu.dataset.bytes.")
+    fullest = result.machines[max(range(len(hosts)), key=lambda index: hosts[index].used)]["name"]
+    # Long enough to refill the replacement at 10 MB/s.
+    days = 7 * math.ceil((2 + max(host.used for host in hosts) / 10e6 / 86400) / 7)
+    result.scenario = {
+        "name": name,
+        "question": "How long does repair take after the loss of the machine with the most data?",
+        "seed": 1,
+        "duration": f"{days}d",
+        "cluster": {},
+        "pangu": {"model": "batched", "redundancy": scheme.name, "placement": placement}
+        | ({"spread": spread} if spread else {})
+        | {"chunk_size": format_size(chunk), "dataset": dataset},
+        "faults": [
+            {"kind": "machine-loss", "at": "1h", "replace_after": "1d", "target": {"machine": fullest}},
+            {
+                "kind": "disk-fail",
+                "rate": "2%/year",
+                "replace_after": "1d",
+                "target": {"role": "pangu.chunkserver", "mode": "all"},
+            },
+        ],
+    }
+    result.assumed.append("The faults are examples: one machine is lost, and 2% of the disks fail in a year.")
+    result.comments |= {
+        "duration": "Long enough for the repair to end.",
+        "cluster": "One row for each machine. Add what the dump does not say, such as `machine: {nic: 25Gbit/s}`.",
+        "pangu.model": "Data, failures and repairs without messages. Client load needs `explicit` and less data.",
+        "pangu.spread": "The most replicas of a chunk, or pieces of a stripe, in one failure domain of each level.",
+        "pangu.dataset": "Without `bytes`, the dataset fills the machines as the column fill says, redundancy included.",
+        "faults": "`feitian run` shows the repair after the first; `feitian durability` needs faults with a rate.",
+    }
+    return result
+
+
+def _feasible(result: Imported, hosts: Sequence[Host], scheme: Redundancy, spread: dict[str, int]) -> dict[str, int]:
+    """Return the limits of ``spread`` that apply to this cluster; none if it has too few domains for them."""
+    spread = {level: most for level, most in spread.items() if level == "machine" or level in result.machines[0]}
+    if spread.get("machine", 1) > 1 and not scheme.is_code:
+        result.assumed.append("Replicas are on distinct machines, although the rule lets them share one.")
+        spread["machine"] = 1
+    racks: Counter[tuple[str, str]] = Counter()
+    for row, host in zip(result.machines, hosts, strict=True):
+        racks[row.get("zone", ""), row["rack"]] += min(host.disks, spread.get("machine", 1))
+    zones: Counter[str] = Counter()
+    for (zone, _), room in racks.items():
+        zones[zone] += min(room, spread.get("rack", room))
+    if sum(min(room, spread.get("zone", room)) for room in zones.values()) >= scheme.width:
+        return spread
+    result.assumed.append(
+        f"The cluster has too few failure domains for its rule {spread}, so the spread is the most even."
+    )
+    return {}
