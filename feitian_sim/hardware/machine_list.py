@@ -70,7 +70,7 @@ _OWN = ("name", "zone", "rack", "kind", "fill", "disk_capacity")
 _SHOWN = 5
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]*")
 #: The names that other parts have: ``clients/m0``, ``core/switch``, ``A/uplink``, and those of a fat tree.
-_RESERVED = MappingProxyType(
+RESERVED = MappingProxyType(
     {
         "name": re.compile(r"switch|uplink\d*|shuffle"),
         "rack": re.compile(r"clients|core\d*|pod\d+-agg\d+"),
@@ -144,7 +144,7 @@ def _place_problems(rows: Sequence[ListedMachine]) -> Iterator[tuple[int, str]]:
     zone_of: dict[str, str] = {}
     lines: dict[str, int] = {}
     for row in sorted(rows, key=lambda row: row.line):
-        for column, reserved in _RESERVED.items():
+        for column, reserved in RESERVED.items():
             if reserved.fullmatch(name := getattr(row, column)):
                 yield row.line, f"column {column}: {name!r} names a part of the network or the clients: choose another"
         if has_zones and not row.zone:

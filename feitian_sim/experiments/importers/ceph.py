@@ -228,8 +228,9 @@ def _pool(
         if device_class is None or _located(takes, buckets, disks, device_class):
             break
     else:
+        named, classed = f" {wanted!r}" if wanted else "", f" on the class {device_class}" if device_class else ""
         report["osdmap"]["pools"].fail(
-            f"there is no pool{f' {wanted!r}' if wanted else ''}{f' on the class {device_class}' if device_class else ''} "
+            f"there is no pool{named}{classed} "
             f"(pools: {some(pool['pool_name'].text() for pool in pools) or 'none; import `ceph osd df tree -f json`'})"
         )
     scheme, groups = _scheme(pool, report["osdmap"]["erasure_code_profiles"], result), pool["pg_num"].whole(least=1)

@@ -43,7 +43,7 @@ class Take:
 
 
 def takes_of(rule: Field, width: int, buckets: Mapping[int, str]) -> list[Take]:
-    """Return the parts of a rule that place some of ``width`` pieces. ``buckets`` has names by id. Raises ScenarioError."""
+    """Return the parts of a rule that place any of ``width`` pieces, given bucket names by id. Raises ScenarioError."""
     takes: list[Take] = []
     for step in rule["steps"].items():
         op = step["op"].text()

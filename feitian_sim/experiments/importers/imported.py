@@ -18,6 +18,9 @@ from feitian_sim.experiments.results.confinement import make_folder, text_file
 from feitian_sim.experiments.results.store import wrapping_os_errors
 from feitian_sim.kernel import EnvironmentFailure
 
+#: Mappings with fewer characters than this are written on one line.
+_MAX_INLINE = 120
+
 
 @dataclass
 class Imported:
@@ -92,7 +95,8 @@ class Imported:
         comments = {key: text for key in value if (text := self.comments.get(".".join((*path, key))))}
         for key, text in comments.items():
             mapping.yaml_set_comment_before_after_key(key, before="\n".join(_wrapped(text)), indent=2 * len(path))
-        if len(path) > 1 and not any(key.startswith(".".join((*path, ""))) for key in self.comments):
+        is_commented = any(key.startswith(".".join((*path, ""))) for key in self.comments)
+        if len(path) > 1 and not is_commented and len(str(value)) < _MAX_INLINE:
             mapping.fa.set_flow_style()
         return mapping
 

@@ -64,7 +64,7 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
             model = _label(node, _GPU_MODELS) if cards else ""
             row |= {"gpus": str(cards or ""), "gpu": model and safe_name(model).replace(".", "-")}
     free_cores, free_memory = (sum(_resource(node, "allocatable", key) for node in nodes) for key in ("cpu", "memory"))
-    result.read.append(f"Capacity: {sum(cores):,} cores, {size(sum(memory))} of memory, {sum(gpus):,} GPUs.")
+    result.read.append(f"Cores: {sum(cores):,}; memory: {size(sum(memory))}; GPUs: {sum(gpus):,}.")
     result.read.append(f"Allocatable: {free_cores:,.2f} cores, {size(free_memory)} of memory.")
     reserved_cores = round(max(0, min((sum(cores) - free_cores) / len(nodes), min(cores) / 2)), 3)
     reserved_memory = int(max(0, min((sum(memory) - free_memory) / len(nodes), min(memory) / 2))) // _MIB * _MIB

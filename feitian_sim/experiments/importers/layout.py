@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from feitian_sim.experiments.importers.imported import Imported
+from feitian_sim.hardware.machine_list import RESERVED
 from feitian_sim.kernel.units import format_size
 from feitian_sim.pangu.redundancy import Redundancy, Replication
 
@@ -50,14 +51,14 @@ def safe_name(name: str) -> str:
     return re.sub(r"[^A-Za-z0-9._-]+", "-", name).strip("._-")[:100] or "unnamed"
 
 
-def _unique(names: Sequence[str], result: Imported) -> list[str]:
-    """Return a distinct, safe name for each entry. Those that are valid already keep theirs."""
-    taken = {"clients"}
+def _unique(names: Sequence[str], column: str, result: Imported, others: Iterable[str] = ()) -> list[str]:
+    """Return a distinct name for each entry that is valid in ``column`` and not in ``others``. Valid ones are kept."""
+    taken = set(others)
     found = list(names)
     for index in sorted(range(len(names)), key=lambda index: safe_name(names[index]) != names[index]):
         name = stem = safe_name(names[index])
         suffix = 1
-        while name in taken:
+        while name in taken or RESERVED[column].fullmatch(name):
             suffix += 1
             name = f"{stem}-{suffix}"
         taken.add(name)
@@ -69,15 +70,15 @@ def _unique(names: Sequence[str], result: Imported) -> list[str]:
 
 def list_machines(hosts: Sequence[Host], result: Imported) -> None:
     """Set ``result.machines`` to the name, zone and rack of each host, in order, and account for the domains."""
-    names = _unique([host.name for host in hosts], result)
+    names = _unique([host.name for host in hosts], "name", result)
     zoned = len({host.zone for host in hosts}) > 1
     keys = list(dict.fromkeys(host.zone for host in hosts)) if zoned else []
-    zones = dict(zip(keys, _unique([key or "no-zone" for key in keys], result), strict=True))
+    zones = dict(zip(keys, _unique([key or "no-zone" for key in keys], "zone", result), strict=True))
     places = [(host.zone, host.rack, "" if host.rack else name) for host, name in zip(hosts, names, strict=True)]
     distinct = list(dict.fromkeys(places))
     uses = Counter(rack for _, rack, _ in distinct)
     labels = [own or (f"{zone}-{rack}" if uses[rack] > 1 else rack) for zone, rack, own in distinct]
-    racks = dict(zip(distinct, _unique(labels, result), strict=True))
+    racks = dict(zip(distinct, _unique(labels, "rack", result, zones.values()), strict=True))
     result.machines = [
         {"name": name} | ({"zone": zones[host.zone]} if zoned else {}) | {"rack": racks[place]}
         for host, name, place in zip(hosts, names, places, strict=True)
