@@ -30,8 +30,9 @@ from feitian_sim.kernel.distributions import Exponential
 from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.durability.blocked import BlockedRepair, Spares
 from feitian_sim.pangu.durability.config import DurabilityConfig, Method
-from feitian_sim.pangu.durability.counting import counted_losses
+from feitian_sim.pangu.durability.counting import counted_losses, is_apart
 from feitian_sim.pangu.durability.cycles import biased_losses
+from feitian_sim.pangu.durability.displaced import State, displaced_losses, displaces
 from feitian_sim.pangu.durability.estimates import Amount, Degenerate, Losses
 from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, Span
 from feitian_sim.pangu.durability.table import PieceTable
@@ -109,6 +110,9 @@ class Assessment:
         self._spares = Spares(self.table, server_of, np.array(disk_bytes) * self.runs.layout.view.alive[server_of])
         # The share of the incidents that blocked repair causes, by the method that finds the largest.
         self._blocked_share = 0.0
+        # The same for data that is displaced while a domain is out, and the placements without domains.
+        self._displaced_share = 0.0
+        self._states: dict[tuple[tuple[int, ...], ...], State | None] = {}
         # Of each probe, the time for which each limit of repair was binding.
         self._probed_limits_s: list[tuple[float, ...]] = []
         if scenario.operations and self._spares.count < _FEW_SPARES:
@@ -217,7 +221,36 @@ class Assessment:
         """Model of repairs that wait for a replacement server; None if the scenario assumes enough spares."""
         if self._assumes_spares:
             return None
-        return BlockedRepair(self.table, self._spares, self.faults.sources, self.waits, self.horizon_s)
+        return BlockedRepair(self.table, self._spares, self.faults.sources, self.waits, self.horizon_s, self._displacing)
+
+    @cached_property
+    def _displacing(self) -> list[Source]:
+        """The sources after whose failures the spread rule may be impossible to keep."""
+        if self._assumes_spares or self.runs.layout.policy.rule is None:
+            return []
+        return [source for source in self.faults.sources if displaces(self.table, source)]
+
+    def _without(self, domains: tuple[tuple[int, ...], ...]) -> State | None:
+        """Simulate the loss of these sets of disks, a year apart; see :data:`..displaced.Without`."""
+        if domains not in self._states:
+            raise_if_requested()
+            faults = [
+                MachineLoss.model_validate(
+                    {
+                        "kind": "machine-loss",
+                        "at": f"{turn * YEAR // SECOND}s",
+                        "target": {"machine": list(dict.fromkeys(machine_of(self._disk_names[d]) for d in disks)), "mode": "all"},
+                    }
+                )
+                for turn, disks in enumerate(domains)
+                if disks
+            ]
+            outcome = self.runs.simulate(0, faults, len(domains) * YEAR, keep_table=True)
+            assert outcome.disks is not None
+            room_bytes = np.delete(self._spares.disk_bytes, [disk for disks in domains for disk in disks]).sum()
+            state = State(outcome.disks.copy(), bool(room_bytes < self.runs.layout.used_bytes.sum()))
+            self._states[domains] = state if outcome.open_repairs or outcome.misplaced else None
+        return self._states[domains]
 
     @cached_property
     def _unblocked_waits(self) -> Waits:
@@ -238,6 +271,12 @@ class Assessment:
         findings = evaluated(findings, self._closed_form(), doubt)
         if self._blocked_share >= _NOTABLE and (note := self._blocked_note()) not in self.notes:
             self.notes.append(note)
+        note = (
+            f"{self._displaced_share:.0%} of the incidents occur while a zone, rack or host is out and the others cannot "
+            "keep the spread rule: more domains or a shorter replace_after help"
+        )
+        if self._displaced_share >= _NOTABLE and note not in self.notes:
+            self.notes.append(note)
         wanted = self.config.method
         answer = best(
             findings if wanted == "auto" else {key: finding for key, finding in findings.items() if key == wanted}
@@ -250,8 +289,9 @@ class Assessment:
         Call this after :meth:`verdict`. For plain simulation it comes from the simulated runs. For the other methods it
         comes from single-failure simulations and from the model of repairs that wait for a replacement server.
         """
-        if method != "plain" and self._blocked_share > 0.5:
-            return Bottleneck("replacement", round(self._blocked_share, 4), _REPLACE_AFTER)
+        share = self._blocked_share + (1 - self._blocked_share) * self._displaced_share
+        if method != "plain" and share > 0.5:
+            return Bottleneck("replacement", round(share, 4), _REPLACE_AFTER)
         if self.config.repair is not None:
             return Bottleneck("stated time", 1.0, "durability.repair.time")
         of_runs = binding_limit([outcome.limit_durations_s for outcome in self.outcomes])
@@ -310,6 +350,15 @@ class Assessment:
             for table, span in self._spans():
                 stream = self._stream.child(f"{method} {span.first}")
                 total += estimate(span, table, self.faults.sources, self._unblocked_waits, stream)
+            if self._displacing:
+                before, whole = total.incidents.value, partial(estimate, Span(self.horizon_s))
+                total = displaced_losses(
+                    self.table, self.faults.sources, self.waits, self.horizon_s, self._without, total, whole,
+                    self._stream.child("displaced"),
+                )  # fmt: skip
+                # Counting leaves out most other losses of such a cluster, so its share would be too large.
+                if total.incidents.value > before and (method == "biasing" or not self._displaced_share):
+                    self._displaced_share = 1 - before / total.incidents.value
             if self._blocked is not None:
                 unblocked = total.incidents.value
                 # One stream for both methods, so that they take the same servers to be out.
@@ -325,6 +374,8 @@ class Assessment:
 
     def _shared_racks(self) -> str:
         """Return a caveat if a rack loss forces two replicas or fragments onto one rack; otherwise empty."""
+        if self.runs.layout.policy.rule is not None:
+            return self._unfollowed_displacement()
         racks, width = self.runs.layout.view.rack, self.table.scheme.width
         count = len(np.unique(racks[self._spares.servers]))
         loses_racks = any(
@@ -338,6 +389,20 @@ class Assessment:
         ):
             return ""
         return f"that repairs put two pieces on one rack while fewer than {width} racks are left"
+
+    def _unfollowed_displacement(self) -> str:
+        """Return a caveat for sources that repeatedly destroy whole zones or racks in a way that no model follows."""
+        names = [
+            source.name
+            for source in self.faults.sources
+            if source.effect == "loss"
+            and len(source.times_s) != 1
+            and source.unit == "rack"
+            and len(source.domain) <= self.table.scheme.width + 1
+            and source not in self._displacing
+            and not self._assumes_spares
+        ]
+        return f"that repairs break the spread rule after {' and '.join(names)}" if names else ""
 
     def _stuck(self) -> str:
         """Return a caveat if every run ends with pending repairs and chance cannot explain it; otherwise empty."""
@@ -422,7 +487,7 @@ class Assessment:
         repair, scheme, sources = self.config.repair, self.table.scheme, self.faults.sources
         if repair is None or not isinstance(repair.time, Exponential) or isinstance(scheme, LocalReconstruction):
             return None
-        if self._blocked_share:
+        if self._blocked_share or self._displaced_share:
             # The chain assumes that every repair finds a target.
             return None
         injections = sum(float(source.injections.sum()) for source in sources)
@@ -434,6 +499,7 @@ class Assessment:
                 or source.times_s
                 or not source.is_single
                 or not is_steady
+                or not is_apart(self.table, source)
             ):
                 return None
         if not injections:

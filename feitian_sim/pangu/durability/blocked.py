@@ -40,12 +40,12 @@ _TIMES, _PARTS = 128, 64
 #: Probabilities below this are dropped.
 _TINY = 1e-40
 #: A term is left out if it cannot add this share to the losses.
-_NEGLIGIBLE = 1e-3
+NEGLIGIBLE = 1e-3
 #: Share of the incidents that scheduled failures may add by coinciding with a deficit.
 _TOLERATED = 0.05
 #: The error of taking the deficit as constant during an overlap of other failures, as a share. Source: own comparison
 #: with plain simulation (tests/cases/test_durability.py).
-_MODEL_ERROR = 0.2
+MODEL_ERROR = 0.2
 
 
 class Spares:
@@ -60,15 +60,17 @@ class Spares:
         #: The servers in service, and the disks of every server.
         self.servers, self.disks = np.flatnonzero(capacity), np.bincount(server_of)
         width, column_bytes = table.scheme.width, table.mean_length * table.groups
-        # A server holds at most one piece of each group.
-        needed = width * column_bytes / float(np.minimum(capacity[self.servers], column_bytes).mean())
+        each = table.most_in(server_of)
+        #: Whether a server holds several pieces of some group. The losses at a deficit then have no closed form.
+        self.is_shared = each > 1
+        needed = width * column_bytes / float(np.minimum(capacity[self.servers], each * column_bytes).mean())
         #: The fewest servers that can hold every piece, and the others.
-        self.needed = min(max(width, math.ceil(needed - 1e-9)), len(self.servers))
+        self.needed = min(max(-(-width // each), math.ceil(needed - 1e-9)), len(self.servers))
         self.count = len(self.servers) - self.needed
         #: The share of a further server's pieces for which there is no room.
         self.shortfall_ratio = min(1.0, needed - (self.needed - 1))
         #: Whether every group is on every server, so that no lost server is repaired before its replacement.
-        self.is_tight = len(self.servers) == width
+        self.is_tight = len(self.servers) == width and not self.is_shared
         # The disks that each server can lose and still hold its share, once the spares are used up.
         share_ratio = width * column_bytes / self.needed / np.maximum(capacity, 1)
         self.spare_disks: Ints = np.maximum(self.disks * (1 - share_ratio), 0).astype(np.int64)
@@ -79,25 +81,57 @@ class Spares:
 
 
 @dataclass(frozen=True, slots=True)
-class _Absence:
+class Absence:
     """Distribution of the downtime after one failure of a source: ``seconds`` with probabilities ``shares``."""
 
     source: Source
     seconds: Floats
     shares: Floats
 
+    @classmethod
+    def of(cls, source: Source, seconds: Floats, horizon_s: float) -> Absence:
+        """Condense quantiles of the downtime, in the cells ``TAILED``, and cut them off at the horizon."""
+        shares = np.diff(TAILED).reshape(_PARTS, -1)
+        weighted = np.minimum(seconds, horizon_s).reshape(shares.shape) * shares
+        return cls(source, weighted.sum(axis=1) / shares.sum(axis=1), shares.sum(axis=1))
+
+    @property
+    def mean_s(self) -> float:
+        """The mean downtime in seconds."""
+        return float((self.seconds * self.shares).sum())
+
+    def pending(self, times_s: Floats, horizon_s: float) -> Floats:
+        """For each time, the expected number of failures in one failure domain that have not yet been recovered."""
+        source = self.source
+
+        def injections_before(limits_s: Floats) -> Floats:
+            counts: Floats
+            if source.times_s:
+                before = np.searchsorted(source.times_s, limits_s).astype(np.float64)
+                counts = before * (float(source.injections.sum()) / len(source.times_s))
+            else:
+                edges_s = np.linspace(0.0, horizon_s, BINS + 1)
+                counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.injections)])
+            return counts
+
+        ended = injections_before(times_s[:, np.newaxis] - self.seconds)
+        pending: Floats = ((injections_before(times_s)[:, np.newaxis] - ended) * self.shares).sum(axis=1)
+        return pending
+
 
 class BlockedRepair:
     """Estimates the server shortage (deficit) that blocks repair in a cluster, and the data loss that results.
 
-    ``waits``: the repair times when a target server is available.
+    ``waits``: the repair times when a target server is available. ``left_to_others``: sources whose absent servers
+    :mod:`.displaced` accounts for.
     """
 
     def __init__(
-        self, table: PieceTable, spares: Spares, sources: Sequence[Source], waits: Waits, horizon_s: float
-    ) -> None:
+        self, table: PieceTable, spares: Spares, sources: Sequence[Source], waits: Waits, horizon_s: float,
+        left_to_others: Sequence[Source] = (),
+    ) -> None:  # fmt: skip
         self._table, self._spares, self._sources, self._waits = table, spares, sources, waits
-        self._horizon_s = horizon_s
+        self._horizon_s, self._left_to_others = horizon_s, left_to_others
 
     @property
     def unblocked_waits(self) -> Waits:
@@ -119,7 +153,7 @@ class BlockedRepair:
             for random_source in sources
             if random_source.effect != "outage"
         )
-        for fatal, share in _thresholds(scheme):
+        for fatal, share in thresholds(scheme):
             for deficit in reversed(range(0 if self._spares.count and self._are_disks_blocked else 1, fatal)):
                 # With more servers than pieces, a larger deficit need not have destroyed every group.
                 is_last = deficit == fatal - 1 and self._spares.needed > scheme.width
@@ -127,10 +161,14 @@ class BlockedRepair:
                     float(distribution[deficit : None if is_last else deficit + 1].sum())
                     for distribution in self._deficits
                 )
-                if any_group * injections <= _NEGLIGIBLE * min(
+                if any_group * injections <= NEGLIGIBLE * min(
                     total.incidents.value, total.groups.value / self._table.groups
                 ):
                     continue
+                if self._spares.is_shared:
+                    raise Degenerate(
+                        "repairs may wait for a replacement, and servers hold several pieces of a stripe"
+                    )
                 own = stream.child(f"deficit {deficit} of {fatal}")
                 table, scale = self._punctured(deficit, fatal, own)
                 found = estimator(table, sources, self._blocked_waits(numbers, table.scheme), own)
@@ -145,7 +183,7 @@ class BlockedRepair:
                 weight = each_group * share * scale
                 chunks = scheme.mean_chunks_lost(fatal) / table.scheme.mean_chunks_lost(fatal - deficit)
                 blocked = Losses(incidents, hazard, found.groups * weight, found.size_bytes * (weight * chunks))
-                total += blocked.widened(_MODEL_ERROR)
+                total += blocked.widened(MODEL_ERROR)
         for source in self._sources:
             if source.times_s and source.effect != "outage":
                 times_s = np.array(source.times_s[:: -(-len(source.times_s) // _TIMES)])
@@ -166,7 +204,7 @@ class BlockedRepair:
             if source.effect == "loss" and spares.takes_servers(source):
                 injections = float(source.injections.sum()) * len(source.sizes)
                 rate += injections
-                out_s += injections * float((absence.seconds * absence.shares).sum())
+                out_s += injections * absence.mean_s
         if not rate:
             return 1.0
         others = max(0.0, throughout - rate * (spares.needed - deficit) / len(spares.servers))
@@ -179,7 +217,7 @@ class BlockedRepair:
         """Return the repair times, zeroed for lost servers because the server-shortage model covers those."""
         quantiles = self._waits.quantiles_s.copy()
         for source, levels in zip(self._sources, quantiles, strict=True):
-            if source.effect == "loss" and self._spares.takes_servers(source):
+            if source.effect == "loss" and self._spares.takes_servers(source) and source not in self._left_to_others:
                 # Levels that lazy repair leaves alone stay as they are.
                 levels[np.isfinite(levels[:, 0])] = 0.0
         return replace(self._waits, quantiles_s=quantiles)
@@ -253,7 +291,7 @@ class BlockedRepair:
         ends_s = [np.linspace(0.0, self._horizon_s, _TIMES + 1)]
         for absence in self._absences(for_any_group=True):
             if len(times_s := np.array(absence.source.times_s)) <= _TIMES:
-                ends_s += [times_s, times_s + float((absence.seconds * absence.shares).sum())]
+                ends_s += [times_s, times_s + absence.mean_s]
         edges_s = np.unique(np.minimum(np.concatenate(ends_s), self._horizon_s))
         shares = np.diff(edges_s)[:, np.newaxis] / self._horizon_s
         last = (self._deficit_at(middles(edges_s), for_any_group=True) * shares).sum(axis=0)
@@ -261,14 +299,14 @@ class BlockedRepair:
             return last, last
         return last, (self._deficit_at(middles(edges_s), for_any_group=False) * shares).sum(axis=0)
 
-    def _absences(self, *, for_any_group: bool) -> Iterator[_Absence]:
+    def _absences(self, *, for_any_group: bool) -> Iterator[Absence]:
         """Yield the distribution of downtime for each failure source that takes servers or disks out of service.
 
         ``for_any_group``: a server is out until all its data is restored, rather than one given replica or fragment.
         """
-        waits, shares = self._waits, np.diff(TAILED).reshape(_PARTS, -1)
+        waits, shares = self._waits, np.diff(TAILED)
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
-            if source.effect == "damage":
+            if source.effect == "damage" or source in self._left_to_others:
                 continue
             repaired = levels[np.isfinite(levels[:, 0])]
             repair_s = np.zeros(shares.size)
@@ -278,30 +316,11 @@ class BlockedRepair:
                 if source.down_s is None or not len(repaired) or not self._spares.count:
                     continue
                 # It takes a spare once its pieces have been restored elsewhere.
-                seconds = np.maximum(source.down_s - float((repair_s * shares.ravel()).sum()), 0.0)
+                seconds = np.maximum(source.down_s - float((repair_s * shares).sum()), 0.0)
             else:
                 refill_s = repair_s[-1] if for_any_group and not waits.is_shared else repair_s
                 seconds = np.zeros(shares.size) + refill_s + (0.0 if source.replace_s is None else source.replace_s)
-            weighted = np.minimum(seconds, self._horizon_s).reshape(shares.shape) * shares
-            yield _Absence(source, weighted.sum(axis=1) / shares.sum(axis=1), shares.sum(axis=1))
-
-    def _pending(self, absence: _Absence, times_s: Floats) -> Floats:
-        """For each time, the expected number of failures in one failure domain that have not yet been recovered."""
-        source = absence.source
-
-        def injections_before(limits_s: Floats) -> Floats:
-            counts: Floats
-            if source.times_s:
-                before = np.searchsorted(source.times_s, limits_s).astype(np.float64)
-                counts = before * (float(source.injections.sum()) / len(source.times_s))
-            else:
-                edges_s = np.linspace(0.0, self._horizon_s, BINS + 1)
-                counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.injections)])
-            return counts
-
-        ended = injections_before(times_s[:, np.newaxis] - absence.seconds)
-        pending: Floats = ((injections_before(times_s)[:, np.newaxis] - ended) * absence.shares).sum(axis=1)
-        return pending
+            yield Absence.of(source, seconds, self._horizon_s)
 
     def _servers_out(self, times_s: Floats, *, for_any_group: bool) -> tuple[Floats, Floats]:
         """Return the distribution of the number of servers out, [times, counts], and the fraction lost for good."""
@@ -311,7 +330,7 @@ class BlockedRepair:
         # Sources that fail single servers or disks: the affected servers, and the probability of being out.
         singles: list[tuple[npt.NDArray[np.bool_], Floats, bool]] = []
         for absence in self._absences(for_any_group=for_any_group):
-            source, pending = absence.source, self._pending(absence, times_s)
+            source, pending = absence.source, absence.pending(times_s, self._horizon_s)
             chance = np.minimum(pending, 1.0) if source.times_s else 1 - steady.exps(-np.minimum(pending, 700.0))
             members, mean = source.member[first_disks], np.zeros(len(times_s))
             if not spares.takes_servers(source):
@@ -321,7 +340,7 @@ class BlockedRepair:
                     fatal = np.where(spares.spare_disks > 0, spares.spare_disks + 1, spares.disks)
                     kinds = np.stack([affected, fatal], axis=1)[spares.servers]
                     for disks, fewest in np.unique(kinds, axis=0).tolist():
-                        enough = _binomial(chance, disks)[:, fewest:].sum(axis=1)
+                        enough = binomial(chance, disks)[:, fewest:].sum(axis=1)
                         singles.append(((kinds == (disks, fewest)).all(axis=1), enough, True))
                 continue
             servers = np.bincount(source.domain[members[members >= 0]], minlength=len(source.sizes))
@@ -331,7 +350,7 @@ class BlockedRepair:
             taken = servers if source.taken is None else np.rint(servers * source.taken / source.sizes).astype(np.int64)
             for size, domains in zip(*(array.tolist() for array in np.unique(taken, return_counts=True)), strict=True):
                 each = source.chance if source.taken is None else 1.0
-                domain = chance[:, np.newaxis] * _binomial(np.array([each]), size)
+                domain = chance[:, np.newaxis] * binomial(np.array([each]), size)
                 domain[:, 0] += 1 - chance
                 out = _sum(out, _repeated(domain, domains))
                 mean += chance * each * size * domains
@@ -344,7 +363,7 @@ class BlockedRepair:
                     more = injections * out_chance * (1 - chance)
                     chance += more
                     lost, down = (lost + more * count, down) if is_lost else (lost, down + more * count)
-                out = _sum(out, _binomial(chance, count))
+                out = _sum(out, binomial(chance, count))
         return out, lost / np.maximum(lost + down, _TINY)
 
     def _deficit_at(self, times_s: Floats, *, for_any_group: bool) -> Floats:
@@ -362,7 +381,7 @@ class BlockedRepair:
         return deficits
 
 
-def _thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
+def thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
     """Yield (n, probability that the n-th lost fragment is the first to lose data); one pair for MDS codes."""
     before = 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
@@ -390,5 +409,5 @@ def _repeated(distribution: Floats, times: int) -> Floats:
     return _sum(_sum(half, half), distribution) if times % 2 else _sum(half, half)
 
 
-def _binomial(chance: Floats, trials: int) -> Floats:
+def binomial(chance: Floats, trials: int) -> Floats:
     return _repeated(np.stack([1 - chance, chance], axis=1), trials)

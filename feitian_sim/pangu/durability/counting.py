@@ -73,18 +73,12 @@ def counted_losses(
 
 def _takes_one_piece(table: PieceTable, source: Source) -> bool:
     """Whether failures occur at random times and each destroys at most one fragment per redundancy group."""
-    return source.is_single and not source.times_s and _is_apart(table, source)
+    return source.is_single and not source.times_s and is_apart(table, source)
 
 
-def _is_apart(table: PieceTable, source: Source) -> bool:
+def is_apart(table: PieceTable, source: Source) -> bool:
     """Whether no disk, machine or rack that the source can fail holds two fragments of one redundancy group."""
-    if source.unit != "rack":
-        return True
-    for _, block in table.blocks():
-        members = np.sort(source.member[block], axis=1)
-        if ((members[:, 1:] == members[:, :-1]) & (members[:, 1:] >= 0)).any():
-            return False
-    return True
+    return source.unit == "disk" or table.most_in(source.member) == 1
 
 
 # --- bursts ---------------------------------------------------------------------------------------
@@ -96,7 +90,7 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
         ways = [math.comb(size, taken) for size, taken in zip(source.sizes.tolist(), source.taken.tolist(), strict=True)]
         if sum(ways) <= _MAX_INJECTIONS:
             return _lookup_result(table, source, source.taken, ways)
-    if len(source.sizes) > 1 or (source.member[table.pieces_on > 0] < 0).any() or not _is_apart(table, source):
+    if len(source.sizes) > 1 or (source.member[table.pieces_on > 0] < 0).any() or not is_apart(table, source):
         return None
     scheme = table.scheme
     counts = range(scheme.fewest_fatal, scheme.width + 1)

@@ -200,7 +200,7 @@ class _Sampler:
             return (members >= 0) / self._table.pieces_on[disks], np.ones(disks.shape, dtype=np.bool_)
         domains = np.where(members >= 0, source.domain[members], -1)
         exposure, alone = np.zeros(disks.shape), np.ones(disks.shape, dtype=np.bool_)
-        if source.is_single and source.unit != "rack":
+        if source.is_single and source.unit == "disk":
             return exposure + (members >= 0), alone
         leads = np.zeros(disks.shape, dtype=np.bool_)
         # For each piece, the probability that an event in its domain has spared the pieces before the current one.

@@ -10,6 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
+from feitian_sim.pangu.placement.policy import all_differ
 from feitian_sim.pangu.redundancy import Redundancy
 
 Ints = npt.NDArray[np.int64]
@@ -55,6 +56,18 @@ class PieceTable:
         """Yield (first row index, rows of ``disks``) for consecutive blocks of ``size`` redundancy groups."""
         for first in range(0, self.groups, size):
             yield first, self.disks[first : first + size].astype(np.int64)
+
+    def most_in(self, domain: Ints) -> int:
+        """Return the most pieces of one group in one domain, at least 1. ``domain``: that of each disk, or -1."""
+        most = 1
+        for _, block in self.blocks():
+            domains = domain[block]
+            if most == 1 and all_differ(domains).all():
+                continue
+            domains.sort(axis=1)
+            while ((domains[:, most:] == domains[:, :-most]) & (domains[:, most:] >= 0)).any():
+                most += 1
+        return most
 
     def drawn(self, stream: Stream, count: int) -> Ints:
         """Return the indexes of ``count`` redundancy groups, sampled uniformly at random."""

@@ -100,8 +100,15 @@ def measured_waits(table: PieceTable, sources: Sequence[Source], probe: Probe, s
         if first != number:
             quantiles[number], known[number] = quantiles[first], known[first]
             continue
-        for level in range(1, levels + 1):
-            found = _measured(table, source, level, probe, stream.child(f"{source.name} {level}"))
+        by_level = [
+            _measured(table, source, level, level, probe, stream.child(f"{source.name} {level}"))
+            for level in range(1, levels + 1)
+        ]
+        # If each event takes several pieces of a group, the lower levels are those that its repair passes through.
+        fewest = next((level for level, found in enumerate(by_level, start=1) if found is not None), 0)
+        for level, found in enumerate(by_level, start=1):
+            if level < fewest:
+                found = _measured(table, source, fewest, level, probe, stream.child(f"{source.name} {level}"))
             if found is None:
                 # The source alone takes no group to this level: the wait of the level below is the cautious choice.
                 quantiles[number, level - 1] = quantiles[number, level - 2] if level > 1 else math.inf
@@ -112,15 +119,17 @@ def measured_waits(table: PieceTable, sources: Sequence[Source], probe: Probe, s
     return Waits(quantiles, known, uncertainty=Z * math.sqrt(float((worst * worst).sum())))
 
 
-def _measured(table: PieceTable, source: Source, level: int, probe: Probe, stream: Stream) -> tuple[Floats, float] | None:
+def _measured(
+    table: PieceTable, source: Source, taken: int, level: int, probe: Probe, stream: Stream
+) -> tuple[Floats, float] | None:
     """Return the repair wait quantiles with ``level`` fragments missing, and the mean's relative standard error.
 
-    Return None if no redundancy group loses that many fragments.
+    Each probe fails ``taken`` fragments of a group. Return None if no redundancy group loses that many.
     """
     probes: list[Floats] = []
     pieces, error = 0, math.inf
     for group in table.drawn(stream, 1024).tolist():
-        failed = _inject(table, source, group, level, stream)
+        failed = _inject(table, source, group, taken, stream)
         if failed is None:
             continue
         groups, missing, waits_s = probe(failed, source)
@@ -150,7 +159,11 @@ def _inject(table: PieceTable, source: Source, group: int, level: int, stream: S
     Return None if the random choice does not meet these conditions.
     """
     members = source.member[table.disks[group]]
-    hit = np.unique(members[stream.permutation(len(members))[:level]])
+    order = members[stream.permutation(len(members))]
+    hit = np.unique(order[:level])
+    if np.unique(members, return_counts=True)[1].min() > 1:
+        # Every member holds several pieces, so fewer members than pieces are needed.
+        hit = next(some for n in range(1, level + 1) if np.isin(members, some := np.unique(order[:n])).sum() >= level)
     is_hit = np.isin(members, hit)
     if hit[0] < 0 or is_hit.sum() != level or table.scheme.is_fatal(sum(1 << int(at) for at in np.flatnonzero(is_hit))):
         return None

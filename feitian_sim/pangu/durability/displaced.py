@@ -1,0 +1,147 @@
+"""Displaced data: estimates data loss while one of a few large failure domains is out of service.
+
+After the loss of one of three zones, repair crowds every stripe into the other two, or leaves pieces missing if they have
+no room. Until the zone is replaced, the cluster survives less than its spread rule promises. The same holds for a few
+racks, and for a few hosts that each hold several pieces of a stripe.
+
+The placement without one, two or three domains is taken from the simulation. Counting or failure biasing estimates the
+losses of each such state, which is weighted by its share of the time. Domains of different sources are not combined.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.kernel import Stream
+from feitian_sim.kernel import portable_math as steady
+from feitian_sim.pangu.durability.blocked import MODEL_ERROR, NEGLIGIBLE, Absence, Estimator, binomial, thresholds
+from feitian_sim.pangu.durability.estimates import Amount, Floats, Losses
+from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, middles
+from feitian_sim.pangu.durability.table import PieceTable
+from feitian_sim.pangu.durability.waits import Waits
+from feitian_sim.pangu.redundancy.reed_solomon import Punctured
+
+Ints = npt.NDArray[np.int64]
+#: The most domains that are out together, and the most sets of domains that are simulated for each number.
+_DEEPEST, _SETS = 3, 4
+#: With more domains than a group has pieces plus this, repair finds a legal place in all states that matter.
+_SPARE_DOMAINS = 2
+
+
+@dataclass(frozen=True, slots=True)
+class State:
+    """The placement after repair has done what it can: the disk of each piece, or the number of disks if it is missing.
+
+    ``is_full``: the remaining disks have no room for further repairs.
+    """
+
+    disks: npt.NDArray[np.integer]
+    is_full: bool
+
+
+#: Removes sets of disks one after another, and repairs. Returns None if all groups are whole and keep their rule.
+Without = Callable[[tuple[tuple[int, ...], ...]], State | None]
+
+
+def displaces(table: PieceTable, source: Source) -> bool:
+    """Return whether a source takes out, at random times, one of so few domains that repair may find no legal place."""
+    if source.unit == "disk" or source.times_s or not source.is_single:
+        return False
+    # Disks that the source never fails may take the pieces, which the simulation shows.
+    is_few = len(source.domain) <= table.scheme.width + _SPARE_DOMAINS
+    return is_few and (source.unit == "rack" or table.most_in(source.member) > 1)
+
+
+def displaced_losses(
+    table: PieceTable, sources: Sequence[Source], waits: Waits, horizon_s: float, without: Without, known: Losses,
+    estimator: Estimator, stream: Stream,
+) -> Losses:  # fmt: skip
+    """Return ``known`` plus the losses while domains are out. Raises :class:`Degenerate`."""
+    numbers = [number for number, source in enumerate(sources) if not source.times_s]
+    random = [sources[number] for number in numbers]
+    usual = replace(waits, quantiles_s=waits.quantiles_s[numbers], known_s=waits.known_s[numbers])
+    injections = sum(float(one.injections.sum()) * len(one.sizes) for one in random if one.effect != "outage")
+    total = known
+    for number, source in enumerate(random):
+        if not displaces(table, source):
+            continue
+        absence, count = _absence(source, usual, number, horizon_s), len(source.domain)
+        pending = absence.pending(middles(np.linspace(0.0, horizon_s, 2 * BINS + 1)), horizon_s)
+        shares = binomial(1 - steady.exps(-np.minimum(pending, 700.0)), count).mean(axis=0).tolist()
+        order = stream.child(source.name).permutation(count)
+        for out in range(1, min(count, len(shares), _DEEPEST + 1)):
+            if shares[out] * injections <= NEGLIGIBLE * min(total.incidents.value, total.groups.value / table.groups):
+                break
+            starts, length_s = range(min(count, _SETS)), absence.mean_s / out
+            for start in starts:
+                members = np.roll(order, -start)[:out, np.newaxis]
+                state = without(tuple(tuple(source.disks_of(member).tolist()) for member in members))
+                if state is None:
+                    continue
+                disks, own_waits = state.disks, usual
+                if source.effect == "outage":
+                    # What could not be copied is still where it was.
+                    disks = np.where((disks == table.disk_count).any(axis=1, keepdims=True), table.disks, disks)
+                elif state.is_full:
+                    own_waits = replace(usual, quantiles_s=np.maximum(usual.quantiles_s, length_s / 2))
+                own = stream.child(f"{source.name} {out} {start}")
+                found = _combined(list(_parts(table, disks, random, own_waits, estimator, own)))
+                weight = shares[out] / len(starts)
+                # Further incidents before the domain is back do not count in P(any loss).
+                hazard = found.incidents * (weight / (1 + found.incidents.value * length_s / horizon_s / 2))
+                part = Losses(found.incidents * weight, hazard, found.groups * weight, found.size_bytes * weight)
+                total += part.widened(MODEL_ERROR)
+    return total
+
+
+def _absence(source: Source, waits: Waits, number: int, horizon_s: float) -> Absence:
+    """Return the time for which one event leaves the data displaced. Moving it back takes as long as moving it away."""
+    seconds: Floats = np.zeros(len(TAILED) - 1)
+    if source.effect == "loss" and source.replace_s is not None:
+        seconds = source.replace_s
+    elif source.effect == "outage" and source.down_s is not None and math.isfinite(waits.known_s[number]):
+        # In a short outage only a part of the data moves.
+        known_s = float(waits.known_s[number])
+        moving_s = np.maximum(source.down_s - known_s, 0.0)
+        seconds = moving_s * np.minimum(1.0, moving_s / max(float(waits.quantiles_s[number, 0, -1]) - known_s, 1.0))
+    return Absence.of(source, seconds, horizon_s)
+
+
+def _parts(
+    table: PieceTable, disks: npt.NDArray[np.integer], sources: Sequence[Source], waits: Waits, estimator: Estimator,
+    stream: Stream,
+) -> Iterator[Losses]:  # fmt: skip
+    """Yield the losses within the horizon of the groups on ``disks``, by the number of pieces that they miss."""
+    scheme, is_there = table.scheme, disks < table.disk_count
+    missing = scheme.width - is_there.sum(axis=1)
+    for count in np.unique(missing).tolist():
+        rows = missing == count
+        left = disks[rows][is_there[rows]].reshape(int(rows.sum()), scheme.width - count)
+        for fatal, share in thresholds(scheme) if count else [(scheme.fewest_fatal, 1.0)]:
+            if count >= fatal:
+                continue
+            rest = Punctured(scheme.width - count, fatal - 1 - count) if count else scheme
+            part = PieceTable(rest, left, table.lengths[rows], table.disk_count)
+            own_waits = replace(waits, is_shared=waits.is_shared or rest.fewest_fatal == 1)
+            found = estimator(part, sources, own_waits, stream.child(f"{count} of {fatal}"))
+            together = found.groups.value / found.incidents.value if found.incidents.value else 1.0
+            incidents = found.incidents * (1.0 if share >= 1 else 1 - steady.power(1 - share, max(together, 1.0)))
+            # The pieces that were missing are lost too; one event may take several more.
+            if count and found.groups.value:
+                taken = found.size_bytes.value / found.groups.value / part.mean_length * rest.width / rest.data_count
+                chunks = min(1.0, (count + taken) / scheme.width) * scheme.data_count
+                found = replace(found, size_bytes=found.groups * (chunks * part.mean_length))
+            yield Losses(incidents, incidents, found.groups * share, found.size_bytes * share)
+
+
+def _combined(parts: Sequence[Losses]) -> Losses:
+    """Add the losses of disjoint sets of groups. The same event usually hits them all, so the incidents do not add."""
+    total = sum(parts, Losses())
+    most = max((part.incidents for part in parts), key=lambda amount: amount.value, default=total.incidents)
+    incidents = Amount(most.value, most.low, total.incidents.high, most.effective)
+    return replace(total, incidents=incidents, hazard=incidents)
