@@ -32,6 +32,16 @@ class MoveFailed(Fact):
     error: str
 
 
+@fact("pangu.misplaced", canonical=False)
+class Misplaced(Fact):
+    """The number of chunks whose replicas on live servers break the spread rule; a stripe counts as one chunk.
+
+    Emitted only in a cell with a spread rule: at the start, and whenever the master's count changes.
+    """
+
+    chunks: int
+
+
 @fact("pangu.disk_move")
 class DiskMoved(Fact):
     """A replica went from one disk of its server to another."""

@@ -6,7 +6,7 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, count, lasted, rows
+from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, count, largest, lasted, rows
 
 _MOVE = "pangu.move"
 _BATCH = "pangu.move_batch"
@@ -102,6 +102,26 @@ METRICS: tuple[Metric, ...] = (
         "A lower bound while such a move is open.",
         lambda tables: tables.bounded(_moved_bytes(tables, reason="balance"), _MOVE, "balance"),
         label="data moved by rebalancing",
+        category="total",
+        better="lower",
+    ),
+    Metric(
+        "pangu.misplaced_chunks_count",
+        "",
+        "Chunks and stripes that have more replicas or pieces in one failure domain than the spread rule allows, at the "
+        "end of the run (pangu.misplaced: last chunks). Only in a cell with a spread rule.",
+        lambda tables: tables.last("pangu.misplaced", "chunks"),
+        label="chunks misplaced at the end",
+        category="total",
+        better="lower",
+    ),
+    Metric(
+        "pangu.misplaced_chunks_max_count",
+        "",
+        "The most chunks and stripes that broke the spread rule at one time (pangu.misplaced: largest chunks). Only in "
+        "a cell with a spread rule.",
+        largest("chunks", "pangu.misplaced"),
+        label="most chunks misplaced",
         category="total",
         better="lower",
     ),
