@@ -5,11 +5,26 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
+import numpy as np
+import numpy.typing as npt
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, StrictModel, written
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.replog import ReplogConfig
+
+#: The default share of ``pangu.repair.per_cluster_share`` for servers with two disks, and the default drain bandwidth of a
+#: disk in bits per second.
+_GFS_SHARE, _DRAIN_BPS_PER_DISK = 0.4, 400_000_000
+
+
+def default_slots(disks: npt.NDArray[np.int64]) -> int:
+    """Return the default number of concurrent copies on a server with the mean of ``disks``: one per disk, at least 2.
+
+    ``disks`` has the disk count of each server; servers without disks are left out of the mean. Sources: Ceph's
+    osd_max_backfills, 1 per disk; dfs.namenode.replication.max-streams of HDFS, 2 per server.
+    """
+    return max(2, int(int(disks.sum()) / max(1, int(np.count_nonzero(disks))) + 0.5))
 
 
 class HeartbeatConfig(StrictModel):
@@ -67,24 +82,25 @@ class RepairConfig(StrictModel):
         description="Which chunk first: fewest copies left, or longest waiting; default priority. Source: GFS, SOSP "
         "2003, sec. 4.3.",
     )
-    per_server: int = Field(
-        default=2,
+    per_server: int | None = Field(
+        default=None,
         ge=1,
         description="Clones that a server may take part in at once, each in and out (count); where servers differ, of "
-        "one with the mean number of disks, and of others in proportion to theirs; default 2. Source: "
-        "dfs.namenode.replication.max-streams of HDFS; by disks as osd_max_backfills of Ceph.",
+        "one with the mean number of disks, and of others in proportion to theirs; default: one per disk, at least 2. "
+        "Source: osd_max_backfills of Ceph, 1 per disk; dfs.namenode.replication.max-streams of HDFS, 2 per server.",
     )
     per_cluster: int | None = Field(
         default=None,
         ge=1,
-        description="Clones in the cluster at once (count); default: 40 % of the live servers. Source: GFS, SOSP "
-        "2003, sec. 6.2.5.",
+        description="Clones in the cluster at once (count); default: one per five disks of the live servers, which count "
+        "as at least two disks each. Source: GFS, SOSP 2003: 40 % of the servers (sec. 6.2.5), applied to its two-disk "
+        "machines (sec. 6.1) and scaled by disks as osd_max_backfills of Ceph is.",
     )
-    per_cluster_share: Ratio = Field(
-        default=0.4,
+    per_cluster_share: Ratio | None = Field(
+        default=None,
         gt=0,
-        description="Default of per_cluster as a share of the live servers; default 40%. Source: GFS, "
-        "SOSP 2003, sec. 6.2.5.",
+        description="per_cluster as a share of the live servers, whatever their disks (ratio); default: by disks, see "
+        "per_cluster. Source: GFS allowed 40%, SOSP 2003, sec. 6.2.5.",
     )
     rate: Bandwidth = Field(
         default=written("50MB/s"),
@@ -143,6 +159,21 @@ class RepairConfig(StrictModel):
         "heartbeats, so that the cause is detected by then.",
     )
 
+    def server_slots(self, disks: npt.NDArray[np.int64]) -> int:
+        """Return ``per_server``, or its default for servers with these disk counts."""
+        return self.per_server or default_slots(disks)
+
+    def cluster_slots(self, live_disks: npt.NDArray[np.int64]) -> int:
+        """Return the limit on concurrent clones in the cluster, given the disk count of each live server."""
+        if self.per_cluster is not None:
+            return self.per_cluster
+        if self.per_cluster_share is not None:
+            slots = len(live_disks) * self.per_cluster_share
+        else:
+            slots = int(np.maximum(live_disks, 2).sum()) / 2 * _GFS_SHARE
+        # Rounded up, ignoring floating-point error.
+        return max(1, -(-int(slots * 1000) // 1000))
+
 
 class CodingConfig(StrictModel):
     """Settings for background erasure coding of replicated chunks, used if ``pangu.redundancy`` is a code."""
@@ -170,17 +201,18 @@ class CodingConfig(StrictModel):
 class DrainConfig(StrictModel):
     """Draining and decommissioning: how servers are emptied, and how much load that may cause."""
 
-    bandwidth: Bandwidth = Field(
-        default=written("100MB/s"),
+    bandwidth: Bandwidth | None = Field(
+        default=None,
         gt=0,
-        description="Bandwidth limit of all drain moves of one server, in and out; each gets 1/per_server of "
-        "it; default 100MB/s. Source: two clones at pangu.repair.rate.",
+        description="Bandwidth limit of all drain moves of one server, in and out; each gets 1/per_server of it; "
+        "default: 50MB/s per disk, at least 100MB/s. Source: the default clones of a server at pangu.repair.rate.",
     )
-    per_server: int = Field(
-        default=2,
+    per_server: int | None = Field(
+        default=None,
         ge=1,
         description="Drain moves that a server may take part in at once (count), by disks as pangu.repair.per_server; "
-        "default 2. Source: dfs.namenode.replication.max-streams of HDFS, which bounds decommissioning too.",
+        "default: one per disk, at least 2. Source: as pangu.repair.per_server; in Ceph and HDFS the limits of repair "
+        "bound decommissioning too.",
     )
     per_cluster: int = Field(
         default=1000,
@@ -198,6 +230,11 @@ class DrainConfig(StrictModel):
         description="A decommissioned machine is switched off this long after its last chunk has left, so that clients "
         "with cached locations get an error, not a timeout; default 60s. Source: pangu.client.location_cache_ttl.",
     )
+
+    def limits(self, disks: npt.NDArray[np.int64]) -> tuple[int, int, int]:
+        """Return ``per_server``, ``per_cluster`` and ``bandwidth``, with the defaults for servers with these disk counts."""
+        slots = default_slots(disks)
+        return self.per_server or slots, self.per_cluster, self.bandwidth or slots * _DRAIN_BPS_PER_DISK
 
 
 class DatasetConfig(StrictModel):

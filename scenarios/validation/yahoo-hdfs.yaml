@@ -4,7 +4,7 @@ question: Does a cluster like Yahoo's of 2010 restore a node in two minutes, and
 description: >-
   Shvachko et al., "The Hadoop Distributed File System", MSST 2010: 3,500 nodes with four disks and 1 Gbit/s, 63 million
   blocks of 52 MB on average. The racks have 35 nodes here, not 40, so that all are full. The limits of repair are not
-  published: they are the defaults, which are not fitted to this cluster. Expected losses grow in proportion to the blocks,
+  published: they are those of HDFS and GFS, not fitted to this cluster. Expected losses grow in proportion to the blocks,
   so the scenario has one block in 100; the time of a repair is measured with all of them.
 seed: 42
 duration: 1d
@@ -18,6 +18,8 @@ pangu:
   model: batched
   placement: hdfs
   heartbeat: {timeout: 10m}
+  # The default of HDFS for a server, and the limit of GFS for the cluster.
+  repair: {per_server: 2, per_cluster_share: 40%}
   dataset: {bytes: 32.76TB, file_size: 52MB}
 
 faults:

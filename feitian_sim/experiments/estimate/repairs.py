@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+import numpy as np
+
 from feitian_sim.faults.cluster_names import Places, machine_of, places, rack_of
 from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
@@ -58,8 +60,7 @@ def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[f
     if fault.at is None:
         return 0.0, duration_s, lost
     repair = scenario.pangu.repair
-    servers = scenario.cluster.server_count
-    slots = repair.per_cluster if repair.per_cluster is not None else max(1.0, repair.per_cluster_share * servers)
+    slots = repair.cluster_slots(np.array([kind.machine.disk_count for _, kind in scenario.cluster.inventory.named()]))
     per_s = slots / (chunk_bytes * 8 / repair.rate + repair.dispatch_cost / SECOND)
     start_s = (fault.at + scenario.pangu.heartbeat.timeout) / SECOND
     repaired = max(0.0, min(lost, per_s * (duration_s - start_s)))

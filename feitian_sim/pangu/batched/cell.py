@@ -62,9 +62,8 @@ class BatchedCell:
         self.view = view = layout.view.copy()
         self.disks = [disk for machine in datacenter.machines for disk in machine.disks]
         targets = Targets(config.repair, view, layout.policy, sim.stream("pangu.placement", "", "repair"))
-        drain, balance = (
-            Limits(limits.per_server, limits.per_cluster, limits.bandwidth) for limits in (config.drain, rebalancer)
-        )
+        drain = Limits(*config.drain.limits(view.disks))
+        balance = Limits(rebalancer.per_server, rebalancer.per_cluster, rebalancer.bandwidth)
         self.scheduler = Scheduler(sim, datacenter, config.repair, (drain, balance), table, view, targets, on_log, merges)
         self.drains = Drains(sim, datacenter.machines, config.drain, table, view, layout.policy, targets, self.scheduler)
         self._balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)

@@ -153,10 +153,7 @@ class Scheduler:
         if not self.open_count and not any(self._queues) and not copies.lanes[:, a.WANTS_MORE].any():
             self._end_run()
             return
-        living = int(np.count_nonzero(self._view.alive))
-        # As RepairPlanner.limit.
-        limit = config.per_cluster or max(1, -(-int(living * config.per_cluster_share * 1000) // 1000))
-        copies.lanes[a.REPAIR, a.LIMIT] = limit
+        copies.lanes[a.REPAIR, a.LIMIT] = config.cluster_slots(self._view.disks[self._view.alive])
         if copies.counts[a.HEAP]:
             loops.abort(self._table.arrays, copies)
         self._take_returned(at_front=True)
@@ -385,7 +382,8 @@ def _copies(
     network, machines = datacenter.network, datacenter.machines
     disks = [disk for machine in machines for disk in machine.disks]
     pairs = network.topology.pairs
-    maximum = np.array([view.by_disks(limits.per_server) for limits in (config, *moves)])
+    per_server = config.server_slots(view.disks), *(limits.per_server for limits in moves)
+    maximum = np.array([view.by_disks(slots) for slots in per_server])
     # Every copy takes a slot of its target.
     slots, rows = int(maximum.sum()), BATCH + 64
     counts = np.zeros(a.COPY_COUNTS, dtype=np.int64)

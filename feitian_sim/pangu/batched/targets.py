@@ -32,7 +32,7 @@ class Targets:
         self._view = view
         self._policy = policy
         self._stream = stream
-        self._max_clones = view.by_disks(config.per_server)
+        self._max_clones = view.by_disks(config.server_slots(view.disks))
         #: Clones that each server has been given in the present recovery.
         self.received = np.zeros(view.count, dtype=np.int64)
 

@@ -50,7 +50,7 @@ class Migration:
         self._stream = stream
         drain = context.config.drain
         balancing = Limits(rebalancer.per_server, rebalancer.per_cluster, rebalancer.bandwidth)
-        draining = Limits(drain.per_server, drain.per_cluster, drain.bandwidth)
+        draining = Limits(*drain.limits(context.view.disks))
         self.moves = Moves(context.view, {"balance": balancing, "drain": draining})
         self._drains = Drains(context, self.moves, stream, is_being_written, drain.retry_after)
         # Moves of the rebalancer that wait for slots, by target.

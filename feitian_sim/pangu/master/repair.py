@@ -93,7 +93,7 @@ class RepairPlanner:
         self._policy = policy
         self._stream = stream
         #: Clones that each server may take part in at once, in and out.
-        self.max_clones = view.by_disks(config.per_server)
+        self.max_clones = view.by_disks(config.server_slots(view.disks))
         levels = max(replicas, stripes.code.fewest_fatal if stripes is not None else 0)
         self._queues: list[deque[int]] = [deque() for _ in range(levels + 1)]
         # During one search: servers for which pieces of earlier queues wait, and those of the present queue.
@@ -182,10 +182,7 @@ class RepairPlanner:
     @property
     def limit(self) -> int:
         """The maximum number of concurrent clones in the cluster."""
-        if self._config.per_cluster is not None:
-            return self._config.per_cluster
-        living = int(np.count_nonzero(self._view.alive))
-        return max(1, -(-int(living * self._config.per_cluster_share * 1000) // 1000))
+        return self._config.cluster_slots(self._view.disks[self._view.alive])
 
     def add(self, chunks: Iterable[int], now_ns: int) -> None:
         """Queue chunks that may be under-replicated, unless they are queued or being cloned already."""

@@ -504,7 +504,9 @@ def move_slots_can_be_filled(draft: PartialScenario) -> Iterator[Problem]:
         return
     held = chunk_count(pangu) * pangu.scheme.width / pangu.scheme.data_count / draft.scenario.cluster.server_count
     for key, limits in (("drain", pangu.drain), ("rebalance", builtin_rebalancer(pangu))):
-        if limits is not None and limits.per_server > max(held, type(limits).model_fields["per_server"].default):
+        if limits is not None and (limits.per_server or 0) > max(
+            held, type(limits).model_fields["per_server"].default or 2
+        ):
             yield draft.problem(
                 ("pangu", key, "per_server"),
                 f"each move gets 1/{limits.per_server} of pangu.{key}.bandwidth, and a server holds only about "
