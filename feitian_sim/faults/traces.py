@@ -18,8 +18,9 @@ A row that hits a disk that has failed already and is not yet replaced has no ef
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, replace, replace
 from pathlib import Path
 from typing import Any
 
@@ -77,7 +78,11 @@ def read_trace(
     known = _needed(resolved(config), unit, ends)
     path = find_data_file(known.file, base_dir, data_dirs, known.what_it_is)
     read = list(rows(path, known))
-    is_own = all(_OWN_NAME.fullmatch(_own_name(row)) for row in read if isinstance(row, Row))
+    listed = cluster.own_names
+    full_names = {name.partition("/")[2]: name for name in sorted(listed)}
+    read = [_with_rack(row, full_names) if isinstance(row, Row) else row for row in read]
+    names = [_own_name(row) for row in read if isinstance(row, Row)]
+    is_own = any("/".join(name.split("/")[:2]) in listed for name in names) or all(map(_OWN_NAME.fullmatch, names))
     fit = config.fit or ("names" if is_own else "fold")
     unknown_rows = _unknown(read, unit, cluster) if fit == "names" else {}
     read = [unknown_rows.get(row.line, row) for row in read]
@@ -209,6 +214,12 @@ class _FirstSeen:
             self._numbers[path] = self._counts.get(parent, 0)
             self._counts[parent] = self._numbers[path] + 1
         return self._numbers[path]
+
+
+def _with_rack(row: Row, full_names: Mapping[str, str]) -> Row:
+    """Add the rack to a row that names a machine only by its own name (``h1``, ``h1/d0``)."""
+    full = full_names.get(row.machine[0].partition("/")[0]) if row.machine and not row.rack else None
+    return row if full is None else replace(row, rack=(full.partition("/")[0],))
 
 
 def _own_name(row: Row) -> str:

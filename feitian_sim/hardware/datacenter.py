@@ -10,7 +10,7 @@ from feitian_sim.hardware.accounts import keep_account
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.disk import Disk
 from feitian_sim.hardware.energy import EnergyAccount
-from feitian_sim.hardware.facts import DiskUse, EnergyUsed, RackPowerLost, RackPowerRestored, Traffic
+from feitian_sim.hardware.facts import DiskUse, EnergyUsed, RackPowerLost, RackPowerRestored, Traffic, ZoneInstalled
 from feitian_sim.hardware.inventory import Kind
 from feitian_sim.hardware.machine import NO_POWER_DOMAIN, Machine
 from feitian_sim.hardware.machine_use import MachineUseSampling
@@ -101,6 +101,8 @@ class DataCenter:
         self.machines: tuple[Machine, ...] = ()
         for rack, kinds, zone in zip(self.racks, config.inventory.by_rack(), config.rack_zones, strict=True):
             self.machines += self._fill(rack, len(self.machines), kinds, [zone] * len(kinds))
+        for machine, size_bytes in zip(self.machines, config.initial_used_bytes or (), strict=False):
+            machine.initial_bytes = size_bytes
         #: Machines that run only clients; their indices follow those of the servers.
         clients = [Kind("", config.machine, config.client_config.machines)] * config.client_config.machines
         client_zones = [config.client_zone(client) for client in range(len(clients))]
@@ -185,6 +187,15 @@ class DataCenter:
         self.network.recheck()
         for listener in list(self._listeners):
             listener(machine)
+
+    def emit_zones(self) -> None:
+        """Publish the zones, if there are any; called once, at the start of a run."""
+        config = self.config
+        if config.zones is None:
+            return
+        for index, zone in enumerate(config.zone_names):
+            racks = " ".join(rack.name for rack in self.racks if rack.machines[0].zone == index)
+            self.sim.emit(ZoneInstalled(zone, racks, config.zones.transfer_gb_usd))
 
     def emit_disk_use(self) -> None:
         """Publish how full the working disks of each server in service are, if there is a subscriber."""

@@ -159,6 +159,15 @@ class MachineInstalled(Fact):
     card_bytes_per_s: float
 
 
+@fact("hardware.zone_installed", canonical=False)
+class ZoneInstalled(Fact):
+    """A zone, its racks (separated by spaces), and the price in US dollars of a gigabyte that leaves it."""
+
+    zone: str
+    racks: str
+    transfer_gb_usd: float
+
+
 @fact("hardware.role_placed", canonical=False)
 class RolePlaced(Fact):
     """The machines that run a role's daemon at the start of the run, separated by spaces."""

@@ -44,6 +44,7 @@ class Machine:
         "cpu",
         "disks",
         "index",
+        "initial_bytes",
         "is_bare",
         "kind",
         "launch_fails",
@@ -95,6 +96,8 @@ class Machine:
         self.up = True
         #: Whether it came without software: its daemons run only when something was installed.
         self.is_bare = False
+        #: Raw bytes in use at the start, according to the machine list; 0 if it does not say.
+        self.initial_bytes = 0
         self.powered = True
         self.cpu = Cpu(sim, kind.machine.cores)
         self.memory = Memory(self)

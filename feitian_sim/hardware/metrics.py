@@ -53,6 +53,24 @@ def carried_bytes(link_class: str, tables: Tables) -> Measured:
     return AtLeast(carried) if has_more else tables.bounded(carried, "hardware.traffic")
 
 
+def cross_zone_bytes(tables: Tables) -> Measured:
+    """Return the bytes sent from one zone to another after the warm-up; None without zones."""
+    # Each byte crosses two links of the class: out of one zone and into the other.
+    return _scaled(carried_bytes("zone", tables), 0.5) if tables.count("hardware.zone_installed") else None
+
+
+def cross_zone_usd(tables: Tables) -> Measured:
+    """Return the price of :func:`cross_zone_bytes`, in US dollars."""
+    prices = tables.column("hardware.zone_installed", "transfer_gb_usd")
+    return _scaled(cross_zone_bytes(tables), float(prices[0]) / 1e9) if len(prices) else None
+
+
+def _scaled(value: Measured, factor: float) -> Measured:
+    if isinstance(value, AtLeast):
+        return AtLeast(value.value * factor)
+    return None if value is None else value * factor
+
+
 def energy_kwh(tables: Tables) -> float | None:
     """Energy of all machines, disks and switches after the warm-up."""
     parts = [tables.growth("hardware.energy", "joules", part=part) for part in ("machines", "disks", "switches")]
@@ -213,6 +231,28 @@ METRICS: tuple[Metric, ...] = (
         "unfinished.",
         partial(carried_bytes, "rack"),
         label="uplink traffic, up plus down",
+        category="total",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "hardware.cross_zone_bytes",
+        "B",
+        "Bytes of transfers and messages from one zone to another after the warm-up, each counted once (half of class "
+        "zone in hardware.traffic), without elided heartbeats. A lower bound while a repair, a move or a finite load is "
+        "unfinished.",
+        cross_zone_bytes,
+        label="traffic between zones",
+        category="total",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "hardware.cross_zone_usd",
+        "USD",
+        "hardware.cross_zone_bytes at the price cluster.zones.transfer_gb_usd.",
+        cross_zone_usd,
+        label="cost of traffic between zones",
         category="total",
         better="lower",
         headline=True,

@@ -35,7 +35,9 @@ def _in_turn(groups: Sequence[Sequence[T]]) -> list[T]:
     return [group[turn] for turn in range(max(map(len, groups), default=0)) for group in groups if turn < len(group)]
 
 
-def best_replacement(candidates: Iterable[Machine], members: Sequence[Machine], lost: Machine | None = None) -> Machine | None:
+def best_replacement(
+    candidates: Iterable[Machine], members: Sequence[Machine], lost: Machine | None = None
+) -> Machine | None:
     """Choose the machine for a new member beside the remaining ``members``; None if there are no candidates.
 
     It is the first candidate in a zone with the fewest members, if possible in a rack that has neither a member nor the

@@ -107,7 +107,9 @@ class MemberChanges:
 
     def _spare(self, lost: Machine) -> Machine | None:
         """Return a working machine that never ran a Nuwa server, far from the other servers; None if none."""
-        members = [server.machine for server in self._cell.servers if server.machine.name not in (*self._given_up, lost.name)]
+        members = [
+            server.machine for server in self._cell.servers if server.machine.name not in (*self._given_up, lost.name)
+        ]
         free = [
             machine
             for name, machine in self._machines.items()

@@ -27,7 +27,7 @@ _AGAIN = "run the scenario again"
 _BETWEEN_NAMES = re.compile(r"[^\w/.-]+")
 #: Kinds that report no event: samples, totals, inventories, and per-request facts.
 _ROUTINE = re.compile(
-    r"hardware\.(disk_use|machine_use|machine_installed|role_placed|traffic|\w*energy|request|flow)"
+    r"hardware\.(disk_use|machine_use|\w+_installed|role_placed|traffic|\w*energy|request|flow)"
     r"|pangu\.(redundancy|repair_queue|shortage|balance|health|short_chunks|exposure|space)|kuafu\.(connections|method)"
     r"|fuxi\.(usage|queue|quota|decisions|units_wanted|job_decisions|task_phases|instance_ended)"
     r"|shennong\.(cost|figure_seen)|\w+\.(sampled|operation)|odps\.projects|ots\.partition_use|oss\.space"
@@ -116,7 +116,14 @@ class StoredRun:
     def servers(self) -> list[str]:
         """The names of the servers in rack order, including servers that join during the run."""
         kinds = ("hardware.disk_use", "hardware.machine_switched_off")
-        return sorted({name for kind in kinds for (name,) in self.rows(kind, "machine")}, key=natural_order)
+        names = sorted({name for kind in kinds for (name,) in self.rows(kind, "machine")}, key=natural_order)
+        zone_of = {rack: index for index, racks in enumerate(self.zones.values()) for rack in racks}
+        return sorted(names, key=lambda name: zone_of.get(name.partition("/")[0], 0))
+
+    @cached_property
+    def zones(self) -> dict[str, list[str]]:
+        """The racks of each zone; empty without zones."""
+        return {zone: racks.split() for zone, racks in self.rows("hardware.zone_installed", "zone", "racks")}
 
     @cached_property
     def machines(self) -> dict[str, int]:
@@ -133,12 +140,13 @@ class StoredRun:
         return found
 
     def places_named(self, text: str) -> list[int]:
-        """Return the indices of the machines named in ``text``, directly or via a component, address or rack."""
+        """Return the indices of the machines named in ``text``, directly or via a component, address, rack or zone."""
         found: dict[int, None] = {}
         for name in _BETWEEN_NAMES.split(text):
             rack, _, rest = name.removeprefix("//").partition("/")
             place = self.machines.get(f"{rack}/{rest.partition('/')[0]}")
-            found.update(dict.fromkeys(self.racks.get(rack, ()) if place is None else (place,)))
+            around = [index for inner in self.zones.get(rack, (rack,)) for index in self.racks.get(inner, ())]
+            found.update(dict.fromkeys(around if place is None else (place,)))
         return list(found)
 
 

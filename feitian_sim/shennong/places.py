@@ -9,8 +9,14 @@ from __future__ import annotations
 import re
 from fnmatch import fnmatchcase
 
-_PLACE = re.compile(r"(?:[^@]*@)?((?:r\d+|clients))(?:/(m\d+))?(?:/|$)")
-_DISK = re.compile(r"/d\d+$")
+#: After the role of a process: a rack and perhaps a machine, but no switch or link above the racks.
+_PLACE = re.compile(
+    r"(?:[^@]*@)?(?!(?:core\d*|pod\d+-agg\d+)(?:/|$)|pod\d+/core\d)"
+    r"([\w.-]+)(?:/(?!(?:switch|uplink\d*)(?:/|$))([\w.-]+))?(?:/|$)"
+)
+#: A role without a machine: ``pangu.master``.
+_ROLE = re.compile(r"[a-z]+\.[a-z_-]+")
+_DISK = re.compile(r"/[^/]+/d\d+$")
 
 
 def place_of(part: str) -> str:
@@ -19,7 +25,7 @@ def place_of(part: str) -> str:
     The result is empty for cluster-wide components: a core switch, or a role without a machine.
     """
     found = _PLACE.match(part)
-    if found is None:
+    if found is None or _ROLE.fullmatch(part):
         return ""
     rack, machine = found.groups()
     return f"{rack}/{machine}" if machine else str(rack)

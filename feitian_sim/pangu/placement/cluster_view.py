@@ -37,6 +37,8 @@ class ClusterView:
         #: Disks of each server, failed ones included; equal by default.
         self.disks = np.ones(len(self.names), np.int64) if disks is None else np.array(disks, dtype=np.int64)
         self.used_bytes = np.zeros(len(self.names), dtype=np.int64)
+        #: Raw bytes in use at the start, according to the machine list; all 0 if it does not say.
+        self.initial_bytes = np.zeros(len(self.names), dtype=np.int64)
         self.alive = np.zeros(len(self.names), dtype=np.bool_)
         #: Whether new replicas may go there; false for a server that is being drained.
         self.accepting = np.ones(len(self.names), dtype=np.bool_)
@@ -49,7 +51,7 @@ class ClusterView:
     @classmethod
     def of(cls, machines: Sequence[Machine], capacity_bytes: Sequence[int] | None = None) -> ClusterView:
         """Build the view of ``machines``, none alive yet. By default the capacity is that of all their disks."""
-        return cls(
+        view = cls(
             names=[machine.name for machine in machines],
             rack=[machine.rack for machine in machines],
             power_domain=[machine.power_domain for machine in machines],
@@ -57,6 +59,8 @@ class ClusterView:
             disks=[len(machine.disks) for machine in machines],
             zone=[machine.zone for machine in machines],
         )
+        view.initial_bytes[:] = [machine.initial_bytes for machine in machines]
+        return view
 
     @property
     def count(self) -> int:
@@ -67,6 +71,7 @@ class ClusterView:
         """An independent copy, for trial changes."""
         duplicate = ClusterView(self.names, self.rack, self.power_domain, self.capacity_bytes, self.disks, self.zone)
         duplicate.used_bytes[:] = self.used_bytes
+        duplicate.initial_bytes[:] = self.initial_bytes
         duplicate.alive[:] = self.alive
         duplicate.accepting[:] = self.accepting
         duplicate.clones_in[:] = self.clones_in

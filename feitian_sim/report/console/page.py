@@ -124,6 +124,7 @@ def _about(run: StoredRun) -> dict[str, Any]:
         "why": shlex.join(reason),
         "duration": _instant(run.duration_s),
         "machines": list(run.machines),
+        "zones": list(run.zones.items()),
         "servers": len(run.servers),
         "roles": {role: [run.machines[name] for name in names] for role, names in run.roles.items()},
         "faults": [[fault.kind, fault.target, _instant(fault.start_s), _instant(fault.end_s)] for fault in faults],

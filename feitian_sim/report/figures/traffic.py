@@ -18,7 +18,7 @@ from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 #: From the machine outwards, then the disks; other classes follow by name.
-_ORDER = ("nic", "rack", "core", "disk-read", "disk-write")
+_ORDER = ("nic", "rack", "core", "zone", "disk-read", "disk-write")
 _WINDOWS = 120
 _TRAFFIC = "hardware.traffic"
 
@@ -75,6 +75,6 @@ def sampled_window_s(data: RunData, kind: str) -> float:
 def _caption(data: RunData, window_s: float) -> str:
     return (
         f"Bytes per second summed over all links of each class, in windows of {format_seconds(window_s)}: machines' "
-        "network interfaces, racks' links to the core, the core itself, disks read and written. One byte that crosses "
-        "several links counts in each." + format_runs(data)
+        "network interfaces, racks' links to the core, the core itself, zones' links, disks read and written. One "
+        "byte that crosses several links counts in each." + format_runs(data)
     )

@@ -54,7 +54,14 @@ class Tracker:
     has the zone of each rack, by name.
     """
 
-    def __init__(self, pieces: int, config: SpreadConfig, timeout_ns: int, imports: int | None = None, zones: Mapping[str, int] | None = None) -> None:
+    def __init__(
+        self,
+        pieces: int,
+        config: SpreadConfig,
+        timeout_ns: int,
+        imports: int | None = None,
+        zones: Mapping[str, int] | None = None,
+    ) -> None:
         self._zones = zones or {}
         self._pieces = pieces
         self._all = (1 << pieces) - 1

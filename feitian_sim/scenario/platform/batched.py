@@ -123,6 +123,7 @@ class BatchedRuns:
         # The hardware does not see the copies, so its samples of traffic and energy would be wrong.
         sim.probes.clear()
         sim.final_probes.clear()
+        sim.final_probes.append(self.datacenter.emit_zones)
         cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
         Observer(sim, cell, self.layout.chunks)
         self._start(self.datacenter, cell, scenario.faults, scenario.duration)

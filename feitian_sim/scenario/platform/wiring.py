@@ -356,6 +356,7 @@ class Platform:
     def _simulate(self) -> None:
         scenario, sim = self._loaded.scenario, self.sim
         emit_installed(self.datacenter)
+        self.datacenter.emit_zones()
         emit_roles(sim, self.daemons)
         self.datacenter.emit_disk_use()
         for time_ns in sample_times_ns(scenario):

@@ -288,7 +288,10 @@ class AceConfig(StrictModel):
         "units; default 6s. Source: as for Pangu's masters.",
     )
     routers: int = Field(
-        default=3, ge=1, le=100, description="Routers, spread over zones and racks (count); default 3. Source: two may fail."
+        default=3,
+        ge=1,
+        le=100,
+        description="Routers, spread over zones and racks (count); default 3. Source: two may fail.",
     )
     report: Duration = Field(
         default=written("10s"),

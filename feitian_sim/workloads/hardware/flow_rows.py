@@ -1,6 +1,6 @@
 """Parser of flow traces, with the columns id, start_s, src, dst, bytes; times are exact to the nanosecond. Pure.
 
-Machines are numbered rack by rack: machine h is in rack h // machines_per_rack.
+Machines are numbered rack by rack: those of the first rack come first.
 """
 
 from __future__ import annotations

@@ -7,7 +7,7 @@ const escaped = (text) => text.replace(/[.*+?^${}()|[\]\\/]/g, "\\$&");
 /** A test for texts that name a machine or a rack, one of its parts, or the rack or the switch of the machine. */
 function naming(name) {
   const rack = escaped(name.split("/")[0]);
-  const pattern = new RegExp(`(?:^|[^\\w/.-]|//)(?:${escaped(name)}(?![\\w.-])|${rack}(?:/(?!m\\d)[a-z]+)?(?![\\w/.-]))`);
+  const pattern = new RegExp(`(?:^|[^\\w/.-]|//)(?:${escaped(name)}(?![\\w.-])|${rack}(?:/(?:switch|uplink))?(?![\\w/.-]))`);
   return (text) => pattern.test(text);
 }
 

@@ -57,9 +57,16 @@ class Racks {
       const kind = masters.has(place) ? "machine master" : "machine";
       return element("div", { id: `machine-${place}`, class: kind, role: "option", "aria-label": name, "data-name": short });
     });
+    // The frame of its zone for each rack; the rack of the clients is in none.
+    const frames = new Map();
+    for (const [zone, racks] of run.zones) {
+      const frame = element("div", { class: "zone", role: "group", "aria-label": `Zone ${zone}` }, element("b", {}, `Zone ${zone}`));
+      $("racks").append(frame);
+      for (const rack of racks) frames.set(rack, frame);
+    }
     for (const [rack, places] of this.byRack) {
       const slots = element("div", { class: "slots", style: `--count: ${places.length}` }, places.map((place) => this.cells[place]));
-      $("racks").append(element("div", { class: "rack", role: "group", "aria-label": rack }, element("b", {}, rack), slots));
+      (frames.get(rack) ?? $("racks")).append(element("div", { class: "rack", role: "group", "aria-label": rack }, element("b", {}, rack), slots));
     }
     this.buttons = run.views.map((view, place) => {
       const click = () => address.set({ view: view.id, choice: "" });
@@ -112,11 +119,19 @@ class Racks {
 
   layOut() {
     const perRack = Math.max(...[...this.byRack.values()].map((places) => places.length));
-    const { rows, width, height, gap } = bestLayout(this.byRack.size, perRack, $("floor").offsetWidth, $("floor").offsetHeight);
+    // Zones wrap as a whole and their frames take room, so shrink the machines until all fit.
+    const floor = $("floor");
+    for (const share of this.page.run.zones.length ? [1, 0.9, 0.8, 0.7, 0.6, 0.5] : [1]) {
+      this.resize(perRack, bestLayout(this.byRack.size, perRack, floor.offsetWidth * share, floor.offsetHeight * share));
+      if (floor.scrollHeight <= floor.clientHeight) break;
+    }
+    this.colour();
+  }
+
+  resize(perRack, { rows, width, height, gap }) {
     $("racks").style = `--rows: ${rows}; --columns: ${Math.ceil(perRack / rows)}; --width: ${width}px; --height: ${height}px; --gap: ${gap}px`;
     $("racks").className = width >= 44 && height >= 11 ? "named" : height < 7 ? "tiny" : "";
     this.showsNumbers = width >= 56 && height >= 11;
-    this.colour();
   }
 
   choose() {
