@@ -60,6 +60,7 @@ OVERRIDES = {
     "platform/day-in-the-life": "cluster.machines_per_rack=3 ecs.hosts.count=15 pangu.dataset.bytes=8GB duration=40s",
     "platform/noisy-neighbour": "duration=50s load[0].start=35s",
     "platform/rack-loss-end-to-end": "duration=40s load[0].start=25s faults[0].at=30s",
+    "platform/zone-outage": "duration=50s faults[0].at=45s",
     "quickstart": "pangu.heartbeat.timeout=5s",
     "services/ace-release": "duration=50s ace.applications[0].releases[0].at=30s load[0].arrival.rate=10/s",
     "services/ace-shop": "duration=40s",
@@ -107,7 +108,7 @@ SLOW = (
     "check/everything", "check/objects", "check/queries", "platform/day-in-the-life", "platform/noisy-neighbour",
     "platform/online-beside-batch", "platform/rack-loss-end-to-end", "services/ecs-arrivals", "services/odps-queries",
     "services/oss-steady", "services/rds-failover", "services/rds-oltp", "shennong/detection", "validation/ford",
-    "validation/mttdl",
+    "validation/mttdl", "platform/zone-outage",
 )  # fmt: skip
 #: For each kind of load, the facts that show that it has done work.
 _WORK_FACTS = {

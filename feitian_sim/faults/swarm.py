@@ -556,7 +556,9 @@ def draw_core(
     """
     if (zones := _dispensable_zones(targets, down_of)) and stream.uniform() < _ZONE_STAYS_OUT:
         zone, kind = stream.choice(zones), stream.choice(_ON_ZONES)
-        healthy = tuple(name for name in (*targets.servers, *clients) if name not in targets.zones[zone])
+        # Clients survive the loss of their zone, and must get service from the others.
+        out = [name for name in targets.zones[zone] if kind == "zone-partition" or name not in clients]
+        healthy = tuple(name for name in (*targets.servers, *clients) if name not in out)
         return [{"kind": kind, "at": f"{after_ns // _US}us", "target": {"zone": zone}}], healthy
     outside: dict[str, None] = {}
     for role in targets.groups:

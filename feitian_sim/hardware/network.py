@@ -223,9 +223,11 @@ class Network:
                 )
 
     def distance(self, station: Station, other: Station) -> int:
-        """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks."""
+        """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks, 3 between zones."""
         if station.index == other.index:
             return 0
+        if station.zone != other.zone:
+            return 3
         return 1 if station.rack == other.rack else 2
 
     def reachable(self, source: Station, target: Station) -> bool:
