@@ -401,9 +401,15 @@ class Profile:
 
 PROFILES: Mapping[str, Profile] = MappingProxyType(
     {
-        "swarm": Profile({family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED} | dict.fromkeys(_ON_ZONES, 0.5), 3),
+        "swarm": Profile(
+            {family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED}
+            | dict.fromkeys(_ON_ZONES, 0.5),
+            3,
+        ),
         "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05, "zone-loss": 0.5}, 8),
-        "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch", "zone-partition"), 0.15), 4),
+        "network": Profile(
+            dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch", "zone-partition"), 0.15), 4
+        ),
         "disks": Profile(
             dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("lost-or-misdirected-write", "stale", "full"), 0.3), 4
         ),

@@ -22,7 +22,7 @@ _KINDS = {get_args(fault.model_fields["kind"].annotation)[0] for fault in get_ar
 _CELL = """\
 name: cell
 duration: 1m
-cluster: {racks: 5, machines_per_rack: 3, machine: {disks: 2}}
+cluster: {racks: 5, machines_per_rack: 3, zones: 3, machine: {disks: 2}}
 nuwa: {servers: 5}
 pangu: {masters: 5}
 fuxi: {}
@@ -57,10 +57,10 @@ def test_the_default_profile_draws_every_kind():
 
 
 def test_the_shipped_checks_draw_every_kind():
-    platform, fuxi = (
-        set(TrialGenerator(load(f"scenarios/check/{name}.yaml")).fault_kinds) for name in ("platform", "fuxi")
+    platform, fuxi, zones = (
+        set(TrialGenerator(load(f"scenarios/check/{name}.yaml")).fault_kinds) for name in ("platform", "fuxi", "zones")
     )
-    assert _KINDS - platform == {"process-launch-fail"} <= fuxi
+    assert _KINDS - platform == {"process-launch-fail", "zone-loss", "zone-partition"} <= fuxi | zones
 
 
 @pytest.mark.parametrize("profile", [one for one in PROFILES if one != "swarm"])

@@ -61,7 +61,9 @@ def test_lint_and_the_run_place_servers_alike():
     [(2, 5, "3 of its 5 servers in zone z0"), (3, 4, "2 of its 4"), (3, 1, "1 of its 1"), (3, 5, ""), (1, 3, "")],
 )
 def test_a_quorum_that_needs_one_zone_gets_a_warning(zones: int, servers: int, words: str):
-    warnings = [one.message for one in _loaded(f"nuwa: {{servers: {servers}}}", zones).warnings if "majority" in one.message]
+    warnings = [
+        one.message for one in _loaded(f"nuwa: {{servers: {servers}}}", zones).warnings if "majority" in one.message
+    ]
     assert [words in message for message in warnings] == [True] * bool(words)
 
 
