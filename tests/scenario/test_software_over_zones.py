@@ -123,7 +123,7 @@ def test_an_instance_that_migrates_stays_away_from_the_zone_of_its_peer():
 @pytest.mark.slow
 def test_workers_and_instances_of_services_are_in_all_zones():
     body = """
-pangu: {}
+pangu: {dataset: {bytes: 3MiB, file_size: 1MiB}}
 fuxi: {}
 ots: {workers: 3, tables: [{name: rows, records: 30, partitions: 3}]}
 ecs: {placement: first-fit}

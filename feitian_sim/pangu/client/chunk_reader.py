@@ -1,6 +1,6 @@
 """Reads a chunk for a client from the nearest replica, with checksums at both ends and failover.
 
-Replicas on the same machine come first, then those in the rack, the zone, and the rest. Ties are broken randomly per client
+Replicas on the same machine come first, then in the rack, the zone, and the rest. Ties are broken randomly per client
 to spread the load; servers that recently failed to answer this client come last. The server verifies the checksum before
 it sends, and the client again when the bytes arrive. A replica that fails either check is reported to the master, which
 has it replaced, and the client reads from the next. An unusually slow read may be hedged to a second replica
