@@ -34,7 +34,8 @@ class NetworkPartition(Fault):
     )
     groups: tuple[Names, ...] | None = Field(
         default=None,
-        description="Explicit groups of machines, racks or zones: [[r0, r1/m3], [r2]]. Machines in no group form the last side.",
+        description="Explicit groups of machines, racks or zones: [[r0, r1/m3], [r2]]. Machines in no group form the "
+        "last side.",
     )
     direction: Literal["both", "out", "in"] = Field(
         default="both",

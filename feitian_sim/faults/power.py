@@ -27,7 +27,7 @@ class RackPowerLoss(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
     by: Literal["rack", "power-domain", "zone"] = Field(
         default="rack",
-        description="What the target's mode draws: single racks, whole power domains, or whole zones. Default rack.",
+        description="What the target's mode draws: single racks, or whole power domains or zones. Default rack.",
     )
     machine_loss_probability: Ratio = Field(
         default=0.0,

@@ -18,9 +18,8 @@ A row that hits a disk that has failed already and is not yet replaced has no ef
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace, replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 

@@ -280,6 +280,13 @@ class Network:
         """Latency of a message on idle NICs, without jitter."""
         return self.messenger.latency_ns(source, target, size_bytes)
 
+    def zone_latency_ns(self, source: Station, target: Station) -> int:
+        """The part of a message's latency that lies between zones; 0 within a zone."""
+        if source.zone == target.zone:
+            return 0
+        zones = self.topology.zone_links
+        return self.links.between_ns[zones[source.zone][0], zones[target.zone][1]]
+
     def carried(self) -> dict[str, Carried]:
         """Return, per link class, the bytes carried so far and the flows' energy, without side effects."""
         carried = self._flows.carried()

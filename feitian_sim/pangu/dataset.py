@@ -12,6 +12,7 @@ from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.pangu.columns import Column, compact, narrowest
 from feitian_sim.pangu.config import DatasetConfig, PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.initial_fill import follows_fill, match_fill
 from feitian_sim.pangu.placement.policy import PlacementPolicy, Servers, chosen_many
 from feitian_sim.pangu.redundancy import Redundancy
 
@@ -73,9 +74,17 @@ def laid_out(
     stream = sim.stream("pangu.placement", "dataset")
     sizes = group_lengths(dataset.lengths, scheme)
     try:
-        return dataset, chosen_many(policy, view, len(sizes), scheme.width, stream, sizes)
+        return dataset, preloaded(policy, view, config, stream, sizes)
     except SimulatedError as error:
         raise ScenarioError(f"the dataset cannot be placed: {error}") from error
+
+
+def preloaded(policy: PlacementPolicy, view: ClusterView, config: PanguConfig, stream: Stream, sizes: Ints) -> Servers:
+    """Choose a row of servers for each chunk or stripe of ``sizes``, following the fill of the machine list, if any."""
+    rows = chosen_many(policy, view, len(sizes), config.scheme.width, stream, sizes)
+    if follows_fill(config.placement):
+        match_fill(policy, view, rows, sizes, stream)
+    return rows
 
 
 def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme: Redundancy) -> None:

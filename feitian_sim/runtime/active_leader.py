@@ -56,6 +56,11 @@ class ActiveLeader(Generic[Term]):
             return False
         return self._network.reachable(machine, serving.machine) and not self._network.impaired(machine, serving.machine)
 
+    def zone_latency_ns(self, machine: Machine) -> int:
+        """The latency between the zones of a machine and of the leader; 0 when there is no leader."""
+        serving = self.serving
+        return self._network.zone_latency_ns(machine, serving.machine) if serving is not None else 0
+
     def elide(self, server: str, elided: bool) -> None:
         """Record whether a server's heartbeats are elided from now on.
 

@@ -58,10 +58,10 @@ class BeatTimes:
             return phase
         return phase + ((now_ns - phase) // self._every_ns + 1) * self._every_ns
 
-    def last_arrival_ns(self, server: str, now_ns: int) -> int:
+    def last_arrival_ns(self, server: str, now_ns: int, zone_latency_ns: int = 0) -> int:
         """Arrival time of the last heartbeat up to ``now_ns``; negative if none has arrived."""
-        sent_ns = self.after(server, now_ns - _WAY_NS) - self._every_ns
-        return sent_ns + _WAY_NS
+        way_ns = _WAY_NS + zone_latency_ns
+        return self.after(server, now_ns - way_ns) - self._every_ns + way_ns
 
 
 class BeatingServer(Protocol):
@@ -87,6 +87,10 @@ class BeatingServer(Protocol):
 
     def reaches_leader(self) -> bool:
         """Whether the leader knows this process and a heartbeat would certainly reach it."""
+        ...
+
+    def zone_latency_ns(self) -> int:
+        """The latency between the zones of the server and of the leader."""
         ...
 
     def elide(self, elided: bool) -> None:
@@ -118,7 +122,8 @@ class Heartbeats:
         self._listener = listener
         self._leaders = dict.fromkeys(machine.name for machine in leaders)
         self._elide = elide
-        self._elided: dict[str, tuple[BeatingServer, int]] = {}
+        # Each server, since when its heartbeats are elided, and the latency from its zone to the leader's.
+        self._elided: dict[str, tuple[BeatingServer, int, int]] = {}
         self._timers: dict[str, Timer] = {}
 
     def start(self, server: BeatingServer) -> None:
@@ -142,7 +147,7 @@ class Heartbeats:
                 timer.cancel()
             if server.name not in self._elided:
                 server.elide(True)
-            self._elided[server.name] = (server, self._sim.now)
+            self._elided[server.name] = (server, self._sim.now, server.zone_latency_ns())
             self._listener.elide(server.name, True)
 
     def is_elided(self, server: BeatingServer) -> bool:
@@ -175,7 +180,7 @@ class Heartbeats:
         entry = self._elided.pop(name, None)
         if entry is not None:
             self._sim.starts(self._times.silence_of(name))
-            arrival_ns = self._times.last_arrival_ns(name, self._sim.now)
+            arrival_ns = self._times.last_arrival_ns(name, self._sim.now, entry[2])
             # The leader has already received the explicit heartbeat before the first elided one.
             if arrival_ns > entry[1]:
                 self._listener.record_contact(name, arrival_ns)

@@ -30,6 +30,10 @@ class ObservedLeader(Protocol):
         """Whether a message from a machine to this address would certainly reach the leader of this epoch."""
         ...
 
+    def zone_latency_ns(self, machine: Machine) -> int:
+        """The latency between the zones of a machine and of the leader."""
+        ...
+
 
 class Worker(Protocol):
     """A worker server's messages to the leader, and its handling of the replies."""
@@ -173,6 +177,10 @@ class WorkerRegistration:
             self._last_seen_at = self.finder.address
         self._process.endpoint.elide_heartbeats(self._last_seen_at, 1 if elided else -1)
         self.on_elide(elided)
+
+    def zone_latency_ns(self) -> int:
+        """The latency between the zones of this worker and of the leader."""
+        return self._leader.zone_latency_ns(self._process.machine)
 
     def reaches_leader(self) -> bool:
         """Whether the leader knows this incarnation and a heartbeat would certainly reach it."""

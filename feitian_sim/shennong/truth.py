@@ -43,6 +43,8 @@ class FaultSeen:
     target: str
     start_s: float
     end_s: float
+    #: The names of the cluster's zones.
+    zones: tuple[str, ...] = ()
 
     @property
     def last_s(self) -> float:
@@ -51,8 +53,12 @@ class FaultSeen:
 
     @property
     def places(self) -> tuple[str, ...]:
-        """The machines and racks that the fault affected; for a network partition, those on all sides."""
-        return tuple(dict.fromkeys(place_of(part.strip()) for part in re.split(r"[,|]", self.target)))
+        """The machines and racks that the fault affected; for a network partition, those on all sides.
+
+        A fault between zones affects the whole cluster.
+        """
+        places = (place_of(part.strip()) for part in re.split(r"[,|]", self.target))
+        return tuple(dict.fromkeys("" if place in self.zones else place for place in places))
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,14 +76,15 @@ class AlarmSeen:
 def faults_of(tables: Tables) -> list[FaultSeen]:
     """Return a run's faults in start order, excluding planned operations and faults of client machines."""
     ends = _ends(tables, "faults.ended", "fault", "target")
+    zones = tuple(zone for (zone,) in _rows(tables, "hardware.zone_installed", "zone"))
     found = [
-        FaultSeen(kind, target, time_s, _end(ends, fault, target))
+        FaultSeen(kind, target, time_s, _end(ends, fault, target), zones)
         for fault, kind, target, time_s in _rows(tables, "faults.started", "fault", "kind", "target", "time_s")
         if not kind.startswith(_ON_PURPOSE)
     ]
     found += _bad_releases(tables)
     found.sort(key=lambda fault: fault.start_s)
-    return [fault for fault in found if not all(place.startswith(CLIENT_RACK) for place in fault.places)]
+    return [fault for fault in found if not all(place.partition("/")[0] == CLIENT_RACK for place in fault.places)]
 
 
 def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:

@@ -35,11 +35,11 @@ class LoadScope:
         missing = [name for name in needs if name not in self.configs]
         return [f"this load needs {name}: add the {name} section to the scenario" for name in missing]
 
-    def machine_problems(self, machine: str) -> list[str]:
-        """Return an error message, in a list, if the cluster has no such machine."""
+    def machine_problems(self, machine: str | None) -> list[str]:
+        """Return an error message, in a list, if the cluster has no such machine. None is the first server."""
         known = [name for name, _ in self.cluster.inventory.named()]
-        if machine in known:
+        if machine is None or machine in known:
             return []
-        near = get_close_matches(machine, known, n=1)
+        near = [name for name in known if name.endswith(f"/{machine}")] or get_close_matches(machine, known, n=1)
         hint = f"; did you mean {near[0]}?" if near else ""
         return [f"there is no machine {machine!r}{hint} (machines: {known[0]} ... {known[-1]})"]

@@ -239,7 +239,10 @@ class Assessment:
                     {
                         "kind": "machine-loss",
                         "at": f"{turn * YEAR // SECOND}s",
-                        "target": {"machine": list(dict.fromkeys(machine_of(self._disk_names[d]) for d in disks)), "mode": "all"},
+                        "target": {
+                            "machine": list(dict.fromkeys(machine_of(self._disk_names[d]) for d in disks)),
+                            "mode": "all",
+                        },
                     }
                 )
                 for turn, disks in enumerate(domains)

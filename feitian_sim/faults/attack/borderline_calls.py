@@ -202,7 +202,7 @@ class BorderlineCalls:
         """Make the calls from a new process. ``attempt`` labels calls that must be denied; otherwise it is ""."""
         context, key, left = self._context, self._issuer.key_of(self._me), len(series)
         owner = self._sim.owner(f"load.{self._name}.borderline.{number}")
-        machine = context.datacenter.machine(self._config.machine)
+        machine = context.datacenter.machine(self._config.machine or context.datacenter.machines[0].name)
         endpoint = context.kuafu.endpoint(owner, machine, context.ports(1), AttackerCredentials(self._me, key, None))
 
         def over(reply: object) -> None:

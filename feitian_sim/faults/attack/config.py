@@ -31,7 +31,7 @@ class AttackLoad(Load):
     """A compromised machine calls Nuwa, Pangu and the capability authority without valid authorisation."""
 
     kind: Literal["attack"]
-    machine: str = Field(default="r0/m0", description="The compromised machine; default r0/m0.")
+    machine: str | None = Field(default=None, description="The compromised machine: r0/m0. Default: the first server.")
     arrival: Arrival = Field(description="Rate of the attempts: {kind: poisson, rate: 10/s}.")
     attempts: tuple[Attempt, ...] = Field(
         default=ATTEMPTS, min_length=1, description="Kinds of attempts, made in turn; default: all."

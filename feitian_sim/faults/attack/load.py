@@ -54,7 +54,7 @@ class Attack:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
         nuwa, authority = context.cell(NuwaCell), context.cell(AuthorityCell)
-        self._machine: Machine = context.datacenter.machine(self.config.machine)
+        self._machine: Machine = context.datacenter.machine(self.config.machine or context.datacenter.machines[0].name)
         self._context = context
         self._authorizer = authority.authorizer
         office = authority.issuer

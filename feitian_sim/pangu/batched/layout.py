@@ -17,10 +17,10 @@ from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.config import DatasetConfig, PanguConfig
-from feitian_sim.pangu.dataset import cut, prepare
+from feitian_sim.pangu.dataset import cut, preloaded, prepare
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries
-from feitian_sim.pangu.placement.policy import PlacementPolicy, chosen_many
+from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.redundancy import Redundancy
 
 #: Pieces that are placed in one step, and files that are drawn in one.
@@ -86,7 +86,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
     # The table has its own copy, and the index is about to take gigabytes.
     del lengths
     try:
-        _place(table, datacenter, view.copy(), policy, sim.stream("pangu.placement", "dataset"))
+        _place(table, datacenter, view.copy(), policy, config, sim.stream("pangu.placement", "dataset"))
     except SimulatedError as error:
         raise ScenarioError(f"the dataset cannot be placed: {error}") from error
     return Layout(table, view, policy, files, chunks, config.dataset.bytes if config.dataset else 0)
@@ -117,7 +117,14 @@ def _file_sizes(stream: Stream, config: DatasetConfig) -> Iterator[Ints]:
         yield sizes
 
 
-def _place(table: GroupTable, datacenter: DataCenter, view: ClusterView, policy: PlacementPolicy, stream: Stream) -> None:
+def _place(
+    table: GroupTable,
+    datacenter: DataCenter,
+    view: ClusterView,
+    policy: PlacementPolicy,
+    config: PanguConfig,
+    stream: Stream,
+) -> None:
     """Place all chunks or stripes of ``table`` on disks. Raises SimulatedError if there is no room."""
     sizes = [[disk.capacity_bytes for disk in machine.disks] for machine in datacenter.machines]
     room_bytes = np.array([size for of_server in sizes for size in of_server], dtype=np.int64)
@@ -125,7 +132,7 @@ def _place(table: GroupTable, datacenter: DataCenter, view: ClusterView, policy:
     width = table.scheme.width
     for first in range(0, len(table), _BLOCK // width):
         longest = table.arrays.lengths[first : first + _BLOCK // width].max(axis=1).astype(np.int64)
-        servers = np.ascontiguousarray(chosen_many(policy, view, len(longest), width, stream, longest), dtype=np.int32)
+        servers = np.ascontiguousarray(preloaded(policy, view, config, stream, longest), dtype=np.int32)
         ranks = policy.group_ranks(view, servers, first)
         ranks = servers[:0] if ranks is None else np.ascontiguousarray(ranks, dtype=np.int32)
         full = loops.deal(table.arrays, first, servers, ranks, table.first_disk, ends, room_bytes, dealt)

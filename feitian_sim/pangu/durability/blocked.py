@@ -166,9 +166,7 @@ class BlockedRepair:
                 ):
                     continue
                 if self._spares.is_shared:
-                    raise Degenerate(
-                        "repairs may wait for a replacement, and servers hold several pieces of a stripe"
-                    )
+                    raise Degenerate("repairs may wait for a replacement, and servers hold several pieces of a stripe")
                 own = stream.child(f"deficit {deficit} of {fatal}")
                 table, scale = self._punctured(deficit, fatal, own)
                 found = estimator(table, sources, self._blocked_waits(numbers, table.scheme), own)

@@ -7,6 +7,8 @@ fills contradict each other: the rule wins.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 import numpy as np
 import numpy.typing as npt
 
@@ -22,9 +24,9 @@ _ROUNDS, _IDLE_ROUNDS = 400, 12
 _FEWEST_TRIES = 4096
 
 
-def follows_fill(placement: object) -> bool:
+def follows_fill(placement: str | Mapping[str, object]) -> bool:
     """Whether the policy that ``pangu.placement`` names reproduces the fill of each machine."""
-    return getattr(placement, "kind", placement) in FOLLOW_FILL
+    return (placement if isinstance(placement, str) else placement.get("kind")) in FOLLOW_FILL
 
 
 def match_fill(policy: PlacementPolicy, view: ClusterView, rows: Servers, sizes: Ints, stream: Stream) -> None:

@@ -35,7 +35,7 @@ class RequestsLoad(Load):
     kind: Literal["requests"]
     arrival: Arrival = Field(description="{kind: poisson, rate: 80/s}.")
     service: DurationDistribution = Field(description="Time on a core: {kind: exponential, mean: 10ms}.")
-    machine: str = Field(default="r0/m0", description="Whose cores. Default r0/m0.")
+    machine: str | None = Field(default=None, description="Whose cores: r0/m0. Default: the first server.")
     stop: Duration | None = Field(default=None, description="No request arrives after this. Default: the end.")
     limit: int | None = Field(default=None, ge=1, description="Requests in all. Default: no limit.")
 

@@ -28,7 +28,7 @@ class RequestQueue:
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         self._sim = context.sim
-        self._machine = context.datacenter.machine(self.config.machine)
+        self._machine = context.datacenter.machine(self.config.machine or context.datacenter.machines[0].name)
         self._sim.final_probes.append(self._emit_open)
         self._owner = context.sim.owner(f"load.{self.name}")
         self._service = context.stream(self.name, "arrivals", "service")

@@ -34,8 +34,8 @@ from feitian_sim.services.ecs.host.migration import MigrationFailed, PreCopy
 from feitian_sim.services.ecs.host.shared_cores import SharedCores
 from feitian_sim.services.ecs.paths import image_path
 from feitian_sim.services.ecs.permissions import BE_HOST
-from feitian_sim.services.ecs.placement.groups import whole_group
 from feitian_sim.services.ecs.placement import PlacementGroup
+from feitian_sim.services.ecs.placement.groups import whole_group
 from feitian_sim.services.ecs.ports import HOST_PORT, HOST_ROLE, host_at
 from feitian_sim.services.ecs.program import InstanceProgram
 from feitian_sim.services.ecs.records import Disk, Instance
