@@ -401,9 +401,15 @@ class Profile:
 
 PROFILES: Mapping[str, Profile] = MappingProxyType(
     {
-        "swarm": Profile({family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED} | dict.fromkeys(_ON_ZONES, 0.5), 3),
+        "swarm": Profile(
+            {family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED}
+            | dict.fromkeys(_ON_ZONES, 0.5),
+            3,
+        ),
         "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05, "zone-loss": 0.5}, 8),
-        "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch", "zone-partition"), 0.15), 4),
+        "network": Profile(
+            dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch", "zone-partition"), 0.15), 4
+        ),
         "disks": Profile(
             dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("lost-or-misdirected-write", "stale", "full"), 0.3), 4
         ),
@@ -556,7 +562,9 @@ def draw_core(
     """
     if (zones := _dispensable_zones(targets, down_of)) and stream.uniform() < _ZONE_STAYS_OUT:
         zone, kind = stream.choice(zones), stream.choice(_ON_ZONES)
-        healthy = tuple(name for name in (*targets.servers, *clients) if name not in targets.zones[zone])
+        # Clients survive the loss of their zone, and must get service from the others.
+        out = [name for name in targets.zones[zone] if kind == "zone-partition" or name not in clients]
+        healthy = tuple(name for name in (*targets.servers, *clients) if name not in out)
         return [{"kind": kind, "at": f"{after_ns // _US}us", "target": {"zone": zone}}], healthy
     outside: dict[str, None] = {}
     for role in targets.groups:
