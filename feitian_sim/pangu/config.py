@@ -13,8 +13,7 @@ from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistributio
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.replog import ReplogConfig
 
-#: The default share of ``pangu.repair.per_cluster_share`` for servers with two disks, and the default drain bandwidth of a
-#: disk in bits per second.
+#: Default clones per two-disk server in the cluster, and the default drain bandwidth per disk in bits per second.
 _GFS_SHARE, _DRAIN_BPS_PER_DISK = 0.4, 400_000_000
 
 
@@ -232,7 +231,7 @@ class DrainConfig(StrictModel):
     )
 
     def limits(self, disks: npt.NDArray[np.int64]) -> tuple[int, int, int]:
-        """Return ``per_server``, ``per_cluster`` and ``bandwidth``, with the defaults for servers with these disk counts."""
+        """Return ``per_server``, ``per_cluster`` and ``bandwidth``, with the defaults for these disk counts."""
         slots = default_slots(disks)
         return self.per_server or slots, self.per_cluster, self.bandwidth or slots * _DRAIN_BPS_PER_DISK
 
