@@ -9,7 +9,7 @@ The code blocks of a page run in order in one empty folder, without the reposito
 - In ``sh`` blocks, ``feitian`` lines are executed. They must exit with 0, or as a trailing ``# exit code N`` says. A line
   is only parsed if its comment contains ``minutes`` or ``interactive``, or if it starts with ``.venv/bin/``, which
   needs a checkout.
-- ``text`` blocks are output, and are not checked.
+- Other ``text`` blocks are output, and are not checked.
 
 The fast tier does all of this except what simulates.
 """
@@ -43,7 +43,7 @@ GENERATED = "<!-- Generated"
 MINIMAL = {"name": "fragment", "duration": "1h", "cluster": {"racks": 5, "machines_per_rack": 4}}
 #: Commands that simulate nothing and read no results; the fast tier executes them too.
 CHEAP = ("init", "explain", "list")
-FILE_NAME = re.compile(r"(?:#|--) ([\w./-]+\.(?:yaml|py|csv|sql))")
+FILE_NAME = re.compile(r"(?:#|--) ([\w./-]+\.(?:yaml|py|csv|sql|json|txt))")
 
 
 @dataclass(frozen=True)
@@ -63,7 +63,7 @@ class Block:
     def file(self) -> str | None:
         """The file name in the first line, if there is one."""
         named = FILE_NAME.fullmatch(self.text.partition("\n")[0].strip())
-        return named[1] if named and self.language in ("yaml", "python", "csv", "sql") else None
+        return named[1] if named and self.language in ("yaml", "python", "csv", "sql", "text") else None
 
 
 @dataclass(frozen=True)
