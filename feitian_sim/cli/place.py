@@ -57,7 +57,14 @@ def place_command(
 
 
 def _print(found: list[Placed]) -> None:
-    from feitian_sim.experiments.studies.place_text import LEVEL_COLUMNS, answer_lines, level_tables, table_rows, warning_lines, wrapped
+    from feitian_sim.experiments.studies.place_text import (
+        LEVEL_COLUMNS,
+        answer_lines,
+        level_tables,
+        table_rows,
+        warning_lines,
+        wrapped,
+    )
 
     click.echo("\n".join(answer_lines(found)) + "\n")
     for rows, labels in level_tables(found):

@@ -20,6 +20,7 @@ from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
+from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.pangu.survey.levels import Level, Service
 from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
@@ -124,12 +125,15 @@ def survey_of(loaded: Loaded) -> Survey:
     requested = config.survey or SurveyConfig()
     hosts = roles(loaded.scenario)
     quorums = {
-        role: [datacenter.machine(name).index for name in hosts[role]] for role in (NUWA_ROLE, MASTER_ROLE) if role in hosts
+        role: [datacenter.machine(name).index for name in hosts[role]]
+        for role in (NUWA_ROLE, MASTER_ROLE)
+        if role in hosts
     }
     try:
         layout = made_layout(sim, view, policy, config)[0]
         if config.code is not None:
             # New data is replicated, and coded later.
+            of_replicas = with_spread(of_replicas, config, view, Replication(config.replicas))
             of_replicas.prepare(view, config.replicas, sim.stream("pangu.placement", "", "replicas"))
         service = Service(policy if config.code is None else of_replicas, config.replicas, quorums)
         return survey(sim, layout, policy, loaded.scenario.cluster, config, requested, service)

@@ -30,7 +30,9 @@ def answer_lines(found: Sequence[Placed]) -> list[str]:
 
 def wrapped(sentences: Sequence[str]) -> list[str]:
     """Return the lines of ``sentences`` within 100 columns."""
-    return [line for text in sentences for line in textwrap.wrap(text, _WIDTH, subsequent_indent="  ", break_on_hyphens=False)]
+    return [
+        line for text in sentences for line in textwrap.wrap(text, _WIDTH, subsequent_indent="  ", break_on_hyphens=False)
+    ]
 
 
 def level_tables(found: Sequence[Placed]) -> list[tuple[tuple[tuple[str, ...], ...], str]]:

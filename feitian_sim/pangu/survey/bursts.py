@@ -172,7 +172,9 @@ def _drawn(layout: Layout, failures: int, stream: Stream, expected: float) -> Bu
     return estimated_risk(failures, first, expected, held)
 
 
-def estimated_risk(failures: int, first: float, expected: float, held: Callable[[int], Ints], most: int = _MAXIMUM) -> BurstRisk:
+def estimated_risk(
+    failures: int, first: float, expected: float, held: Callable[[int], Ints], most: int = _MAXIMUM
+) -> BurstRisk:
     """Run the Karp-Luby estimator for the probability of any data loss.
 
     ``first`` is S1, the sum of the failure probabilities of all copysets. ``held(n)`` samples n bursts and returns the

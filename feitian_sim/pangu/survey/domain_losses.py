@@ -85,7 +85,9 @@ def domain_losses(
     if count == 1:
         return 0, one, DomainRisk(1, 2, one.any_loss_ratio, one.expected_chunks)
     codes, total = distinct_rows(np.concatenate(pairs)[:, None])[0][:, 0], math.comb(count, 2)
-    fatal = total - math.comb(int((~is_fatal).sum()), 2) + int((~is_fatal[codes // count] & ~is_fatal[codes % count]).sum())
+    fatal = (
+        total - math.comb(int((~is_fatal).sum()), 2) + int((~is_fatal[codes // count] & ~is_fatal[codes % count]).sum())
+    )
     return fewest - 1, one, DomainRisk(count, 2, fatal / total, two_chunks / total)
 
 

@@ -82,7 +82,12 @@ def levels_of(
     view = layout.view
     present = np.flatnonzero(np.isin(disks.server, layout.servers))
     server = disks.server[present]
-    of_servers = {"zone": view.zone, "power_domain": view.power_domain, "rack": view.rack, "machine": np.arange(view.count)}
+    of_servers = {
+        "zone": view.zone,
+        "power_domain": view.power_domain,
+        "rack": view.rack,
+        "machine": np.arange(view.count),
+    }
     domains = {name: np.unique(of[server], return_inverse=True)[1] for name, of in of_servers.items()}
     domains["disk"] = np.arange(len(present))
     limits, write_limits = limits_of(policy, view, layout.replicas), limits_of(service.policy, view, service.replicas)
@@ -133,9 +138,10 @@ def limits_of(policy: PlacementPolicy, view: ClusterView, width: int) -> dict[st
 
     A policy without a spread rule, which may be the user's, is asked to place a group on too few racks.
     """
-    rule = getattr(policy, "rule", None)
-    if rule is not None:
-        return {name: most for name in ("zone", "power_domain", "rack", "machine") if (most := getattr(rule, name))}
+    if policy.rule is not None:
+        return {
+            name: most for name in ("zone", "power_domain", "rack", "machine") if (most := getattr(policy.rule, name))
+        }
     sizes = np.bincount(view.rack, view.alive & (view.capacity_bytes > 0))
     for racks, most in ((width - 1, 1), (1, width - 1)):
         largest = np.argsort(-sizes, kind="stable")[:racks]

@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import math
 from dataclasses import replace
-from itertools import combinations
 
 import numpy as np
 import numpy.typing as npt
@@ -22,8 +21,8 @@ import numpy.typing as npt
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 from feitian_sim.pangu.survey.bursts import ALL_PAIRS, BurstRisk, all_bursts, destroying, estimated_risk, missing_pieces
-from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.domain_losses import by_domain
+from feitian_sim.pangu.survey.layout import Layout
 
 Ints = npt.NDArray[np.int64]
 _WORD_BITS = 64
@@ -123,7 +122,9 @@ def _sampled_losses(
     # By the servers of a stripe and by j: the chance that a burst takes j of them.
     table = np.zeros((most + 1, most + 1))
     for size in range(most + 1):
-        table[size, : size + 1] = [math.comb(size, j) * p for j, p in enumerate(_exactly(len(layout.servers), failures, size))]
+        table[size, : size + 1] = [
+            math.comb(size, j) * p for j, p in enumerate(_exactly(len(layout.servers), failures, size))
+        ]
     steps = np.cumsum(table[members] * (np.arange(most + 1) >= needed[:, None]))
     if not steps[-1]:
         return 0.0, masks[:0], masks[:0, 0], is_all or failures * int(np.bitwise_count(masks).max()) < code.fewest_fatal

@@ -22,8 +22,8 @@ from feitian_sim.pangu.placement.disks import disks_by_rank
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
 from feitian_sim.pangu.survey.capacity import full_capacity
-from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of, limits_of
 from feitian_sim.pangu.survey.layout import Layout
+from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of
 from feitian_sim.pangu.survey.measures import (
     Movement,
     Spread,
@@ -149,7 +149,8 @@ def survey(
     fills = layout.bytes_on(disks.rows, len(disks.server)) / disks.capacity_bytes
     headroom = (1 - fills) / np.maximum(full.pace[disks.server], 1e-9)
     first_full = int(np.argmin(np.where(np.isin(disks.server, layout.servers), headroom, np.inf)))
-    rack_limit = limits_of(policy, layout.view, layout.replicas).get("rack", 1)
+    rule, per_rack = policy.rule, int(np.bincount(layout.view.rack[layout.servers]).max())
+    rack_limit = 1 if rule is None else min(rule.rack or layout.replicas, rule.machine * per_rack)
     return Survey(
         levels=levels,
         raw_tb=raw_tb,
@@ -199,7 +200,8 @@ def _disks_of(layout: Layout, policy: PlacementPolicy, cluster: ClusterConfig) -
         rank = np.arange(len(pieces))
         if ranks is not None:
             rank = np.where(ranks.ravel()[pieces] < 0, rank, ranks.ravel()[pieces])
-        rows.reshape(-1)[pieces] = first[server] + disks_by_rank(server, rank, capacities[server])
+        stripes = pieces // layout.replicas if layout.shares_servers else None
+        rows.reshape(-1)[pieces] = first[server] + disks_by_rank(server, rank, capacities[server], stripes)
     return Disks(np.repeat(np.arange(len(counts)), counts), np.array(list(chain(*capacities)), dtype=np.int64), rows)
 
 

@@ -44,7 +44,9 @@ def _lost(scheme: Redundancy, rows: np.ndarray, domain: np.ndarray, count: int) 
     return np.array(lost)
 
 
-@pytest.mark.parametrize("name", ["replicas-1", "replicas-2", "replicas-3", "rs-4-2", "rs-14-4", "lrc-4-2-1", "lrc-6-2-2"])
+@pytest.mark.parametrize(
+    "name", ["replicas-1", "replicas-2", "replicas-3", "rs-4-2", "rs-14-4", "lrc-4-2-1", "lrc-6-2-2"]
+)
 def test_lost_domains_equal_a_count_of_all_cases(name: str) -> None:
     scheme = redundancy_from(name)
     for seed in range(8):
