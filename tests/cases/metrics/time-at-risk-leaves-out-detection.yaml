@@ -1,5 +1,5 @@
 # How long is data at risk after a rack is lost, with the default heartbeat timeout of 15 minutes?
-# Right: about 945 s, which is 900 s until detection and 45 s of repair. The expectation fails.
+# Right: about 923 s, which is 900 s until detection and 23 s of repair. The expectation fails.
 name: time-at-risk
 question: A rack loses power. How long are chunks at risk?
 duration: 25m

@@ -12,6 +12,7 @@ pangu:
   redundancy: rs-9-3
   placement: crush
   heartbeat: {timeout: 1m}
+  repair: {per_server: 2, per_cluster_share: 40%}
   dataset: {bytes: 2PB}
   survey: {bursts: [4]}
 load:
