@@ -44,3 +44,21 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str) -> 
     paths = imported.write(output, force=force)
     click.echo("\n".join([f"Wrote {' and '.join(map(str, paths))}", *imported.account()]))
     click.echo(f"Next: feitian {next_command} {shlex.quote(str(output))}", err=True)
+
+
+@import_command.command("fio", short_help="Fit a disk model to results of fio.")
+@click.argument("files", nargs=-1, required=True, type=_FILE)
+@click.option("--preset", metavar="NAME", help="The disk model that supplies what the results do not determine.")
+@_output_options
+def fio_command(files: tuple[Path, ...], preset: str | None, output: Path, force: bool) -> None:
+    """Fit a disk model to FILES, the results of `fio --output-format=json` on one disk.
+
+    Prints each measurement beside the same run on the simulated disk, and writes a scenario with that disk.
+    """
+    from feitian_sim.experiments.importers.fio import import_fio
+
+    fitted = import_fio(files, preset)
+    click.echo("\n".join(fitted.comparison))
+    for warning in fitted.warnings:
+        click.echo(f"warning: {warning}", err=True)
+    _write(fitted.imported, output, force, "run")
