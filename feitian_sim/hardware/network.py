@@ -21,7 +21,7 @@ from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.message_faults import MessageInjector
 from feitian_sim.hardware.messages import Messenger
 from feitian_sim.hardware.sharing import DISK_PIECE_BYTES, SharedLink, TrafficClass
-from feitian_sim.hardware.topology import CORE, NIC, RACK, Station, Topology
+from feitian_sim.hardware.topology import CORE, NIC, RACK, ZONE, Station, Topology
 from feitian_sim.kernel import Owner, SimulatedError, Simulation
 from feitian_sim.kernel.units import bytes_per_s
 
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from feitian_sim.hardware.disk_queue import Place
 
 #: The link classes whose traffic is counted: bytes that crossed a link of the class, each direction by itself.
+#: A cluster with zones also has the class ``zone``, which includes messages.
 TRAFFIC_CLASSES = ("nic", "rack", "core", "disk-read", "disk-write")
 
 
@@ -208,7 +209,7 @@ class Network:
         self._flows.release(flow, delay_ns)
 
     def count_bytes(self, link_class: str, size_bytes: int) -> None:
-        """Add the bytes of a small disk request to the traffic counter of ``link_class``."""
+        """Add the bytes of a message or a small disk request to the traffic counter of ``link_class``."""
         self._flows.count_bytes(link_class, size_bytes)
 
     def _trace(self, flow: Flow) -> None:
@@ -216,15 +217,17 @@ class Network:
         for link in flow.path:
             if link in self.disks:
                 self.disks[link].trace(link, flow.size_bytes, flow.place, flow.start_ns, is_bulk=True)
-            elif links.classes[link] in (NIC, RACK, CORE):
+            elif links.classes[link] in (NIC, RACK, CORE, ZONE):
                 self.sim.emit(
                     LinkCrossed(links.names[link], flow.size_bytes, flow.start_ns, links.nominal_bytes_per_s(link))
                 )
 
     def distance(self, station: Station, other: Station) -> int:
-        """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks."""
+        """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks, 3 between zones."""
         if station.index == other.index:
             return 0
+        if station.zone != other.zone:
+            return 3
         return 1 if station.rack == other.rack else 2
 
     def reachable(self, source: Station, target: Station) -> bool:
@@ -277,10 +280,18 @@ class Network:
         """Latency of a message on idle NICs, without jitter."""
         return self.messenger.latency_ns(source, target, size_bytes)
 
+    def zone_latency_ns(self, source: Station, target: Station) -> int:
+        """The part of a message's latency that lies between zones; 0 within a zone."""
+        if source.zone == target.zone:
+            return 0
+        zones = self.topology.zone_links
+        return self.links.between_ns[zones[source.zone][0], zones[target.zone][1]]
+
     def carried(self) -> dict[str, Carried]:
         """Return, per link class, the bytes carried so far and the flows' energy, without side effects."""
         carried = self._flows.carried()
-        return {link_class: carried.get(link_class, (0, 0)) for link_class in TRAFFIC_CLASSES}
+        classes = (*TRAFFIC_CLASSES, ZONE) if self.topology.zone_links else TRAFFIC_CLASSES
+        return {link_class: carried.get(link_class, (0, 0)) for link_class in classes}
 
     def traffic(self) -> dict[str, int]:
         """Bytes that flows and disks have carried over each class of link so far; reading changes nothing."""

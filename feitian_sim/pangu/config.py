@@ -239,7 +239,14 @@ class DrainConfig(StrictModel):
 class DatasetConfig(StrictModel):
     """Files that exist when the simulation starts, placed by the policy."""
 
-    bytes: Size = Field(gt=0, description="Size of all files together, each counted once, in size units; no default.")
+    # 0 where it is left out, until the scenario is loaded.
+    bytes: Size = Field(
+        default_factory=int,
+        validate_default=False,
+        gt=0,
+        description="Size of all files together, each counted once, in size units; no default, but the column fill of "
+        "cluster.machine_list may give it.",
+    )
     file_size: SizeDistribution = Field(
         default=written("1GiB"), description="Size of each file: a size or a distribution; default 1GiB."
     )
@@ -362,6 +369,13 @@ class SurveyConfig(StrictModel):
         min_length=1,
         description="Servers that fail for good at one time: shares of all, or counts; the first is shown in tables; "
         "default 1%, then 3 to 50. Source: Cidon et al., ATC 2013: 0.5 to 1 % do not return after a power outage.",
+    )
+    fill_limit: Ratio = Field(
+        default=0.85,
+        gt=0,
+        le=1,
+        description="Fill that no server should exceed, for the usable capacity (ratio); default 85%. Source: "
+        "mon_osd_nearfull_ratio of Ceph.",
     )
     racks_added: int = Field(
         default=1,
