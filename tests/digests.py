@@ -57,6 +57,7 @@ OVERRIDES = {
     "pangu/rack-power-loss": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=5s",
     "pangu/scale-out": "duration=5s",
     "pangu/ten-petabytes-year": "duration=30d pangu.dataset.bytes=1TB cluster.machines_per_rack=2",
+    "pangu/three-zones": "pangu.dataset.bytes=6TB",
     "platform/day-in-the-life": "cluster.machines_per_rack=3 ecs.hosts.count=15 pangu.dataset.bytes=8GB duration=40s",
     "platform/noisy-neighbour": "duration=50s load[0].start=35s",
     "platform/rack-loss-end-to-end": "duration=40s load[0].start=25s faults[0].at=30s",

@@ -40,6 +40,7 @@ LIMITS = (
     Limit("uplinks", "rack uplinks", "cluster.network.uplink"),
     Limit("core", "network core", "cluster.network.core"),
     Limit("fabric", "fat-tree links", "cluster.network.link"),
+    Limit("zone_links", "zone links", "cluster.zones.bandwidth"),
     Limit("no_target", "no legal target", "cluster.racks"),
     Limit("delay", "repair delay", "pangu.repair.delay"),
     Limit("retries", "failed copies", "pangu.repair.retry_after"),
@@ -47,8 +48,8 @@ LIMITS = (
 )
 #: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``RETRIES``: the pause after a failed
 #: copy. ``OTHER``: no source can be read, or the chunk is being written.
-CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, NO_TARGET = range(10)
-DELAY, RETRIES, OTHER = range(10, 13)
+CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, ZONE_LINKS, NO_TARGET = range(11)
+DELAY, RETRIES, OTHER = range(11, 14)
 #: No chunk waits.
 NONE = -1
 #: In the verdict on a copy: whichever slots are exhausted.

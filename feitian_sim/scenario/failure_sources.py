@@ -183,7 +183,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     """Return the failure sources of one fault, or a string that explains why it cannot be modelled."""
     names = candidates(fault.target, fault.unit, where)
     unit = _unit(fault, names)
-    if unit is None:
+    if unit is None or (unit == "rack" and any(rack_of(unit_name) not in where.racks for unit_name in names)):
         return "it affects the network above the racks"
     is_timed = fault.trigger in ("at", "every")
     times_s = _times_s(fault, horizon_ns) if is_timed else ()
@@ -191,8 +191,8 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     if injections is None:
         return "its targets fail at the same age"
     # The targets that a mode draws. One without data counts too: it may be drawn in place of one with data.
-    by_domain = getattr(fault, "by", "") == "power-domain"
-    drawn_as = [where.power_domain_of[unit_name] if by_domain else unit_name for unit_name in names]
+    domain_of = {"power-domain": where.power_domain_of, "zone": where.zone_of}.get(getattr(fault, "by", ""), {})
+    drawn_as = [domain_of.get(unit_name, unit_name) for unit_name in names]
     targets = tuple(dict.fromkeys(drawn_as))
     chosen = select(fault.target, targets, stream)
     is_burst = is_timed or fault.together

@@ -28,6 +28,7 @@ HUNDRED = {"racks": 10, "machines_per_rack": 10, "machine": {"disks": 4}}
 SMALL = {"racks": 6, "machines_per_rack": 3, "machine": {"disks": 2, "disk": {"capacity": "50GB"}}}
 OLD = {"name": "old", "per_rack": 6, "machine": {"disks": 2}}
 MIXED = {**HUNDRED, "machines": [OLD, {"name": "new", "machine": {"disk": "hdd-4tb", "nic": "25Gbit/s"}}]}
+ZONED = {**HUNDRED, "racks": 12, "zones": 3}
 VARIED = {"bytes": "2TB", "file_size": {"kind": "lognormal", "median": "200MB", "sigma": 1}}
 ALL = {"role": "pangu.chunkserver", "mode": "all"}
 RACKS = {"rack": "r*", "mode": "all"}
@@ -67,8 +68,9 @@ TIMES = (
         ({"placement": "random"}, {"faults": [{**LOSS, "target": {"machine": ["r4/m5", "r7/m8"], "mode": "all"}}]}),
         ({"placement": "rack-spread", "dataset": {**VARIED, "bytes": "5TB"}}, {"cluster": MIXED}),
         ({"redundancy": "rs-4-2", "placement": "rack-spread"}, {}),
+        ({"redundancy": "rs-4-2", "placement": "rack-spread", "spread": {"zone": 2, "rack": 1}}, {"cluster": ZONED}),
     ],
-    ids=["default", "delayed-cells", "two-machines", "mixed-machines", "reed-solomon"],
+    ids=["default", "delayed-cells", "two-machines", "mixed-machines", "reed-solomon", "spread-rule"],
 )
 def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more):
     explicit, batched = (ran.metrics for ran in both(pangu, **{"faults": [LOSS], **more}))
@@ -77,6 +79,19 @@ def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more):
         assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"], name
     for name in TIMES:
         assert batched[f"pangu.{name}"] == pytest.approx(explicit[f"pangu.{name}"], rel=0.03), name
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("scheme", ["replicas-3", "rs-4-2"])
+def test_both_models_misplace_as_much_after_the_loss_of_a_zone_and_move_it_back(scheme):
+    cluster = {"racks": 9, "machines_per_rack": 4, "zones": 3, "machine": {"disks": 2}}
+    loss = {"kind": "machine-loss", "at": "1m", "replace_after": "1h", "target": {"zone": "z2", "mode": "all"}}
+    pangu = {"redundancy": scheme, "placement": "rack-spread", "dataset": {"bytes": "24GiB"}}
+    explicit, batched = (ran.metrics for ran in both(pangu, cluster=cluster, faults=[loss]))
+    assert explicit["pangu.misplaced_chunks_max_count"] == (384 if scheme == "replicas-3" else 96)
+    for name in ("misplaced_chunks_max_count", "misplaced_chunks_count", "replicas_repaired_count", "moves_count"):
+        assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"], name
+    assert batched["hardware.cross_zone_bytes"] == pytest.approx(explicit["hardware.cross_zone_bytes"], rel=0.1)
 
 
 @pytest.mark.slow

@@ -61,6 +61,14 @@ OF_RUNS = (
     Figure("durability.repair_read_bytes", "read by repair in a year", "bytes", "Bytes that simulated repairs read."),
     Figure("durability.cross_rack_bytes", "  between racks", "bytes", "Bytes that repairs send between racks."),
     Figure(
+        "durability.cross_zone_bytes", "  between zones", "bytes",
+        "Bytes that repairs send between zones in a year, with the moves that restore the spread rule after them.",
+    ),
+    Figure(
+        "durability.cross_zone_usd", "  their cost, USD a year", "",
+        "The bytes between zones at the price cluster.zones.transfer_gb_usd.",
+    ),
+    Figure(
         "durability.fill_ratio", "disk fill", "ratio",
         "Stored bytes, with all replicas or parities, over raw capacity at the start. Losses, repair times and traffic "
         "hold for this fill only; pangu.dataset.bytes sets it.",
@@ -74,7 +82,7 @@ OF_RUNS = (
         "durability.usd_per_tb_year", "USD per usable TB and year", "",
         "Price of the cluster in a year over its usable terabytes, with full disks. By cluster.costs: machines and disks "
         "over their lifetime, and power at half load, as pangu.usd_per_tb_year; plus the repair traffic, scaled to "
-        "the full cluster, if moved_tb_usd is set.",
+        "the full cluster, if moved_tb_usd is set or it crosses zones.",
     ),
 )  # fmt: skip
 FIGURES = (*OF_LOSSES, *OF_RUNS)
@@ -132,6 +140,11 @@ def run_figures(assessment: Assessment) -> dict[str, Amount]:
             )
         if cluster.costs.moved_tb_usd:
             usd += read * (cluster.costs.moved_tb_usd / layout.data_bytes)
+        if cluster.zones is not None:
+            crossed = _over_runs([outcome.cross_zone_bytes * per_year for outcome in outcomes])
+            cost = crossed * (cluster.zones.transfer_gb_usd / 1e9) if cluster.zones.transfer_gb_usd else Amount.exact(0.0)
+            found |= {"durability.cross_zone_bytes": crossed, "durability.cross_zone_usd": cost}
+            usd += cost * (1e12 / layout.data_bytes)
     fill = Amount.exact(assessment.fill_ratio)
     return {**found, "durability.fill_ratio": fill, "durability.usable_ratio": usable, "durability.usd_per_tb_year": usd}
 

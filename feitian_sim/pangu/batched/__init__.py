@@ -8,7 +8,7 @@ A *group* is the replicas of a chunk, or an erasure-coded stripe; each of its *p
 :mod:`.layout` places the dataset into a :mod:`.group_table`. :mod:`.cell` tracks the hardware: which servers are silent
 or dead, which disks have failed, which pieces are damaged. :mod:`.scheduler` queues repairs and moves and dispatches them
 in batches, for which :mod:`.targets` chooses servers in one step. :mod:`.loops` starts and ends each copy in compiled
-code, between simulation events. :mod:`.moves` drains servers and runs the rebalancer.
+code, between simulation events. :mod:`.moves` drains servers, runs the rebalancer and moves misplaced pieces back.
 
 A test compares it with the explicit model at 100 machines: counts are equal, and repair times differ by less than 3 %.
 The models differ as follows:

@@ -32,12 +32,12 @@ STARTED = 32
 FREE_PAGES, LOST_GROUPS, LOST_CHUNKS, LOST_BYTES, UNAVAILABLE_GROUPS, DESTROYED_PIECES, DESTROYED_BYTES = range(7)
 TABLE_COUNTS = 7
 
-# Lanes: kinds of copies, each with slots of its own. Earlier ones go first.
-REPAIR, DRAIN, BALANCE = LANES = range(3)
+# Lanes: kinds of copies, each with slots of its own. Earlier ones go first. RESPREAD moves misplaced pieces back.
+REPAIR, DRAIN, BALANCE, RESPREAD = LANES = range(4)
 # Columns of ``Copies.lanes``: limits and costs, the state of the batch, totals.
 LIMIT, RATE_BPS, ACTIVE, NEXT, END, WANTS_MORE = range(6)
-PIECES, BYTES, READ_BYTES, CROSS_RACK_BYTES, LONGEST_NS, LAST_NS = range(6, 12)
-LANE_COLUMNS = 12
+PIECES, BYTES, READ_BYTES, CROSS_RACK_BYTES, LONGEST_NS, LAST_NS, CROSS_ZONE_BYTES, SENT_BYTES = range(6, 14)
+LANE_COLUMNS = 14
 # Columns of a planned copy. ``PIECE`` is the one that moves; -1 for a repair.
 # From ``TARGET`` on there are ``CHOICES`` servers or -1, of which the first with a free slot is taken.
 GROUP, PIECE, TARGET = range(3)
@@ -46,7 +46,9 @@ CHOICES = 6
 LANE, SOURCES, STARTED_NS, SIZE, CROSSING, LEFT, LINKS, READ = range(3, 11)
 # The limit that binds it while no group waits for a slot, and while some do (:mod:`..repair_limits`).
 BOUND_BY, BOUND_BY_QUEUED = range(11, 13)
-COPY_COLUMNS = 13
+# The bytes that it reads from other zones, and from other servers.
+FROM_ZONES, SENT = range(13, 15)
+COPY_COLUMNS = 15
 # Columns of a row of the log.
 LOG_LANE, LOG_GROUP, LOG_LEFT, LOG_QUEUED_NS, LOG_STARTED_NS, LOG_FIRST_NS, LOG_LAST_NS, LOG_PIECES, LOG_BYTES = range(9)
 LOG_COLUMNS = 9
@@ -58,7 +60,9 @@ DISPATCH_NS, SOURCE_RULE, CORE_LINK, MERGES, NETWORK_LIMITS = range(7, 12)
 UPLINK_LIMIT, ACCOUNTED_NS, WAITS_FOR, IDLE_WAITS_FOR = range(12, 16)
 # Of the links of the copy that is starting: the longest time without other copies and with them, each with its limit.
 ALONE_NS, SLOWEST, SHARED_NS, BUSIEST = range(16, 20)
-COPY_COUNTS = 20
+# Whether a server may hold several pieces of a group.
+SHARES_SERVERS = 20
+COPY_COUNTS = 21
 # Values of ``SOURCE_RULE``.
 LEAST_BUSY, ANY_SOURCE, SAME_RACK = range(3)
 # Passed instead of a ticket for groups that keep theirs: they are requeued, or their delay may be over.
@@ -135,6 +139,7 @@ class Copies(NamedTuple):
     ticket_ns: Ints
     # By server; ``maximum`` and ``taken`` by lane too. The slots of repairs as a target are ``clones_in``.
     rack: Numbers
+    zone: Numbers
     maximum: Ints
     taken: Numbers
     clones_in: Numbers
@@ -144,10 +149,11 @@ class Copies(NamedTuple):
     room_bytes: Ints
     reserved_bytes: Ints
     # Links of the network: [disks, (read, write, head)], -1 for one that limits nothing; [servers, (up, down)];
-    # [racks, uplinks, (up, down)]. The last two count only if ``NETWORK_LIMITS`` is set.
+    # [racks, uplinks, (up, down)]; [zones, (up, down)]. The last three count only if ``NETWORK_LIMITS`` is set.
     disk_links: Numbers
     nic_links: Numbers
     rack_links: Numbers
+    zone_links: Numbers
     #: Bytes per second of each link, the running copies on it, and until when their bytes would take all of it.
     capacity: Floats
     on_link: Numbers

@@ -20,7 +20,7 @@ from feitian_sim.pangu.batched.damage import ContentsOfDisk, LatentDamage
 from feitian_sim.pangu.batched.facts import DataLost, Placed, Unavailable
 from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.batched.layout import Layout
-from feitian_sim.pangu.batched.moves import Balancing, Drains
+from feitian_sim.pangu.batched.moves import Balancing, Drains, Respreading
 from feitian_sim.pangu.batched.scheduler import Scheduler
 from feitian_sim.pangu.batched.targets import Targets
 from feitian_sim.pangu.config import PanguConfig
@@ -65,9 +65,13 @@ class BatchedCell:
         drain, balance = (
             Limits(limits.per_server, limits.per_cluster, limits.bandwidth) for limits in (config.drain, rebalancer)
         )
-        self.scheduler = Scheduler(sim, datacenter, config.repair, (drain, balance), table, view, targets, on_log, merges)
+        rule = layout.policy.rule
+        moves = drain, balance, drain if rule is not None else Limits(0, 0, config.drain.bandwidth)
+        self.scheduler = Scheduler(sim, datacenter, config.repair, moves, table, view, targets, on_log, merges)
         self.drains = Drains(sim, datacenter.machines, config.drain, table, view, layout.policy, targets, self.scheduler)
         self._balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)
+        #: None without a spread rule.
+        self.respreading = rule and Respreading(sim, config.drain, table, view, rule, targets, self.scheduler)
         self._latent = LatentDamage(sim, config.scrub, table, self._scrubbed)
         self._beats = BeatTimes(sim, config.heartbeat.every, config.heartbeat.scan)
         #: Servers that are silent and not dead yet: since when, and the timer of their death.
@@ -186,6 +190,8 @@ class BatchedCell:
         if self.scheduler.open_count or self._has_gained:
             self._balancing.wake()
         has_gained, self._has_gained = self._has_gained, False
+        if has_gained and self.respreading:
+            self.respreading.wake()
         self.scheduler.resume(has_gained=has_gained)
 
     def _settle_servers(self, servers: list[int]) -> None:
@@ -229,7 +235,7 @@ class BatchedCell:
             return
         self._set_state(server, a.DEAD)
         latent = self._latent.take_on(self.table.disks_of(server))
-        groups = np.concatenate([self.table.on_server(server), latent, *self._unreported.pop(server, ())])
+        groups = np.concatenate([self.table.pieces_on(server), latent, *self._unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], len(groups)))
         self._report(server, "silent", groups)
 
@@ -241,6 +247,8 @@ class BatchedCell:
             self.silent.pop(server)[1].cancel()
         elif server not in self._out:
             self._reported_missing -= self.table.held_by(server)
+            if self.respreading:
+                self.respreading.note(self.table.on_server(server))
         if server in self._out:
             del self._out[server]
             self._sim.emit(ServerJoined(name, int(self.view.capacity_bytes[server])))
@@ -261,6 +269,9 @@ class BatchedCell:
         now_bytes = 0 if hardware.failed else hardware.capacity_bytes
         self.view.capacity_bytes[hardware.machine.index] += now_bytes - room_bytes[disk]
         self._has_gained |= bool(now_bytes > room_bytes[disk])
+        if self.table.shares_servers:
+            # A server takes no more pieces of a stripe than it has working disks.
+            self.view.disks[hardware.machine.index] += int(now_bytes > 0) - int(room_bytes[disk] > 0)
         room_bytes[disk] = now_bytes
 
     def _lose_disk(self, disk: int) -> None:

@@ -35,9 +35,15 @@ class Recount:
 
 
 class GroupTable:
-    """Disk locations of all chunks or stripes. ``first_disk``, int32[servers + 1]: each server's first disk."""
+    """Disk locations of all chunks or stripes. ``first_disk``, int32[servers + 1]: each server's first disk.
 
-    def __init__(self, scheme: Redundancy, first_disk: Numbers, table: Table, records: Column) -> None:
+    ``shares_servers``: whether a server may hold several pieces of a stripe, each on its own disk.
+    """
+
+    def __init__(
+        self, scheme: Redundancy, first_disk: Numbers, table: Table, records: Column, shares_servers: bool
+    ) -> None:
+        self.shares_servers = shares_servers
         self.scheme = scheme
         self.first_disk = first_disk
         self.arrays = table
@@ -51,7 +57,7 @@ class GroupTable:
         self._hit_count = 0
 
     @classmethod
-    def empty(cls, scheme: Redundancy, first_disk: Numbers, lengths: Column) -> GroupTable:
+    def empty(cls, scheme: Redundancy, first_disk: Numbers, lengths: Column, shares_servers: bool = False) -> GroupTable:
         """Create a table with nothing placed yet. ``lengths``: chunk lengths, shape [chunks or stripes, k]."""
         groups, disks = len(lengths), int(first_disk[-1])
         # A sixteenth more than needed, for the entries of pieces that have left.
@@ -88,7 +94,7 @@ class GroupTable:
         )
         table.counts[a.FREE_PAGES] = pages
         table.by_gone[0] = table.by_place[a.IDLE] = groups
-        return cls(scheme, first_disk, table, records)
+        return cls(scheme, first_disk, table, records, shares_servers)
 
     def copy(self) -> GroupTable:
         """An independent copy."""
@@ -96,7 +102,7 @@ class GroupTable:
         records = self._records.view(np.uint8).copy().view(self._records.dtype)
         columns = _columns(records)
         others = {name: copy(array) for name, array in self.arrays._asdict().items() if name not in columns}
-        duplicate = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records)
+        duplicate = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records, self.shares_servers)
         duplicate._hit, duplicate._hit_count = list(self._hit), self._hit_count
         return duplicate
 
@@ -132,6 +138,12 @@ class GroupTable:
 
     def on_server(self, server: int) -> Numbers:
         """Return the chunks or stripes that have a replica or fragment on ``server``, each once."""
+        groups = self.pieces_on(server)
+        # In the order of the disks, so that neighbours in a queue are spread as they are otherwise.
+        return groups[np.sort(np.unique(groups, return_index=True)[1])] if self.shares_servers else groups
+
+    def pieces_on(self, server: int) -> Numbers:
+        """Return the chunk or stripe of each replica or fragment on ``server``."""
         return np.concatenate([np.zeros(0, dtype=np.int32), *(self.on_disk(disk) for disk in self.disks_of(server))])
 
     def tidy(self) -> None:
@@ -179,7 +191,7 @@ class GroupTable:
             servers = [*silent, *returned]
         elif not silent:
             return
-        elif (down := len(self._holding_down())) >= self._fewest_fatal:
+        elif (down := len(self._holding_down())) >= self._fewest_fatal or self.shares_servers:
             servers = list(silent)
         else:
             # With this few servers down, only groups that have already lost a piece can become unavailable.

@@ -440,7 +440,9 @@ def shift(t: Table, groups: Numbers, was: int, place: int) -> int:
 
 @_compiled
 def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Ints) -> None:
-    """Fill ``holders`` with the live servers that store each chunk or stripe, excluding the server ``leaving``.
+    """Fill ``holders`` with the live servers that store each chunk or stripe, once for each piece.
+
+    One piece on the server ``leaving`` is left out.
 
     ``found``, [n, 4], receives the number of those servers, the largest replica or fragment size, the index of the one on
     ``leaving`` (or -1), and the number of further losses that can be tolerated.
@@ -452,7 +454,7 @@ def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Int
             disk = t.disks[group, piece]
             if t.disk_states[disk] >= a.DEAD:
                 missing |= 1 << piece
-            elif t.server_of[disk] == leaving[row]:
+            elif t.server_of[disk] == leaving[row] and moving < 0:
                 moving = piece
             else:
                 holders[row, count] = t.server_of[disk]
@@ -488,7 +490,7 @@ def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
 
 @_inlined
 def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free: int, wanted: int) -> int:
-    """Choose ``wanted`` replicas or fragments from the bit mask ``free`` to read, by the source rule."""
+    """Choose ``wanted`` replicas or fragments from the bit mask ``free`` to read: the target's zone first."""
     servers, rule, sources = len(c.rack), c.counts[a.SOURCE_RULE], 0
     first_turn = int(group) % servers
     for _ in range(wanted):
@@ -503,6 +505,7 @@ def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free:
                     turn = int(server) + first_turn
                     score = int(c.taken[lane, server]) * servers + (turn if turn < servers else turn - servers)
                     score += 1 << 60 if rule == a.SAME_RACK and c.rack[server] != c.rack[target] else 0
+                score += 1 << 61 if c.zone[server] != c.zone[target] else 0
                 if score < lowest:
                     best, lowest = piece, score
         sources |= 1 << best
@@ -523,14 +526,24 @@ def _next_piece(t: Table, group: int, missing: int, unreadable: int) -> int:
 
 
 @_inlined
-def _emptiest_disk(t: Table, c: Copies, server: int, size_bytes: int) -> int:
-    """Return the server's working disk with room and the highest free ratio, or -1. Ties go to the first."""
+def _holds(t: Table, group: int, disk: int, pieces: int) -> bool:
+    """Whether one of the first ``pieces`` replicas or fragments of a chunk or stripe is on ``disk``."""
+    found = False
+    for piece in range(pieces):
+        found |= t.disks[group, piece] == disk
+    return found
+
+
+@_inlined
+def _emptiest_disk(t: Table, c: Copies, server: int, group: int, size_bytes: int) -> int:
+    """Return the server's emptiest working disk with room and no piece of ``group``, or -1. Ties go to the first."""
+    pieces = _width(t) if c.counts[a.SHARES_SERVERS] else 0
     for may_hang in range(2):
         emptiest, maximum = -1, 0.0
         for disk in range(c.first_disk[server], c.first_disk[server + 1]):
             free_bytes = c.room_bytes[disk] - t.used_bytes[disk] - c.reserved_bytes[disk]
             share = (free_bytes >= size_bytes) * free_bytes / max(c.room_bytes[disk], 1)
-            if may_hang and not _works(c, disk):
+            if (may_hang and not _works(c, disk)) or _holds(t, group, disk, pieces):
                 continue
             emptiest, maximum = disk if share > maximum else emptiest, max(share, maximum)
         if emptiest < 0 or _works(c, emptiest):
@@ -591,7 +604,7 @@ def _uplink(c: Copies, rack: int, turn: int, direction: int) -> np.int32:
 def _transfer(t: Table, c: Copies, row: int) -> int:
     """Reserve the links of a starting copy, record its bottleneck, and return its transfer time."""
     group, disk, size_bytes = c.running[row, a.GROUP], c.running[row, a.TARGET], c.running[row, a.SIZE]
-    target, read_bytes, crossing = t.server_of[disk], 0, 0
+    target, read_bytes, sent, crossing, from_zones = t.server_of[disk], 0, 0, 0, 0
     for piece in range(_width(t)):
         read_bytes += _size(t, group, piece) if c.running[row, a.SOURCES] >> piece & 1 else 0
     takes_ns = alone_ns = int(c.seek_ns[disk]) + max(
@@ -601,25 +614,31 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
     c.counts[a.ALONE_NS] = c.counts[a.SHARED_NS] = alone_ns
     c.counts[a.SLOWEST] = c.counts[a.BUSIEST] = limits.RATE
     disks, nics, uplinks = np.int64(limits.DISKS), np.int64(limits.NICS), c.counts[a.UPLINK_LIMIT]
+    zones = np.int64(limits.ZONE_LINKS)
     for piece in range(_width(t)):
         if c.running[row, a.SOURCES] >> piece & 1:
             source, piece_bytes = c.read_from[row, piece], _size(t, group, piece)
             server = t.server_of[source]
-            is_far = c.rack[server] != c.rack[target]
+            is_far, is_abroad = c.rack[server] != c.rack[target], c.zone[server] != c.zone[target]
+            sent += piece_bytes if server != target else 0
             crossing += piece_bytes if is_far else 0
+            from_zones += piece_bytes if is_abroad else 0
             for link in (c.disk_links[source, 0], c.disk_links[source, 2]):
                 takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns, disks))
-            if c.counts[a.NETWORK_LIMITS]:
+            if c.counts[a.NETWORK_LIMITS] and server != target:
+                zone_link = c.zone_links[c.zone[server], 0] if is_abroad else np.int32(-1)
                 uplink = _uplink(c, c.rack[server], group, 0) if is_far else np.int32(-1)
-                for link, limit in ((c.nic_links[server, 0], nics), (uplink, uplinks)):
+                for link, limit in ((c.nic_links[server, 0], nics), (uplink, uplinks), (zone_link, zones)):
                     takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns, limit))
     c.running[row, a.CROSSING], c.running[row, a.READ] = crossing, read_bytes
+    c.running[row, a.FROM_ZONES], c.running[row, a.SENT] = from_zones, sent
     if c.counts[a.NETWORK_LIMITS]:
         core, uplink = np.int32(c.counts[a.CORE_LINK]), _uplink(c, c.rack[target], group, 1)
         for link, carried_bytes, limit in (
             (core, crossing, np.int64(limits.CORE)),
             (uplink, crossing, uplinks),
-            (c.nic_links[target, 1], read_bytes, nics),
+            (c.zone_links[c.zone[target], 1], from_zones, zones),
+            (c.nic_links[target, 1], sent, nics),
         ):
             if carried_bytes:
                 takes_ns = max(takes_ns, _carry(c, row, link, carried_bytes, alone_ns, limit))
@@ -679,7 +698,7 @@ def _sources(t: Table, c: Copies, lane: int, group: int, target: int, piece: int
         elif not _is_busy(c, lane, t.server_of[disk]):
             free |= 1 << source
     k = _data_count(t)
-    if lane == a.BALANCE or (lane == a.DRAIN and k > 1):
+    if lane == a.BALANCE or (lane != a.REPAIR and k > 1):
         return -1 if unreadable >> piece & 1 else free & 1 << piece
     if _has_local_groups(t):
         fixed = _fixed_sources(t, piece, unreadable)
@@ -763,7 +782,7 @@ def _start(t: Table, c: Copies, lane: int, place: int) -> int:
     if not sources:
         return _BUSY
     size_bytes = _size(t, group, piece)
-    disk = _emptiest_disk(t, c, target, size_bytes)
+    disk = _emptiest_disk(t, c, target, group, size_bytes)
     if sources < 0 or disk < 0:
         c.is_full[target] |= disk < 0
         _release(t, c, group)
@@ -853,6 +872,8 @@ def _finish(t: Table, c: Copies, row: int) -> None:
     c.lanes[lane, a.BYTES] += size_bytes
     c.lanes[lane, a.READ_BYTES] += c.running[row, a.READ]
     c.lanes[lane, a.CROSS_RACK_BYTES] += c.running[row, a.CROSSING]
+    c.lanes[lane, a.CROSS_ZONE_BYTES] += c.running[row, a.FROM_ZONES]
+    c.lanes[lane, a.SENT_BYTES] += c.running[row, a.SENT]
     c.lanes[lane, a.LONGEST_NS] = max(c.lanes[lane, a.LONGEST_NS], now_ns - queued_ns)
     c.lanes[lane, a.LAST_NS] = now_ns
     c.waited_s[lane] += (now_ns - queued_ns) / 1e9

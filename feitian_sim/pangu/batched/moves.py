@@ -1,4 +1,5 @@
-"""Batched data moves: the operator's add, drain and decommission commands, and the rebalancer's plans (P6).
+"""Batched data moves: the operator's add, drain and decommission commands, the rebalancer's plans (P6), and
+the moves that restore the spread rule.
 
 A drain makes repeated passes over the replicas or fragments left on its servers. Chunks or stripes that are degraded or
 being copied wait for a later pass. The rebalancer runs at its interval for as long as something changes. It plans move by
@@ -16,16 +17,16 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import DAY, Simulation, Timer, Unfinished
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched import loops
-from feitian_sim.pangu.batched.arrays import Ints
+from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.batched.scheduler import BATCH, Scheduler
-from feitian_sim.pangu.batched.targets import Targets
+from feitian_sim.pangu.batched.targets import Targets, can_take
 from feitian_sim.pangu.config import DrainConfig
 from feitian_sim.pangu.master.membership import Action, Roster
-from feitian_sim.pangu.move_facts import DrainBlocked, DrainStarted, ServerDrained
-from feitian_sim.pangu.placement.bulk import not_taken
+from feitian_sim.pangu.move_facts import DrainBlocked, DrainStarted, Misplaced, ServerDrained
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementPolicy, obeying
+from feitian_sim.pangu.placement.spread import SpreadRule
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 
 
@@ -113,7 +114,7 @@ class Drains(_Lane):
                 machine.switch_on()
             elif not roster.is_out(server):
                 if server not in roster.leaving():
-                    sim.emit(DrainStarted(machine.name, action, len(self._table.on_server(server))))
+                    sim.emit(DrainStarted(machine.name, action, self._table.held_by(server)))
                 roster.set(server, "draining" if action == "drain" else "decommissioning", sim.now)
         self._scheduler.accepting[:] = roster.accepting(len(self._machines))
         self._pause_ns = self._config.retry_after
@@ -234,7 +235,12 @@ class Balancing(_Lane):
     def _feed(self) -> None:
         moves, holders, found = self._next()
         targets = moves[:, 2]
-        fits = self._view.alive[targets] & self._view.accepting[targets] & not_taken(targets, holders)
+        view, rule = self._view, self._policy.rule
+        fits = view.alive[targets] & view.accepting[targets] & can_take(view, rule, targets, holders)
+        if rule is not None:
+            # Other pieces of the group may have moved since the plan was made.
+            before, after = (rule.excess(view, np.column_stack([holders, moves[:, end]])) for end in (1, 2))
+            fits &= after <= before
         self._start(moves[fits, 0], targets[fits, np.newaxis], found[fits, 2])
 
     @cached_property
@@ -269,3 +275,91 @@ class Balancing(_Lane):
             degraded=self._scheduler.open_count - len(moves),
             stream=self._sim.stream("pangu.rebalance"),
         )
+
+
+class Respreading(_Lane):
+    """Counts the chunks or stripes that break the spread rule, and moves their pieces when that makes them more even."""
+
+    def __init__(
+        self,
+        sim: Simulation,
+        config: DrainConfig,
+        table: GroupTable,
+        view: ClusterView,
+        rule: SpreadRule,
+        targets: Targets,
+        scheduler: Scheduler,
+    ) -> None:
+        super().__init__(a.RESPREAD, table, scheduler)
+        self._sim = sim
+        self._config = config
+        self._view = view
+        self._rule = rule
+        self._targets = targets
+        #: The number of groups whose pieces on live servers break the rule.
+        self.misplaced = 0
+        self._is_misplaced = np.zeros(len(table), dtype=np.bool_)
+        self._changed: list[Numbers] = []
+        # Whether another pass may find a better place for some group.
+        self._is_due = False
+        self._timer: Timer | None = None
+        scheduler.feeds[a.RESPREAD] = self._feed
+        scheduler.on_change = self.note
+        scheduler.after_run.append(self._check)
+        sim.emit(Misplaced(0))
+
+    def note(self, groups: Numbers) -> None:
+        """Judge these chunks or stripes again once their present copies have ended."""
+        self._changed.append(groups.copy())
+
+    def wake(self) -> None:
+        """Look for better places again, since a server or a disk has become available."""
+        self._is_due = True
+
+    def _check(self) -> None:
+        time_ns, before = self._scheduler.clock_ns, self.misplaced
+        if self._changed:
+            groups = np.unique(np.concatenate(self._changed))
+            for first in range(0, len(groups), BATCH):
+                self._judge(groups[first : first + BATCH])
+            copied = groups[self._table.arrays.states[groups] & a.PLACE_BITS >= a.PLANNED]
+            self._changed = [copied] if len(copied) else []
+        if self.misplaced != before:
+            self._sim.call_at(time_ns, self._sim.emit, Misplaced(self.misplaced))
+        if self.misplaced and self._is_due and self.is_idle and (self._timer is None or not self._timer.active):
+            self._timer = self._sim.timer(time_ns + self._config.retry_after - self._sim.now, self._start_round)
+
+    def _judge(self, groups: Numbers) -> None:
+        holders, found = self._scheduler.described(groups, np.full(len(groups), -2))
+        counts, breaks = found[:, 0], np.zeros(len(groups), dtype=np.bool_)
+        for count in np.unique(counts[counts > 1]).tolist():
+            breaks[counts == count] = ~self._rule.holds(self._view, holders[counts == count, :count])
+        self.misplaced += int(breaks.sum()) - int(self._is_misplaced[groups].sum())
+        self._is_misplaced[groups] = breaks
+        self._is_due |= bool((breaks & (counts == holders.shape[1])).any())
+
+    def _start_round(self) -> None:
+        self._scheduler.interrupt()
+        self._is_due = False
+        groups = np.flatnonzero(self._is_misplaced)
+        self._wait(np.column_stack([groups, np.full((len(groups), 2), -1)]))
+        self._scheduler.resume()
+
+    def _feed(self) -> None:
+        table, view, rule = self._table.arrays, self._view, self._rule
+        # The piece that moves is the one without which the others are spread most evenly.
+        moves = self._waiting[:BATCH]
+        servers = table.server_of[table.disks[moves[:, 0]]].astype(np.int64).clip(0)
+        left = np.array([rule.excess(view, np.delete(servers, piece, axis=1)) for piece in range(servers.shape[1])])
+        # Among equals, that of the fullest server.
+        self._scheduler.refresh_view()
+        fill = view.used_bytes[servers] / np.maximum(view.capacity_bytes[servers], 1)
+        moves[:, 1] = servers[np.arange(len(moves)), np.where(left.T == left.min(axis=0)[:, None], fill, -1).argmax(axis=1)]
+        moves, holders, found = self._next()
+        if not len(moves):
+            return
+        targets = self._targets.drawn(holders, found[:, 1], self._config.per_cluster)
+        before, after = (rule.excess(view, np.column_stack([holders, end])) for end in (moves[:, 1], targets.clip(0)))
+        gains = (targets >= 0) & (after < before)
+        choices = self._targets.with_substitutes(holders[gains], targets[gains], self._config.per_cluster)
+        self._start(moves[gains, 0], choices, found[gains, 2])

@@ -8,7 +8,7 @@ import numpy as np
 
 from feitian_sim.hardware.disk import READ_LINK, WRITE_LINK
 from feitian_sim.hardware.facts import Traffic
-from feitian_sim.hardware.topology import NIC, RACK
+from feitian_sim.hardware.topology import NIC, RACK, ZONE
 from feitian_sim.kernel import Fact, Simulation, Unfinished
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched.arrays import Ints
@@ -19,7 +19,7 @@ from feitian_sim.pangu.move_facts import Balance, ReplicaMoved
 from feitian_sim.pangu.observer.open_work import with_open_traffic
 from feitian_sim.pangu.repair_limits import emit_limits
 
-_REASONS = {a.DRAIN: "drain", a.BALANCE: "balance"}
+_REASONS = {a.DRAIN: "drain", a.BALANCE: "balance", a.RESPREAD: "misplaced"}
 
 
 def publish_copies(sim: Simulation, log: Ints) -> None:
@@ -54,11 +54,12 @@ class Observer:
         running = cell.scheduler.total(a.REPAIR, a.ACTIVE)
         emit(RepairQueue(cell.scheduler.open_count - moving - running, running))
         emit(Shortage(cell.known_missing, cell.missing_balance))
-        read_bytes, written_bytes, crossing_bytes = (
-            lanes[:, [a.READ_BYTES, a.BYTES, a.CROSS_RACK_BYTES]].sum(axis=0).tolist()
-        )
+        total = lanes.sum(axis=0).tolist()
         # Links of the network count in both directions.
-        carried = {READ_LINK: read_bytes, WRITE_LINK: written_bytes, NIC: 2 * read_bytes, RACK: 2 * crossing_bytes}
+        carried = {READ_LINK: total[a.READ_BYTES], WRITE_LINK: total[a.BYTES]}
+        carried |= {NIC: 2 * total[a.SENT_BYTES], RACK: 2 * total[a.CROSS_RACK_BYTES]}
+        if cell.scheduler.copies.zone_links[0, 0] >= 0:
+            carried[ZONE] = 2 * total[a.CROSS_ZONE_BYTES]
         for link_class, size_bytes in carried.items():
             emit(Traffic(link_class, size_bytes))
         self._sample_balance()

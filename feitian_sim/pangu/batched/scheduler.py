@@ -9,7 +9,7 @@ own time. Before any change of the cluster, copies that have not started are req
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 import numpy as np
 
@@ -33,7 +33,7 @@ _SOURCE_RULES = {"least-busy": a.LEAST_BUSY, "random": a.ANY_SOURCE, "same-rack"
 
 
 class Scheduler:
-    """Schedules the repairs and moves of one cluster. ``moves``: the limits of drains and of balancing.
+    """Schedules the repairs and moves of one cluster. ``moves``: the limits of each lane of moves.
 
     ``on_log(rows)`` receives the finished copies (``LOG_COLUMNS``) before the simulation reaches their end times. With
     ``merges``, similar copies share a row.
@@ -44,7 +44,7 @@ class Scheduler:
         sim: Simulation,
         datacenter: DataCenter,
         config: RepairConfig,
-        moves: tuple[Limits, Limits],
+        moves: Sequence[Limits],
         table: GroupTable,
         view: ClusterView,
         targets: Targets,
@@ -67,6 +67,8 @@ class Scheduler:
         self.feeds: dict[int, Callable[[], object]] = {}
         #: Called each time the loop has run.
         self.after_run: list[Callable[[], object]] = []
+        #: Called with groups that have lost a piece or are about to be copied.
+        self.on_change: Callable[[Numbers], object] = lambda _: None
         self._queues: list[deque[Numbers]] = [deque() for _ in range(a.QUEUES)]
         # Groups without a source or a target for now, and the pause before they are tried again.
         self._parked: list[Numbers] = []
@@ -133,6 +135,7 @@ class Scheduler:
 
     def add(self, groups: Numbers) -> None:
         """Queue chunks or stripes for repair, unless they are being copied. Call :meth:`interrupt` first."""
+        self.on_change(groups)
         self._queue(groups, self.ticket())
 
     def ticket(self) -> int:
@@ -286,6 +289,11 @@ class Scheduler:
         if np.count_nonzero(room >= sizes.max()) >= holders.shape[1]:
             return np.zeros(len(counts), dtype=np.bool_)
         is_holder = np.arange(holders.shape[1]) < counts[:, np.newaxis]
+        if table.shares_servers:
+            # A server counts once, and only if it holds as many pieces as it may.
+            same = (holders[:, :, np.newaxis] == holders[:, np.newaxis, :]) & is_holder[:, np.newaxis, :]
+            is_first = same.argmax(axis=2) == np.arange(holders.shape[1])
+            is_holder &= is_first & (same.sum(axis=2) >= self._targets.most_on(holders * is_holder))
         holders_with_room = ((room[holders * is_holder] >= sizes[:, np.newaxis]) & is_holder).sum(axis=1)
         missing: a.Mask = holders_with_room == len(room) - np.searchsorted(np.sort(room), sizes)
         return missing
@@ -295,6 +303,7 @@ class Scheduler:
 
         ``targets``: candidate servers, [n, CHOICES], or [n, 1] where there is no choice.
         """
+        self.on_change(groups)
         planned, lanes = self.copies.planned[lane], self.copies.lanes
         kept = int(lanes[lane, a.END] - lanes[lane, a.NEXT])
         planned[:kept] = planned[lanes[lane, a.NEXT] : lanes[lane, a.END]]
@@ -334,7 +343,7 @@ class Scheduler:
         if not self.total(a.REPAIR, a.ACTIVE) and (waits_for := self._idle_waits_for()) != counts[a.WAITS_FOR]:
             self._account()
             counts[a.WAITS_FOR] = waits_for
-        if self._blocked and (moved := self.total(a.DRAIN, a.PIECES) + self.total(a.BALANCE, a.PIECES)) > self._moved:
+        if self._blocked and (moved := int(self.copies.lanes[a.DRAIN :, a.PIECES].sum())) > self._moved:
             # Moves have freed space.
             self._parked, self._blocked, self._moved = self._parked + self._blocked, [], moved
         if not self._parked:
@@ -376,7 +385,7 @@ class Scheduler:
 def _copies(
     datacenter: DataCenter,
     config: RepairConfig,
-    moves: tuple[Limits, Limits],
+    moves: Sequence[Limits],
     table: GroupTable,
     view: ClusterView,
     log_rows: int,
@@ -392,7 +401,7 @@ def _copies(
     counts[a.TICKETS], counts[a.DISPATCH_NS] = 1, config.dispatch_cost
     counts[a.SOURCE_RULE], counts[a.CORE_LINK] = _SOURCE_RULES[config.source], pairs.get("core", [-1])[0]
     counts[a.UPLINK_LIMIT] = repair_limits.FABRIC if network.topology.has_choice else repair_limits.UPLINKS
-    counts[a.WAITS_FOR] = repair_limits.NONE
+    counts[a.WAITS_FOR], counts[a.SHARES_SERVERS] = repair_limits.NONE, table.shares_servers
     lanes = np.zeros((len(a.LANES), a.LANE_COLUMNS), dtype=np.int64)
     lanes[:, a.LIMIT] = 1, *(limits.per_cluster for limits in moves)
     lanes[:, a.RATE_BPS] = config.rate, *(limits.rate_bps for limits in moves)
@@ -408,13 +417,14 @@ def _copies(
         planned=np.empty((len(a.LANES), rows, a.TARGET + a.CHOICES), dtype=np.int64),
         running=np.empty((slots, a.COPY_COLUMNS), dtype=np.int64),
         read_from=np.empty((slots, table.scheme.width), dtype=np.int32),
-        links=np.empty((slots, 4 * table.scheme.data_count + 5), dtype=np.int32),
+        links=np.empty((slots, 5 * table.scheme.data_count + 6), dtype=np.int32),
         heap_ns=np.zeros(slots, dtype=np.int64),
         heap_rows=np.arange(slots, dtype=np.int32),
         returned=np.empty(slots + len(a.LANES) * rows, dtype=np.int32),
         log=np.empty((log_rows, a.LOG_COLUMNS), dtype=np.int64),
         ticket_ns=np.zeros(1024, dtype=np.int64),
         rack=view.rack,
+        zone=view.zone,
         maximum=maximum,
         taken=np.zeros((len(a.LANES), view.count), dtype=np.int32),
         clones_in=np.zeros(view.count, dtype=np.int32),
@@ -425,6 +435,7 @@ def _copies(
         disk_links=np.array([_links(disk) for disk in disks], dtype=np.int32).reshape(-1, 3),
         nic_links=np.array([pairs[f"{machine.name}/nic"] for machine in machines], dtype=np.int32),
         rack_links=uplinks.reshape(len(uplinks), -1, 2),
+        zone_links=np.array(network.topology.zone_links or [(-1, -1)], dtype=np.int32),
         capacity=network.links.capacity,
         on_link=np.zeros(len(network.links.capacity), dtype=np.int32),
         taken_until_ns=np.zeros(len(network.links.capacity), dtype=np.int64),
@@ -443,8 +454,11 @@ def _links(disk: Disk) -> tuple[int, int, int]:
 
 
 def _is_network_ample(copies: Copies) -> bool:
-    """Whether NICs and uplinks can carry all copy slots at full rate, and the network core is unlimited."""
+    """Whether NICs, uplinks and zone links can carry all copy slots at full rate, and the network core is unlimited."""
     maximum = (copies.maximum * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
     by_rack = np.bincount(copies.rack, weights=maximum, minlength=len(copies.rack_links))
     fit = [maximum <= copies.capacity[copies.nic_links[:, 0]], by_rack <= copies.capacity[copies.rack_links[:, 0, 0]]]
+    if copies.zone_links[0, 0] >= 0:
+        by_zone = np.bincount(copies.zone, weights=maximum, minlength=len(copies.zone_links))
+        fit.append(by_zone <= copies.capacity[copies.zone_links[:, 0]])
     return bool(np.concatenate(fit).all() and copies.counts[a.CORE_LINK] < 0)

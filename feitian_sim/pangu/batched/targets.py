@@ -17,11 +17,20 @@ from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.placement.bulk import not_taken
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, chosen, is_vectorised, obeying
+from feitian_sim.pangu.placement.spread import SpreadRule
 
 #: Proposals for a group before falling back to the policy's own draw.
 _TRIES = 24
 #: This many of the tries swap the rejected servers among the groups, which keeps the clones even.
 _EXCHANGES = 6
+
+
+def can_take(view: ClusterView, rule: SpreadRule | None, servers: Ints, holders: Ints) -> Mask:
+    """Return a mask of the ``servers`` that may hold one more piece beside their row of ``holders``."""
+    if rule is None or rule.machine == 1:
+        return not_taken(servers, holders)
+    fits: Mask = (holders == servers[:, np.newaxis]).sum(axis=1) < view.disks[servers]
+    return fits
 
 
 class Targets:
@@ -32,6 +41,7 @@ class Targets:
         self._view = view
         self._policy = policy
         self._stream = stream
+        self._shares_servers = policy.rule is not None and policy.rule.machine > 1
         self._max_clones = view.by_disks(config.per_server)
         #: Clones that each server has been given in the present recovery.
         self.received = np.zeros(view.count, dtype=np.int64)
@@ -45,7 +55,7 @@ class Targets:
         if not len(free):
             return np.full((len(holders), CHOICES), -1)
         targets = np.full(len(holders), -1)
-        if len(free) == holders.shape[1] + 1 and np.isin(holders, free).all():
+        if not self._shares_servers and len(free) == holders.shape[1] + 1 and np.isin(holders, free).all():
             # Without a spare server each group has one possible target, which random proposals are slow to find.
             only = free.sum() - holders.sum(axis=1)
             if obeying(self._policy, self._view, np.column_stack([holders, only])).all():
@@ -115,11 +125,12 @@ class Targets:
         recent: deque[int] = deque()
         taken = np.zeros(view.count, dtype=np.int64)
         rows = np.flatnonzero(targets < 0)
-        if len(free) <= holders.shape[1]:
+        if not self._shares_servers and len(free) <= holders.shape[1]:
             # The policy is not called for groups that are on every free server already.
             rows = rows[np.isin(holders[rows], free).sum(axis=1) < len(free)]
         for row in rows.tolist() if len(free) else ():
-            busy = np.flatnonzero(taken >= self._max_clones).tolist()
+            # Under a spread rule a busy legal server is better than an idle one that breaks the rule.
+            busy = np.flatnonzero(taken >= self._max_clones).tolist() if policy.rule is None else []
             requested = holders[row].tolist(), int(sizes[row])
             target = self._one(*requested, busy)
             targets[row] = target = self._one(*requested, []) if target < 0 and busy else target
@@ -147,7 +158,7 @@ class Targets:
             if not len(rows) or in_vain > 256:
                 break
             proposed, beside = propose(attempt, rows, rejected), holders[rows]
-            fits: Mask = not_taken(proposed, beside) & obeying(
+            fits: Mask = can_take(self._view, self._policy.rule, proposed, beside) & obeying(
                 self._policy, self._view, np.column_stack([beside, proposed])
             )
             targets[rows[fits]] = proposed[fits]

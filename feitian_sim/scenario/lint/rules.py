@@ -485,6 +485,23 @@ def racks_are_to_spare(draft: PartialScenario) -> Iterator[Problem]:
         )
 
 
+def power_domains_are_not_zones(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if a fault takes whole power domains, and nothing limits the pieces in one of them."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    if pangu is None or cluster.zone_names or (pangu.spread is not None and pangu.spread.power_domain is not None):
+        return
+    (width, pieces), domains = _widest_group(pangu), cluster.power_domain_count
+    for path, fault in draft.items("faults") if 1 < domains < width else ():
+        if fault.kind == "rack-power-loss" and fault.by == "power-domain":
+            even = -(-width // domains)
+            yield draft.problem(
+                (*path, "by"),
+                f"this fault takes a whole power domain, and the {domains} domains are fewer than the {width} {pieces}, "
+                f"so placement may put more than {even} into one; if they are sites, write cluster.zones: {domains} and "
+                f"the fault zone-loss, or set pangu.spread: {{power_domain: {even}}}",
+            )
+
+
 def files_are_there(draft: PartialScenario) -> Iterator[Problem]:
     """Warn if a trace file is missing. It may still exist on the machine that runs the scenario."""
     base_dir, data_dirs = draft.base_dir, draft.data_dirs
@@ -559,6 +576,7 @@ WARNINGS: tuple[Check, ...] = (
     ramps_end_in_time,
     racks_are_to_spare,
     surveyed_disks_are_filled,
+    power_domains_are_not_zones,
     drains_can_end,
     quorums_survive_a_zone,
     _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:WARNINGS"),

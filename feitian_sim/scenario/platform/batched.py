@@ -75,6 +75,10 @@ class Outcome:
     lost_groups: tuple[int, ...] = ()
     #: The time for which each limit of repair was binding (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
     limit_durations_s: tuple[float, ...] = ()
+    #: Bytes that repairs, and moves of misplaced pieces, sent between zones.
+    cross_zone_bytes: int = 0
+    #: Groups that break the spread rule at the end.
+    misplaced: int = 0
 
     @property
     def lost_chunks(self) -> int:
@@ -190,7 +194,7 @@ class BatchedRuns:
     def table_on(self, disks: Column) -> GroupTable:
         """Return a placement table that puts each replica or fragment on the disk given by ``disks[group, i]``."""
         first, count = self.layout.table, len(self.layout.server_of)
-        table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths)
+        table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths, first.shares_servers)
         # Each disk is treated as a separate server.
         own, room_bytes = np.arange(count + 1, dtype=np.int32), np.full(count, np.iinfo(np.int64).max)
         ends, dealt = np.ones(count), np.zeros(count, dtype=np.int64)
@@ -255,6 +259,8 @@ def _outcome(
         unavailable_s=sum(span_ns for span_ns, groups in spans if groups) / SECOND,
         unavailable_group_s=sum(span_ns * groups for span_ns, groups in spans) / SECOND,
         repairs=repairs,
+        cross_zone_bytes=total(arrays.CROSS_ZONE_BYTES) + cell.scheduler.total(arrays.RESPREAD, arrays.CROSS_ZONE_BYTES),
+        misplaced=cell.respreading.misplaced if cell.respreading else 0,
         limit_durations_s=cell.scheduler.limit_durations_s(),
         disks=cell.table.arrays.disks if keep_table else None,
     )
