@@ -223,9 +223,11 @@ class Network:
                 )
 
     def distance(self, station: Station, other: Station) -> int:
-        """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks."""
+        """Return the distance between two machines: 0 if identical, 1 within a rack, 2 between racks, 3 between zones."""
         if station.index == other.index:
             return 0
+        if station.zone != other.zone:
+            return 3
         return 1 if station.rack == other.rack else 2
 
     def reachable(self, source: Station, target: Station) -> bool:
@@ -277,6 +279,13 @@ class Network:
     def message_latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
         """Latency of a message on idle NICs, without jitter."""
         return self.messenger.latency_ns(source, target, size_bytes)
+
+    def zone_latency_ns(self, source: Station, target: Station) -> int:
+        """The part of a message's latency that lies between zones; 0 within a zone."""
+        if source.zone == target.zone:
+            return 0
+        zones = self.topology.zone_links
+        return self.links.between_ns[zones[source.zone][0], zones[target.zone][1]]
 
     def carried(self) -> dict[str, Carried]:
         """Return, per link class, the bytes carried so far and the flows' energy, without side effects."""
