@@ -1,8 +1,8 @@
 """Reads machine lists: CSV files with one row per machine.
 
 Columns are named after the keys of ``cluster.machine`` (``cores``, ``memory``, ``gpus``, ...), plus ``name``, ``zone``,
-``rack``, ``kind``, ``fill`` and ``disk_capacity``; all are optional. Published node lists with other column names are read
-unchanged (:data:`PUBLISHED`). Values that the file omits default to ``cluster.machine``.
+``rack``, ``kind``, ``fill`` and ``disk_capacity``; all are optional. Published node lists with other column names are
+read unchanged (:data:`PUBLISHED`). Values that the file omits default to ``cluster.machine``.
 """
 
 from __future__ import annotations

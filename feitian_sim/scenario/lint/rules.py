@@ -38,6 +38,7 @@ from feitian_sim.scenario.lint.stalls import (
     readers_have_files,
     requests_start_in_time,
 )
+from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
 from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
 from feitian_sim.scenario.metrics import library
@@ -579,6 +580,7 @@ WARNINGS: tuple[Check, ...] = (
     power_domains_are_not_zones,
     drains_can_end,
     quorums_survive_a_zone,
+    fill_is_reproduced,
     _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:WARNINGS"),
     drawn_sizes_are_within_limits,
     requests_start_in_time,

@@ -1,0 +1,87 @@
+"""Warnings for a preloaded dataset that cannot have the fill that the machine list states."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import numpy as np
+
+from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation
+from feitian_sim.kernel.units import rounded_size
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.dataset import preloaded, prepare
+from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.initial_fill import FOLLOW_FILL, follows_fill
+from feitian_sim.pangu.placement.spread import with_spread
+from feitian_sim.runtime.lint import Problem
+from feitian_sim.scenario.partial_scenario import PartialScenario
+
+#: Differences of fill (ratio) up to this get no warning.
+_TOLERANCE = 0.02
+#: Replicas for each server in a trial placement, and the most servers for which it is quick enough.
+_TRIAL_REPLICAS, _TRIAL_SERVERS = 200, 2000
+
+
+def fill_is_reproduced(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if the dataset's size, the placement policy or its rule keeps machines from their stated fill."""
+    cluster, pangu = draft.scenario.cluster, draft.scenario.pangu
+    used, fills, key = cluster.initial_used_bytes, cluster.initial_fill, ("cluster", "machine_list")
+    if used is None or fills is None or not any(used):
+        return
+    if pangu is None or pangu.dataset is None:
+        yield draft.problem(key, "the column fill has no effect without the section pangu")
+        return
+    raw_bytes = pangu.dataset.bytes * pangu.scheme.width // pangu.scheme.data_count
+    if abs(raw_bytes - sum(used)) > _TOLERANCE * sum(used):
+        yield draft.problem(
+            ("pangu", "dataset", "bytes"),
+            f"the dataset takes {rounded_size(raw_bytes)} raw, and the column fill of the machine list says "
+            f"{rounded_size(sum(used))}: each machine's fill is scaled by {raw_bytes / sum(used):.2g}; leave bytes out to "
+            "keep it",
+        )
+    stated = [fill for fill, (_, kind) in zip(fills, cluster.inventory.named(), strict=True) if kind.machine.disk_count]
+    if not follows_fill(pangu.placement):
+        if max(stated) - min(stated) > 2 * _TOLERANCE:
+            yield draft.problem(
+                ("pangu", "placement"),
+                f"this policy decides each machine's share of the dataset, so only the total of the column fill is kept, "
+                f"not its range of {min(stated):.0%} to {max(stated):.0%} ({', '.join(FOLLOW_FILL)} keep that)",
+            )
+    elif cluster.server_count <= _TRIAL_SERVERS and (problem := _trial_problem(cluster, pangu, used)):
+        yield draft.problem(key, problem)
+
+
+def _trial_problem(cluster: ClusterConfig, pangu: PanguConfig, used: tuple[int, ...]) -> str:
+    """Place a small dataset, and describe the machine that is farthest from its fill; empty if all are close."""
+    names, kinds = zip(*cluster.inventory.named(), strict=True)
+    racks = np.repeat(np.arange(cluster.racks), [len(rack) for rack in cluster.inventory.by_rack()])
+    view = ClusterView(
+        names,
+        racks,
+        np.array(cluster.rack_power_domains)[racks],
+        [kind.machine.capacity_bytes for kind in kinds],
+        [kind.machine.disk_count for kind in kinds],
+        np.array(cluster.rack_zones)[racks],
+    )
+    view.alive[:], view.initial_bytes[:] = True, used
+    sim, sizes = Simulation(0), np.ones(_TRIAL_REPLICAS * view.count // pangu.scheme.width + 1, dtype=np.int64)
+    try:
+        policy = with_spread(placement_from(pangu.placement), pangu, view, pangu.scheme)
+        prepare(sim, view, policy, pangu.scheme)
+        rows = preloaded(policy, view, pangu, sim.stream("pangu.placement", "dataset"), sizes)
+    except (ScenarioError, SimulatedError):
+        # The run reports that in its own terms.
+        return ""
+    capacity = np.maximum(view.capacity_bytes, 1)
+    stated, replica = view.initial_bytes / capacity, sum(used) / rows.size / capacity
+    reached = np.bincount(rows.ravel(), minlength=view.count) * replica
+    # A few replicas more or less come from the small size of the trial.
+    worst = int(np.argmax(np.abs(reached - stated) - 2 * replica))
+    if abs(reached[worst] - stated[worst]) <= _TOLERANCE + 2 * replica[worst]:
+        return ""
+    return (
+        f"the placement rule does not allow the stated fill: {names[worst]} starts about {reached[worst]:.0%} full, not "
+        f"{stated[worst]:.0%}; check the columns rack and zone, pangu.spread and the redundancy"
+    )
