@@ -137,7 +137,7 @@ def test_each_byte_between_zones_counts_once_and_their_link_is_the_bottleneck(tm
     rest += "faults: [{kind: machine-loss, at: 5s, target: {machine: h1}}]"
     rows = "name,zone,rack,fill\nh1,x,A,1%\nh2,x,B,0%\nh3,y,C,1%\nh4,z,D,1%\n"
     cluster = "zones: {bandwidth: 40Mbit/s, transfer_gb_usd: 2}"
-    metrics = run(tmp_path, text_of(tmp_path, rest, rows, cluster).replace("10s", "60s", 1)).metrics.iloc[0]
+    metrics = run(tmp_path, text_of(tmp_path, rest, rows, cluster).replace("10s", "60s", 1)).metrics
     # Both chunks are copied into zone x; the rest is messages.
     assert metrics["hardware.cross_zone_bytes"] == pytest.approx(128 * 2**20, rel=0.03)
     assert metrics["hardware.cross_zone_bytes"] > 128 * 2**20
@@ -150,7 +150,7 @@ def test_each_byte_between_zones_counts_once_and_their_link_is_the_bottleneck(tm
 def test_each_machine_starts_at_its_fill(tmp_path, pangu):
     text = text_of(tmp_path, f"pangu: {pangu}")
     assert not [warning for warning in load_text(text, tmp_path).warnings if "fill" in warning.message]
-    use = run(tmp_path, text).facts("hardware.disk_use").tail(6)
+    use = run(tmp_path, text).table("hardware.disk_use").tail(6)
     assert np.array(use["used_bytes"] / use["capacity_bytes"]) == pytest.approx([0.6, 0.4, 0.2, 0.3, 0.3, 0.4], abs=0.01)
 
 
@@ -198,5 +198,10 @@ expect:
   - rds.lost_transactions_count == 0
 """
     results = run(tmp_path, text)
-    assert results.passed
-    assert set(results.facts("hardware.machine_crashed")["machine"]) == {"A/a-d0.net", "A/a-d1.net", "A/a-d2.net", "b.1/b.1-d0.net"}
+    assert results.ok
+    assert set(results.table("hardware.machine_crashed")["machine"]) == {
+        "A/a-d0.net",
+        "A/a-d1.net",
+        "A/a-d2.net",
+        "b.1/b.1-d0.net",
+    }

@@ -183,6 +183,10 @@ class MasterServer(ElectedServer[LeaderTerm]):
     def _emit_record(self, index: int, record: Record) -> None:
         self._sim.emit(record_chosen(self.machine.name, index, record))
 
+    def zone_latency_ns(self, machine: Machine) -> int:
+        """The latency between the zones of a machine and of this master."""
+        return self._datacenter.network.zone_latency_ns(machine, self.machine)
+
     def is_reachable(self, machine: Machine, address: str) -> bool:
         """Whether a message from a machine to this address would certainly reach this master."""
         network = self._datacenter.network

@@ -84,6 +84,11 @@ class Masters:
         term = self.term
         return term.epoch if term is not None else 0
 
+    def zone_latency_ns(self, machine: Machine) -> int:
+        """The latency between the zones of a machine and of the active master; 0 when there is none."""
+        active = self.active
+        return active.zone_latency_ns(machine) if active is not None else 0
+
     def is_reachable(self, machine: Machine, address: str, epoch: int) -> bool:
         """Whether a message from a machine to this address would certainly reach the active master of this epoch."""
         active = self.active
