@@ -37,9 +37,12 @@ def wrapped(sentences: Sequence[str]) -> list[str]:
 
 def level_tables(found: Sequence[Placed]) -> list[tuple[tuple[tuple[str, ...], ...], str]]:
     """Return each distinct table of levels (:data:`LEVEL_COLUMNS`), with its variants unless it applies to all."""
-    return _grouped(
-        {variant.label: tuple(_level_row(*item) for item in variant.survey.levels.items()) for variant in found}
-    )
+    tables = {}
+    for variant in found:
+        levels = distinct_levels(variant.survey)
+        names = {} if "rack" in levels else {"machine": "machine/rack"}
+        tables[variant.label] = tuple(_level_row(names.get(name, name), level) for name, level in levels.items())
+    return _grouped(tables)
 
 
 def _grouped(by_label: dict[str, T]) -> list[tuple[T, str]]:
@@ -51,7 +54,7 @@ def _level_row(name: str, level: Level) -> tuple[str, ...]:
     # Where data is lost too, the other limits do not matter.
     limits = ["reads"] if "reads" in level.limited_by else [_QUORUMS.get(one, one) for one in level.limited_by]
     return (
-        name.replace("_", " "),
+        name,
         f"{level.domains:,}",
         str(level.tolerated),
         f"{level.tolerated_available} ({', '.join(limits).replace('Nuwa, masters', 'quorums')})",
@@ -154,7 +157,7 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
         row("at the fill limit (estimated)", lambda survey: _percent(survey.fill_limit_ratio)),
         row("  usable TB", lambda survey: _tb(survey.usable_at_limit_tb)),
         row("  usable TB with room to rebuild", lambda survey: _tb(survey.usable_with_reserve_tb)),
-        row("    one", lambda survey: _reserve_name(survey) or "-"),
+        row("    of the level", lambda survey: _reserve_name(survey) or "-"),
         row("  disk that fills first", lambda survey: survey.first_full_disk),
         row("with full disks (estimated)"),
         row("  cost per usable TB and year, USD", _cost),

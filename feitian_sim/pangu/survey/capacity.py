@@ -44,8 +44,8 @@ class Capacity:
     """A cluster's utilization when its first server becomes full, as fractions of the raw capacity.
 
     ``max_fill_ratio``: all stored bytes. ``usable_ratio``: user data. ``margin_ratio``: the relative uncertainty of both
-    (about two standard deviations), from the trial placement and from the seed. ``pace``: how fast each server of the view
-    fills, relative to the cluster, without the sampling noise.
+    (about two standard deviations), from the trial placement and from the seed. ``pace``: how fast each server of the
+    view fills, relative to the cluster, without the sampling noise.
     """
 
     max_fill_ratio: float
@@ -117,7 +117,7 @@ def _trial(view: ClusterView, policy: PlacementPolicy, width: int, piece_bytes: 
 
 
 def _alike(view: ClusterView, servers: Ints) -> list[Ints]:
-    """Group the indices of ``servers`` by equal server capacity, and equal capacity of their rack, power domain and zone."""
+    """Group the indices of ``servers`` by their capacity and that of their rack, power domain and zone."""
     capacity = view.capacity_bytes[servers]
     domains = (view.rack[servers], view.power_domain[servers], view.zone[servers])
     keys = np.column_stack([capacity, *(np.bincount(domain, weights=capacity)[domain] for domain in domains)])

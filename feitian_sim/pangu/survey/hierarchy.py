@@ -82,7 +82,7 @@ class Hierarchy:
         return [self._most(limits, width, capacity * (lost != kind)) / max(whole, 1.0) for kind in kinds]
 
     def blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
-        """For 1 to ``most`` lost domains, the worst choice if it leaves no legal place: the number, and the lost disks."""
+        """For 1 to ``most`` lost domains, the worst choice if it leaves no legal place: its size and its disks."""
         taken = self._taken(limits, np.ones(len(self._nodes[0])), 1.0)
         if taken[-1].sum() - most * taken[self._depth].max() >= width:
             return []

@@ -6,8 +6,8 @@ the fraction of j-fragment losses that cannot be decoded.
 
 If servers hold several pieces of a stripe, the probability differs between stripes, and is sampled.
 
-P(any loss) is counted or estimated as in :mod:`.bursts` (Karp and Luby, FOCS 1983), with stripes in the place of copysets. The last
-stripe of a dataset counts as full.
+P(any loss) is counted or estimated as in :mod:`.bursts` (Karp and Luby, FOCS 1983), with stripes in the place of
+copysets. The last stripe of a dataset counts as full.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _WORD_BITS = 64
 _PLAIN = 4096
 #: Samples for the risk of stripes that share servers, and the most stripes that they are drawn from.
 _SAMPLES = 1 << 16
-#: Sampled bursts times the pieces that each is tried on, at most: a few seconds. The interval shows the cost in precision.
+#: Sampled bursts times the pieces that each is tried on, at most: a few seconds. Fewer widen the interval.
 _WORK = 4_000_000_000
 
 

@@ -48,9 +48,9 @@ _SAMPLE = 100_000
 class Survey:
     """All measures of a layout; ratios are fractions from 0 to 1.
 
-    ``levels`` says what the layout survives, by level. ``usable_at_limit_tb`` is the user data at which the fullest server
-    reaches ``fill_limit_ratio``. ``usable_with_reserve_tb`` also leaves room to rebuild one domain of ``reserve_level``:
-    the largest level at which a loss destroys no data and has legal places; both are None if there is no such level.
+    ``levels`` says what the layout survives, by level. ``usable_at_limit_tb`` is the user data at which the fullest
+    server reaches ``fill_limit_ratio``. ``usable_with_reserve_tb`` also leaves room to rebuild one domain of
+    ``reserve_level``: the largest level at which a loss destroys no data and has legal places. Both are None without one.
     ``first_full_disk`` is the disk that fills first as the dataset grows.
 
     The other capacities and the price are for full disks (:class:`.capacity.Capacity`). All else is for the dataset, at
