@@ -93,7 +93,9 @@ def tree(used_tib: Callable[[int], float] = lambda _: 1) -> Any:
     ]
     for n in range(36):
         kind, size = ("ssd", 1) if n % 3 == 2 else ("hdd", 4)
-        nodes.append({"id": n, "name": f"osd.{n}", "device_class": kind, "kb": size << 30, "kb_used": used_tib(n) * 2**30})
+        nodes.append(
+            {"id": n, "name": f"osd.{n}", "device_class": kind, "kb": size << 30, "kb_used": used_tib(n) * 2**30}
+        )
     return {"nodes": nodes, "stray": [{"id": 99, "name": "osd.99", "device_class": "hdd", "kb": 1 << 40, "kb_used": 0}]}
 
 
@@ -106,8 +108,12 @@ def datanode(address: str, rack: str = "", status: str = "Normal", name: str = "
 
 
 def dfsadmin(**sections: list[str]) -> str:
-    listed = [f"{name.replace('_', ' ')} datanodes ({len(nodes)}):\n\n{''.join(nodes)}" for name, nodes in sections.items()]
-    return "WARN util.NativeCodeLoader: Unable\nConfigured Capacity: 1 (1 B)\nDFS Used: 0 (0 B)\n-----\n" + "".join(listed)
+    listed = [
+        f"{name.replace('_', ' ')} datanodes ({len(nodes)}):\n\n{''.join(nodes)}" for name, nodes in sections.items()
+    ]
+    return "WARN util.NativeCodeLoader: Unable\nConfigured Capacity: 1 (1 B)\nDFS Used: 0 (0 B)\n-----\n" + "".join(
+        listed
+    )
 
 
 def node(name: str, cpu: str = "8", memory: str = "32Gi", labels: Any = None, spec: Any = None, **more: str) -> Any:
@@ -144,7 +150,11 @@ def test_another_pool_has_its_own_disks(imported: Import, options: tuple[str, st
         ("choosemsr 3 host; choosemsr 2 osd", 6, {"machine": 2}),
         ("choose_indep 0 osd", 6, {"machine": 2}),
         ("choose_indep 0 datacenter; chooseleaf_indep -3 host", 6, {"zone": 3, "machine": 1}),
-        ("choose_indep 2 datacenter; choose_indep 2 rack; chooseleaf_indep 2 host", 8, {"zone": 4, "rack": 2, "machine": 1}),
+        (
+            "choose_indep 2 datacenter; choose_indep 2 rack; chooseleaf_indep 2 host",
+            8,
+            {"zone": 4, "rack": 2, "machine": 1},
+        ),
     ],
 )
 def test_rules_become_limits(imported: Import, steps: str, size: int, expected: dict[str, int]):
@@ -253,6 +263,10 @@ def test_kubernetes_gives_capacity_zones_and_gpus(imported: Import):
     assert scenario.cluster.zone_names == ("a", "b")
     assert (scenario.fuxi.resources.reserved_cores, scenario.fuxi.resources.reserved_memory) == (0.09, 1 << 30)
     assert imported("kubernetes", {"items": nodes}, "--all-nodes").cluster.server_count == 5
+
+
+def test_a_single_node_has_one_master(imported: Import):
+    assert imported("kubernetes", node("minikube")).fuxi.masters == 1
 
 
 def test_hostile_and_reserved_names_inject_nothing(imported: Import):

@@ -102,6 +102,8 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
         ],
         "faults": [{"kind": "machine-crash", "at": "20s", "duration": "1m", "target": {"machine": largest}}],
     }
+    if len(nodes) == 1:
+        result.scenario["fuxi"]["masters"] = 1
     result.comments = {
         "cluster": "One row for each node, with its capacity.",
         "fuxi.resources": "What each machine keeps for the system: capacity minus allocatable.",

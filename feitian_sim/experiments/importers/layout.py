@@ -143,8 +143,8 @@ def storage_scenario(
             del row["fill"]
         result.assumed.append("The cluster is almost empty, so the dataset has 1MiB. Set pangu.dataset.bytes.")
     fullest = result.machines[max(range(len(hosts)), key=lambda index: hosts[index].used)]["name"]
-    # Long enough to refill the replacement at 10 MB/s.
-    days = 7 * math.ceil((2 + max(host.used for host in hosts) / 10e6 / 86400) / 7)
+    # Long enough to refill the replacement at 30 MB/s, less than one stream of repair.
+    days = 7 * math.ceil((2 + max(host.used for host in hosts) / 30e6 / 86400) / 7)
     result.scenario = {
         "name": name,
         "question": "How long does repair take after the loss of the machine with the most data?",
