@@ -11,22 +11,30 @@ from collections.abc import Callable, Iterator, Sequence
 
 import numpy as np
 
-from feitian_sim.kernel import MIB, Simulation, Stream
+from feitian_sim.kernel import MIB, ScenarioError, Simulation, Stream
 from feitian_sim.pangu.placement import PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.spread import SpreadRule, under_rule
 
 _CAPACITY = 1000 * MIB
 _CHUNK = 64 * MIB
 
 
-def cluster(machines_in_racks: Sequence[int], racks_per_power_domain: int = 1) -> ClusterView:
-    """Build a cluster view of empty, live servers, given the number of servers in each rack."""
+def cluster(
+    machines_in_racks: Sequence[int], racks_per_power_domain: int = 1, racks_per_zone: int = 0, disks: int = 1
+) -> ClusterView:
+    """Build a cluster view of empty, live servers, given the number of servers in each rack.
+
+    ``racks_per_zone`` is a multiple of ``racks_per_power_domain``, or 0 for no zones. ``disks`` is per server.
+    """
     rack = [number for number, count in enumerate(machines_in_racks) for _ in range(count)]
     view = ClusterView(
         [f"r{number}/m{position}" for position, number in enumerate(rack)],
         rack,
         [number // racks_per_power_domain for number in rack],
         [_CAPACITY] * len(rack),
+        [disks] * len(rack),
+        [number // racks_per_zone for number in rack] if racks_per_zone else None,
     )
     view.alive[:] = True
     return view
@@ -43,6 +51,23 @@ def check_placement_policy(policy: PlacementPolicy, *, seed: int = 1) -> None:
         _check_many(policy, view, stream, what)
     _check_filling(policy, stream)
     _check_impossible(policy, stream)
+    if policy.rule is None and not policy.keeps_no_rule:
+        _check_spread_rule(policy, stream)
+
+
+def _check_spread_rule(policy: PlacementPolicy, stream: Callable[[str], Stream]) -> None:
+    """Under ``pangu.spread``, the policy must choose among the legal servers, which it is told through ``exclude``."""
+    view = cluster([2, 3, 1, 2, 2, 2], racks_per_zone=2)
+    ruled = under_rule(policy, SpreadRule(zone=1))
+    where = f"{ruled!r} on three zones"
+    ruled.prepare(view, 3, stream("prepare"))
+    try:
+        rows = ruled.place_many(view, 12, 3, stream("rule"), np.full(12, MIB, dtype=np.int64)).tolist()
+        rows += [[*row[1:], *ruled.place(view, 1, stream(f"rule {row}"), existing=row[1:])] for row in rows]
+    except (PlacementImpossible, ScenarioError) as error:
+        raise AssertionError(f"{where}: {error}") from error
+    for row in rows:
+        assert len(np.unique(view.zone[row])) == 3, f"{where}: {row} are not in three zones"
 
 
 def _streams(seed: int) -> Callable[[str], Stream]:
@@ -54,6 +79,7 @@ def _clusters() -> Iterator[tuple[str, ClusterView]]:
     yield "a cluster of 5 racks of 4", cluster([4] * 5)
     yield "a cluster of uneven racks", cluster([1, 7, 3, 2, 4])
     yield "a cluster of 4 racks on 2 power feeds", cluster([3] * 4, racks_per_power_domain=2)
+    yield "a cluster of 3 zones", cluster([2, 3, 1, 2, 2, 2], racks_per_zone=2)
     half_dead = cluster([4] * 5)
     half_dead.alive[::2] = False
     yield "a cluster with every other server dead", half_dead

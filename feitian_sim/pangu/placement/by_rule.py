@@ -21,8 +21,6 @@ from feitian_sim.pangu.placement.rule import BITS, ILLEGAL, LEVELS, NEVER, Sprea
 _TRIES = 24
 #: Random numbers that are drawn at once.
 _DRAWS = 1 << 20
-#: Attempts at a row, where zones and power domains cross, before it is left to the exact method.
-_ATTEMPTS = 8
 
 
 def place_by_rule(
@@ -78,14 +76,13 @@ def _run(
     )
     is_free = np.zeros((int(domain.max()) + 1, len(levels)), dtype=np.int64)
     is_free[domain[free], np.arange(len(levels))] = 1
-    attempts = _ATTEMPTS if rule.crosses(view) and not given else 1
     per_row = (rows.shape[1] - given) * (sampling.choices + 1)
-    reserve = attempts * per_row * (_TRIES + 1)
+    reserve = per_row * (_TRIES + 1)
     servers = free, domain, levels, is_free, rule.slots(view), view.rack, view.used_bytes, view.capacity_bytes
     stuck = not len(free)
     while row < len(rows) and not stuck:
         draws = stream.uniforms(min(_DRAWS, 2 * per_row * (len(rows) - row)) + reserve)
-        done, stuck = _fill(rows[row:], given, sizes[row:], draws, reserve, attempts, rule.even, *servers, *sampling)
+        done, stuck = _fill(rows[row:], given, sizes[row:], draws, reserve, rule.even, *servers, *sampling)
         row += done
     return row
 
@@ -97,7 +94,6 @@ def _fill(
     sizes: Ints,
     draws: npt.NDArray[np.float64],
     reserve: int,
-    attempts: int,
     even: bool,
     free: Ints,
     domain: Ints,
@@ -146,56 +142,52 @@ def _fill(
     for row in range(len(rows)):
         if drawn + reserve > len(draws):
             return row, False
-        place = 0
-        for _ in range(attempts):
-            for place in range(given):
-                count_in(rows[row, place], 1)
-            place = given
-            while place < width:
-                bound = 0
-                for level in range(depth):
-                    count = 0
-                    while not holding[level, count]:
-                        count += 1
-                    bound += 2 * price[level, count]
-                best, found = -1, 0
-                for _choice in range(choices):
-                    other = -1
-                    for _try in range(0 if found else min(_TRIES, len(free) // 4)):
-                        server = free[int(draws[drawn] * len(free))]
-                        drawn += 1
-                        if cost_of(server, row, place) == bound:
-                            other = server
-                            break
-                    if other < 0 and not found:
-                        bound = 2 * NEVER
-                        for server in free:
-                            cost = cost_of(server, row, place)
-                            if cost < bound:
-                                bound, found = cost, 0
-                            if cost == bound:
-                                best_ones[found] = server
-                                found += 1
-                    if other < 0:
-                        other = best_ones[int(draws[drawn] * found)]
-                        drawn += 1
-                    if best < 0:
+        for place in range(given):
+            count_in(rows[row, place], 1)
+        place = given
+        while place < width:
+            bound = 0
+            for level in range(depth):
+                count = 0
+                while not holding[level, count]:
+                    count += 1
+                bound += 2 * price[level, count]
+            best, found = -1, 0
+            for _choice in range(choices):
+                other = -1
+                for _try in range(0 if found else min(_TRIES, len(free) // 4)):
+                    server = free[int(draws[drawn] * len(free))]
+                    drawn += 1
+                    if cost_of(server, row, place) == bound:
+                        other = server
+                        break
+                if other < 0 and not found:
+                    bound = 2 * NEVER
+                    for server in free:
+                        cost = cost_of(server, row, place)
+                        if cost < bound:
+                            bound, found = cost, 0
+                        if cost == bound:
+                            best_ones[found] = server
+                            found += 1
+                if other < 0:
+                    other = best_ones[int(draws[drawn] * found)]
+                    drawn += 1
+                if best < 0:
+                    best = other
+                    continue
+                gap = used[best] / capacity[best] - used[other] / capacity[other]
+                if gap != 0.0 and abs(gap) >= tolerance:
+                    drawn += preference < 1.0
+                    if (gap > 0.0) == (preference >= 1.0 or draws[drawn - 1] < preference):
                         best = other
-                        continue
-                    gap = used[best] / capacity[best] - used[other] / capacity[other]
-                    if gap != 0.0 and abs(gap) >= tolerance:
-                        drawn += preference < 1.0
-                        if (gap > 0.0) == (preference >= 1.0 or draws[drawn - 1] < preference):
-                            best = other
-                if bound >= 2 * (NEVER if given else ILLEGAL):
-                    break
-                rows[row, place] = best
-                count_in(best, 1)
-                place += 1
-            for counted in range(place):
-                count_in(rows[row, counted], -1)
-            if place == width:
+            if bound >= 2 * (NEVER if given else ILLEGAL):
                 break
+            rows[row, place] = best
+            count_in(best, 1)
+            place += 1
+        for counted in range(place):
+            count_in(rows[row, counted], -1)
         if place < width and not given:
             return row, True
         for place in range(0 if given else width):

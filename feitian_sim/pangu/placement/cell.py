@@ -9,7 +9,7 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import Field, PrivateAttr
 
-from feitian_sim.kernel import Stream
+from feitian_sim.kernel import ScenarioError, Stream
 from feitian_sim.pangu.placement.bulk import apart, draw_fitting, draw_within, not_taken, place_in_blocks
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import (
@@ -23,6 +23,7 @@ from feitian_sim.pangu.placement.policy import (
     free_servers,
     on_other_domains,
 )
+from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
 
 
 class CellPlacement(PlacementPolicy):
@@ -41,7 +42,6 @@ class CellPlacement(PlacementPolicy):
     """
 
     spreads_over: ClassVar[tuple[str, ...]] = ("zone", "rack")
-    keeps_no_rule: ClassVar[str] = "its cells decide which servers share a chunk; use placement: copyset"
 
     kind: Literal["cell"] = "cell"
     cell_size: int = Field(
@@ -53,6 +53,7 @@ class CellPlacement(PlacementPolicy):
 
     _cell: Ints | None = PrivateAttr(default=None)
     _replicas: int = PrivateAttr(default=1)
+    _given: SpreadRule | None = PrivateAttr(default=None)
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Split the servers into fixed groups (cells), round-robin by rack, so that each spans many racks."""
@@ -61,8 +62,38 @@ class CellPlacement(PlacementPolicy):
         count = max(1, min(-(-len(with_disks) // self.cell_size), len(with_disks) // max(1, replicas)))
         racks, index = np.unique(view.rack[with_disks], return_inverse=True)
         order = np.lexsort((stream.uniforms(len(with_disks)), stream.permutation(len(racks))[index]))
+        if self._given is not None:
+            # Every cell gets an even share of each zone and power domain too.
+            order = order[np.lexsort((view.power_domain[with_disks[order]], view.zone[with_disks[order]]))]
         self._cell = np.full(view.count, -1, dtype=np.int64)
         self._cell[with_disks[order]] = np.arange(len(with_disks)) % count
+        for cell in range(count if self._given else 0):
+            if self._given and self._given.room(view, (self._cell == cell) * replicas, replicas) < replicas:
+                raise ScenarioError(
+                    f"a cell of {np.sum(self._cell == cell)} servers cannot keep the spread rule {self._given} for "
+                    f"{replicas} pieces: raise cell_size"
+                )
+
+    def given(self, rule: SpreadRule) -> CellPlacement:
+        """Return a copy whose cells can each keep ``rule``; its ``prepare`` raises ScenarioError if one cannot."""
+        made = self.model_copy(deep=True)
+        made._given = rule
+        return made
+
+    def pools(self, view: ClusterView) -> Ints:
+        """Return the cell of each server; -1 for all before ``prepare``."""
+        return np.full(view.count, -1) if self._cell is None else self._cell
+
+    def chooser(
+        self, view: ClusterView, existing: Sequence[int], stream: Stream, writer: int | None, size_bytes: int
+    ) -> Chooser:
+        """Choose a random legal server, in the cell of the chunk's first server if that has one."""
+
+        def choose(legal: Ints, so_far: Sequence[int]) -> int:
+            near = legal[self.cells[legal] == self.cells[so_far[0]]] if len(so_far) else legal
+            return int(stream.choice(near if len(near) else legal))
+
+        return choose
 
     def next_server(
         self,

@@ -251,10 +251,6 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
             complete &= lowest[:, 0] < NEVER
             held = (rows[:, : place + 1] == best[:, np.newaxis]).sum(axis=1)
             lengths[index, best] += straw(mixed(keys, ~held), best)
-        if rule.crosses(view) and rule.room(view, usable * count, count) == count:
-            for row in np.flatnonzero(~(complete & rule.holds(view, rows))).tolist():
-                longest = partial(_longest, lengths[row])
-                rows[row], complete[row] = rule.completed(view, usable * count, (), count, longest, relaxed=False), True
         rows[~complete] = -1
         return rows
 
@@ -262,10 +258,6 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         if self._own is None:
             raise RuntimeError(f"{type(self).__name__}.prepare must be called before anything is placed")
         return self._own
-
-
-def _longest(lengths: npt.NDArray[np.float64], legal: Ints, _: Sequence[int]) -> int:
-    return int(legal[lengths[legal].argmax()])
 
 
 def _add(view: ClusterView, chosen: list[int], servers: Ints, usable: Mask, wanted: int) -> list[int]:

@@ -60,6 +60,8 @@ class PlacementPolicy(StrictModel):
     computes: ClassVar[bool] = False
     #: The levels over which a built-in policy spreads most evenly if there are zones or too few racks (:mod:`.spread`).
     spreads_over: ClassVar[tuple[str, ...]] = ()
+    #: Whether its own rule lets replicas share a rack if there are too few.
+    shares_racks: ClassVar[bool] = False
     #: Why the policy's design cannot keep a spread rule, and the remedy; empty if it can.
     keeps_no_rule: ClassVar[str] = ""
 
@@ -101,7 +103,11 @@ class PlacementPolicy(StrictModel):
         return None
 
     def groups_on(self, view: ClusterView, usable: Mask) -> Ints | None:
-        """Return the fixed groups of ``usable`` servers, int64[n, replicas], for bulk placement under a rule. Optional."""
+        """Return the fixed groups of ``usable`` servers for bulk placement under a rule: [n, replicas]. Optional."""
+        return None
+
+    def pools(self, view: ClusterView) -> Ints | None:
+        """If each chunk stays within one pool of servers, return the pool of each server, or -1. Optional."""
         return None
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:

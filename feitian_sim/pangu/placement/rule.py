@@ -1,8 +1,8 @@
 """Spread rules: the most pieces (replicas or fragments) of one chunk or stripe in a failure domain of each level.
 
-Machines lie in racks, and racks in zones and in power domains. While these nest, the legal sets of servers form a laminar
-matroid, so choosing one legal server after another finds a placement whenever there is one. Only power domains that cross
-the borders of zones need a look ahead, which is a maximum flow (:meth:`SpreadRule.room`).
+Machines lie in racks, racks in power domains, and those in zones. Because the domains nest, the legal sets of servers
+form a laminar matroid: choosing one legal server after another finds a placement whenever there is one, however uneven
+the domains are.
 """
 
 from __future__ import annotations
@@ -115,23 +115,15 @@ class SpreadRule:
         legal: Mask = self.costs(view, np.array([holders], dtype=np.int64))[0] < ILLEGAL
         return legal
 
-    def room(self, view: ClusterView, space: Ints | Mask, wanted: int, holders: Sequence[int] = ()) -> int:
-        """Return how many of ``wanted`` more pieces have a legal place, if each server has ``space`` for so many."""
-
-        def left(level: str) -> Ints:
-            domain = domains(view, level)
-            held = np.bincount(domain[list(holders)], minlength=int(domain.max()) + 1)
-            limit = self.limits.get(level, wanted + len(holders))
-            return np.maximum((np.minimum(self.slots(view), limit) if level == "machine" else limit) - held, 0)
-
-        by_rack = np.minimum(left("rack"), np.bincount(view.rack, np.minimum(left("machine"), space)).astype(np.int64))
-        # A network: source, zones, power domains (joined to the zones by their racks), sink.
-        edges: dict[str, dict[str, int]] = {"source": {f"z{at}": most for at, most in enumerate(left("zone").tolist())}}
-        edges |= {f"p{at}": {"sink": most} for at, most in enumerate(left("power_domain").tolist())}
-        for rack, server in zip(*np.unique(view.rack, return_index=True), strict=True):
-            out, to = edges.setdefault(f"z{view.zone[server]}", {}), f"p{view.power_domain[server]}"
-            out[to] = out.get(to, 0) + int(by_rack[rack])
-        return next((found for found in range(wanted) if not _augment(edges, "source", {})), wanted)
+    def room(self, view: ClusterView, space: Ints, wanted: int) -> int:
+        """Return how many of ``wanted`` pieces have a legal place, if each server has ``space`` for so many."""
+        # The room of each domain is kept at its first server.
+        room = np.minimum(space, self.slots(view))
+        for level, limit in reversed(self.limits.items()):
+            _, first, domain = np.unique(domains(view, level), return_index=True, return_inverse=True)
+            sums, room = np.bincount(domain, room), np.zeros_like(room)
+            room[first] = np.minimum(sums, limit)
+        return min(wanted, int(room.sum()))
 
     def completed(
         self, view: ClusterView, space: Ints, holders: Sequence[int], count: int, choose: Chooser, *, relaxed: bool
@@ -142,29 +134,13 @@ class SpreadRule:
         placement at all.
         """
         chosen, space = list(holders), space.copy()
-        looks_ahead = count > 1 and self.crosses(view) and self.room(view, space, count, holders) == count
-        while len(chosen) < len(holders) + count:
+        for _ in range(count):
             costs = np.where(space > 0, self.costs(view, np.array([chosen], dtype=np.int64))[0], NEVER)
-            after = len(holders) + count - len(chosen) - 1
-            while (lowest := costs.min()) < (NEVER if relaxed else ILLEGAL):
-                server = choose(np.flatnonzero(costs == lowest), chosen)
-                space[server] -= 1
-                if not (looks_ahead and after) or self.room(view, space, after, [*chosen, server]) == after:
-                    break
-                space[server] += 1
-                costs[view.rack == view.rack[server]] = NEVER
-            else:
+            if (lowest := costs.min()) >= (NEVER if relaxed else ILLEGAL):
                 break
-            chosen.append(server)
+            chosen.append(choose(np.flatnonzero(costs == lowest), chosen))
+            space[chosen[-1]] -= 1
         return chosen[len(holders) :]
-
-    def crosses(self, view: ClusterView) -> bool:
-        """Return whether the rule limits both zones and power domains, and a power domain lies in several zones."""
-        if self.zone is None or self.power_domain is None:
-            return False
-        zone_of = np.zeros(int(view.power_domain.max()) + 1, dtype=np.int32)
-        zone_of[view.power_domain] = view.zone
-        return bool((zone_of[view.power_domain] != view.zone).any())
 
     def tightened(self, view: ClusterView, width: int, lowest: Mapping[str, int]) -> SpreadRule:
         """Return this rule with the smallest limits, from ``lowest`` up, under which ``width`` pieces have a place.
@@ -176,15 +152,3 @@ class SpreadRule:
             tried = (replace(rule, **{level: limit}) for limit in range(start, width + 1))  # type: ignore[arg-type]
             rule = next((tighter for tighter in tried if tighter.room(view, space, width) == width), rule)
         return rule
-
-
-def _augment(edges: dict[str, dict[str, int]], node: str, seen: dict[str, None]) -> bool:
-    """Send one unit from ``node`` to the sink of a residual network, if there is a path (Ford and Fulkerson)."""
-    seen[node] = None
-    for to, capacity in edges.get(node, {}).items():
-        if capacity > 0 and to not in seen and (to == "sink" or _augment(edges, to, seen)):
-            edges[node][to] -= 1
-            back = edges.setdefault(to, {})
-            back[node] = back.get(node, 0) + 1
-            return True
-    return False

@@ -6,6 +6,7 @@ The rule says which servers are legal, and the policy chooses among them (:meth:
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from typing import TYPE_CHECKING, ClassVar
 
 import numpy as np
@@ -19,6 +20,7 @@ from feitian_sim.pangu.placement.policy import (
     Mask,
     PlacementImpossible,
     PlacementPolicy,
+    Sampling,
     Servers,
     is_vectorised,
 )
@@ -69,7 +71,7 @@ def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, sc
     # A user's subclass of a built-in policy may have changed its rule.
     own = policy.spreads_over if type(policy).__module__.startswith(f"{__package__}.") else ()
     zoned = len(np.unique(view.zone[has_disks])) > 1
-    too_small = ("rack" in own and len(np.unique(view.rack[has_disks])) < width) or (
+    too_small = ("rack" in own and not policy.shares_racks and len(np.unique(view.rack[has_disks])) < width) or (
         scheme.is_code and has_disks.sum() < width
     )
     if not too_small and not (zoned and "zone" in own and not policy.keeps_no_rule):
@@ -153,6 +155,9 @@ class _UnderRule(PlacementPolicy):
             servers = rule.completed(filling, rule.slots(filling, size_bytes), (), replicas, choose, relaxed=False)
             return servers if len(servers) == replicas else self.place(filling, replicas, stream, size_bytes=size_bytes)
 
+        if (pools := inner.pools(view)) is not None:
+            in_pools = partial(_in_pools, rule, pools, replicas, stream)
+            return fill_in_blocks(self, view, replicas, stream, sizes, in_pools, 1 << 20, one)
         if is_vectorised(inner, "sampling", "place", "next_server") and (sampling := inner.sampling()):
             # Compiled by numba, so imported only where chunks are placed in bulk.
             from feitian_sim.pangu.placement.by_rule import place_by_rule
@@ -167,6 +172,9 @@ class _UnderRule(PlacementPolicy):
             return drawn
 
         return fill_in_blocks(self, view, replicas, stream, sizes, draw, one=one)
+
+    def pools(self, view: ClusterView) -> Ints | None:
+        return self._inner.pools(view)
 
     def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers | None:
         return self._inner.group_ranks(view, rows, first)
@@ -186,7 +194,16 @@ class _UnderRule(PlacementPolicy):
             from feitian_sim.pangu.placement.by_rule import repair_by_rule
 
             return repair_by_rule(self._rule, sampling, view, free, holders, stream)
-        return super().repair_many(view, free, holders, stream)
+        if not self.computes:
+            return super().repair_many(view, free, holders, stream)
+        # The chunks of a placement group have the same holders, and so the same target.
+        groups, group_of = np.unique(np.sort(holders, axis=1), axis=0, return_inverse=True)
+        space, targets = np.bincount(free, minlength=view.count), np.full(len(groups), -1)
+        for group, row in enumerate(groups.tolist()):
+            choose = self._inner.chooser(view, row, stream, None, 0)
+            (targets[group],) = self._rule.completed(view, space, row, 1, choose, relaxed=True) or [-1]
+        found: Ints = targets[group_of.ravel()]
+        return found
 
     def _lacks(self, view: ClusterView, width: int, exclude: Sequence[int]) -> bool:
         """Return whether the rule cannot be kept on the servers that are up, however much space they have."""
@@ -197,6 +214,31 @@ class _UnderRule(PlacementPolicy):
 
 class _ComputedUnderRule(_UnderRule):
     computes: ClassVar[bool] = True
+
+
+def _in_pools(
+    rule: SpreadRule, pools: Ints, width: int, stream: Stream, view: ClusterView, count: int, size_bytes: int
+) -> Ints:
+    """Draw ``count`` rows of legal servers, each uniformly within the pool of a random server."""
+    from feitian_sim.pangu.placement.by_rule import place_by_rule
+
+    usable = view.usable((), size_bytes * rule.machine)
+    whole = [
+        pool for pool in np.unique(pools[usable]) if rule.room(view, (usable & (pools == pool)) * width, width) == width
+    ]
+    if not whole:
+        raise PlacementImpossible("no pool has room")
+    servers = np.flatnonzero(usable & np.isin(pools, whole))
+    drawn, rows = (
+        pools[servers[(stream.uniforms(count) * len(servers)).astype(np.int64)]],
+        np.empty((count, width), np.int64),
+    )
+    within = view.copy()
+    for pool in whole:
+        within.accepting[:], here = usable & (pools == pool), np.flatnonzero(drawn == pool)
+        # The caller counts the space, so the pool has room for every row.
+        rows[here] = place_by_rule(rule, Sampling(), within, width, stream, np.zeros_like(here), lambda *_: ())
+    return rows
 
 
 def _without(space: Ints, servers: Sequence[int]) -> Ints:

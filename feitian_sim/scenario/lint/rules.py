@@ -30,15 +30,16 @@ from feitian_sim.scenario.lint.ineffective_options import (
     options_have_an_effect,
     replicas_are_not_overridden,
 )
+from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.members import members_can_change
 from feitian_sim.scenario.lint.sizes import drawn_sizes_are_within_limits, sizes_are_within_limits
+from feitian_sim.scenario.lint.spread import rule_can_be_kept, rule_of, rule_survives_a_domain
 from feitian_sim.scenario.lint.stalls import (
     first_machines_hold_replicas,
     readers_have_files,
     requests_start_in_time,
 )
-from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
 from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
 from feitian_sim.scenario.metrics import library
@@ -140,32 +141,13 @@ def _is_absurd(draft: PartialScenario) -> bool:
 
 
 def replicas_fit(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that there are enough machines with disks, and racks if required, for all replicas of a chunk."""
-    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
-    if pangu is None or not draft.is_valid(("pangu", "replicas"), ("cluster",)):
-        return
-    path = ("pangu", "redundancy" if pangu.redundancy and pangu.code is None else "replicas")
-    machines, racks = cluster.inventory.with_disks
-    disks = " with disks" if machines < cluster.server_count else ""
-    code = pangu.code if draft.is_valid(("pangu", "redundancy")) else None
-    apart = draft.is_valid(("pangu", "placement")) and wants_racks(pangu.placement)
-    if code is not None and code.width > (racks if apart else machines):
-        pieces = f"{code.name} has {code.width} pieces ({code.data_count} + {code.width - code.data_count})"
-        message = (
-            f"{pieces}, which need as many machines; the cluster has {machines}{disks} (add some, or narrow the code)"
-            if code.width > machines
-            else f"{pieces}, which need as many racks; the cluster has {racks}{disks} (more cluster.racks, a narrower "
-            "code, or placement: random, which lets pieces share a rack)"
-        )
-        yield draft.problem(("pangu", "redundancy"), message)
-    elif pangu.replicas > machines:
-        yield draft.problem(path, f"{pangu.replicas} replicas need as many machines; the cluster has {machines}{disks}")
-    elif apart and pangu.replicas > racks:
-        yield draft.problem(
-            path,
-            f"{pangu.replicas} replicas on different racks need as many racks; the cluster has {racks}{disks} "
-            "(more cluster.racks, fewer pangu.replicas, or placement: random)",
-        )
+    """Check that the cluster and the placement policy can keep the pieces of a chunk or stripe as far apart as needed."""
+    yield from () if _is_absurd(draft) else rule_can_be_kept(draft)
+
+
+def spread_is_safe(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if the spread of the pieces is weaker than the user may expect."""
+    yield from () if _is_absurd(draft) else rule_survives_a_domain(draft)
 
 
 def added_kind_exists(draft: PartialScenario) -> Iterator[Problem]:
@@ -297,8 +279,11 @@ def drains_can_end(draft: PartialScenario) -> Iterator[Problem]:
     machines, racks = racks_left(operations, scenario.cluster, roles(scenario))
     needs_racks = wants_racks(pangu.placement)
     width, pieces = _widest_group(pangu)
-    if operations and (machines < width or (needs_racks and racks < width)):
-        found, what = (racks, "racks") if machines >= width else (machines, "machines")
+    rule = rule_of(pangu, scenario.cluster, pangu.scheme) if operations and draft.is_valid(("cluster",)) else None
+    on_machine, on_rack = (rule.machine, rule.rack or width) if rule else (1, 1 if needs_racks else width)
+    few_machines = machines * on_machine < width or machines < pangu.replicas
+    if operations and (few_machines or racks * on_rack < width):
+        found, what = (machines, "machines") if few_machines else (racks, "racks")
         message = f"drains leave {found} {what}, too few for {width} {pieces}: they cannot end"
         yield draft.problem(("operations",), message)
 
@@ -473,13 +458,16 @@ def racks_are_to_spare(draft: PartialScenario) -> Iterator[Problem]:
     if not draft.is_valid(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
         return
     width, pieces = _widest_group(pangu)
+    if pangu.spread is not None:
+        return
     if racks == width:
         yield draft.problem(
             ("cluster", "racks"),
             f"no spare failure domain: {racks} racks for {racks} {pieces}; after the loss of one no chunk can have "
             "its copies on different racks; add a rack",
         )
-    elif racks < width:
+    elif racks < width and not wants_racks(pangu.placement) and not draft.scenario.cluster.zone_names:
+        # The other policies get the most even spread, which has a warning of its own.
         yield draft.problem(
             ("cluster", "racks"),
             f"fewer racks ({racks}) than {pieces} ({width}): no placement can keep copies on different racks",
@@ -576,6 +564,7 @@ WARNINGS: tuple[Check, ...] = (
     loads_start_in_time,
     ramps_end_in_time,
     racks_are_to_spare,
+    spread_is_safe,
     surveyed_disks_are_filled,
     power_domains_are_not_zones,
     drains_can_end,

@@ -6,8 +6,10 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.operations.rules import machines_at_first
+from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.lint.spread import rule_of
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import wants_racks
 from feitian_sim.scenario.roles import roles
@@ -48,7 +50,9 @@ def first_machines_hold_replicas(draft: PartialScenario) -> Iterator[Problem]:
     machines, racks = machines_at_first(scenario.operations, scenario.cluster, roles(scenario))
     if not scenario.operations or scenario.cluster.server_count < pangu.replicas:
         return
-    if machines < pangu.replicas or (wants_racks(pangu.placement) and racks < pangu.replicas):
+    # Under a spread rule, new replicas take the most even places while racks are missing.
+    apart = wants_racks(pangu.placement) and rule_of(pangu, scenario.cluster, Replication(pangu.replicas)) is None
+    if machines < pangu.replicas or (apart and racks < pangu.replicas):
         found, what = (machines, "machines") if machines < pangu.replicas else (racks, "racks")
         message = f"until some are added there are {found} {what} for {pangu.replicas} replicas: nothing can be written"
         yield draft.problem(("operations",), message)

@@ -80,13 +80,12 @@ def test_the_risk_of_lost_racks_is_that_of_all_racks_counted(code: str, racks_lo
     assert risk.expected_chunks == pytest.approx(np.mean(lost))
 
 
-def test_fewer_racks_than_pieces_are_rejected_with_file_and_line(tmp_path) -> None:
+def test_fewer_racks_than_pieces_get_a_warning_and_fewer_disks_an_error(tmp_path) -> None:
     file = tmp_path / "narrow.yaml"
     file.write_text(
         "name: narrow\nduration: 1m\ncluster: {racks: 8, machines_per_rack: 4}\npangu:\n  redundancy: rs-6-3\n"
     )
-    with pytest.raises(ScenarioError, match=r"narrow.yaml:5:\d+: .*9 pieces \(6 \+ 3\), which need as many racks"):
-        load(file)
+    assert "survives the loss of any 1 rack or 3 machines" in str(load(file).warnings)
     assert load(file, ["pangu.placement=random"]).scenario.pangu.code.width == 9
-    with pytest.raises(ScenarioError, match="as many machines; the cluster has 8"):
-        load(file, ["pangu.placement=random", "cluster.machines_per_rack=1"])
+    with pytest.raises(ScenarioError, match=r"narrow.yaml:5:\d+: .*as many disks; the cluster has 8"):
+        load(file, ["pangu.placement=random", "cluster.machines_per_rack=1", "cluster.machine.disks=1"])

@@ -1,0 +1,141 @@
+"""Lint checks of the spread rule: whether the cluster and the placement policy can keep it, and what it survives."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import numpy as np
+
+from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.placement import PlacementPolicy, placement_from
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.rule import SpreadRule, domains
+from feitian_sim.pangu.placement.spread import rule_for, under_rule
+from feitian_sim.pangu.redundancy import Redundancy, Replication
+from feitian_sim.runtime.lint import KeyPath, Problem
+from feitian_sim.scenario.partial_scenario import PartialScenario
+
+_SPREAD: KeyPath = ("pangu", "spread")
+_READS = (("cluster",), _SPREAD, ("pangu", "replicas"), ("pangu", "redundancy"), ("pangu", "placement"))
+
+
+def rule_of(pangu: PanguConfig, cluster: ClusterConfig, scheme: Redundancy) -> SpreadRule | None:
+    """Return the spread rule that the scenario will have for ``scheme``; None if the policy keeps its own."""
+    return rule_for(_policy(pangu), pangu, _view(cluster), scheme)
+
+
+def rule_can_be_kept(draft: PartialScenario) -> Iterator[Problem]:
+    """Check that the cluster has a place for every piece under the spread rule, and that the policy can keep it."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    if pangu is None or not draft.is_valid(*_READS):
+        return
+    view, policy = _view(cluster), _policy(pangu)
+    machines = int((view.capacity_bytes > 0).sum())
+    if pangu.code is not None and pangu.code.width > (disks := int(view.disks.sum())):
+        message = f"{_named(pangu.code)} need as many disks; the cluster has {disks} (add some, or narrow the code)"
+        yield draft.problem(("pangu", "redundancy"), message)
+    elif pangu.replicas > machines:
+        path = ("pangu", "redundancy" if pangu.redundancy and pangu.code is None else "replicas")
+        having = " with disks" if machines < cluster.server_count else ""
+        yield draft.problem(path, f"{pangu.replicas} replicas need as many machines; the cluster has {machines}{having}")
+    elif pangu.spread is not None and pangu.spread.zone is not None and not cluster.zone_names:
+        message = "the cluster has no zones: add cluster.zones or a zone column to its machine list, or limit racks"
+        yield draft.problem((*_SPREAD, "zone"), message)
+    else:
+        for scheme in _schemes(pangu):
+            if (rule := rule_for(policy, pangu, view, scheme)) is None:
+                continue
+            if shortage := _shortage(rule, view, scheme):
+                yield draft.problem(_SPREAD, shortage)
+                return
+            try:
+                kept = under_rule(policy, rule)
+                if kept.pools(view) is not None:
+                    kept.prepare(view, scheme.width, Simulation(seed=1).stream("pangu.placement"))
+            except ScenarioError as error:
+                why = "" if pangu.spread else f"this cluster needs a spread rule for {_named(scheme)}, and "
+                yield draft.problem(("pangu", "placement"), f"{why}{error}")
+                return
+
+
+def rule_survives_a_domain(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if pieces must share a rack or machine, or if the loss of one domain that the rule limits can lose data."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    if pangu is None or not draft.is_valid(*_READS) or next(rule_can_be_kept(draft), None):
+        return
+    view, policy, scheme = _view(cluster), _policy(pangu), pangu.scheme
+    rule, spare = rule_for(policy, pangu, view, scheme), scheme.fewest_fatal - 1
+    if rule is None:
+        if policy.keeps_no_rule and len(cluster.zone_names) > 1 and spare:
+            message = f"this policy ignores zones, so the loss of one can lose data: {policy.keeps_no_rule}"
+            yield draft.problem(("pangu", "placement"), message)
+    elif pangu.spread is not None:
+        for level, limit in rule.limits.items():
+            if limit > spare and level in pangu.spread.model_fields_set:
+                remedy = f"write {level}: {spare}, or use more redundancy" if spare else "use more redundancy"
+                message = (
+                    f"the loss of one {_word(level)} can lose data: it may hold {limit} of {_named(scheme)}, "
+                    f"and only {spare} may be lost; {remedy}"
+                )
+                yield draft.problem((*_SPREAD, level), message)
+    elif rule.machine > 1 or (rule.rack or 1) > 1 or (rule.zone or 0) > spare > 0:
+        survives = [
+            f"{spare // limit} {_word(level)}{'s' * (spare // limit > 1)}"
+            for level, limit in rule.limits.items()
+            if limit <= spare
+        ]
+        fatal = [_word(level) for level, limit in rule.limits.items() if limit > spare]
+        message = (
+            f"the cluster is too small to keep {_named(scheme)} apart, so they get the most even spread, at most {rule}; "
+            f"data survives the loss of any {' or '.join([*survives, f'{spare} disk' + 's' * (spare != 1)])}"
+            f"{f', but not of a {fatal[-1]}' if fatal else ''}; state pangu.spread to choose the rule yourself"
+        )
+        yield draft.problem(("pangu", "redundancy" if pangu.redundancy else "replicas"), message)
+
+
+def _shortage(rule: SpreadRule, view: ClusterView, scheme: Redundancy) -> str:
+    """Return why the cluster cannot keep the rule, with the arithmetic; empty if it can."""
+    width, space = scheme.width, np.full(view.count, scheme.width)
+    room = rule.room(view, space, width)
+    if room == width:
+        return ""
+    why = f"the domains differ in size, and the limits together leave room for {room}"
+    for level, limit in rule.limits.items():
+        count = len(np.unique(domains(view, level)[view.capacity_bytes > 0]))
+        if count * limit < width:
+            why = f"{count} {_word(level)}{'s' * (count != 1)} x {limit} = {count * limit}"
+            break
+    loosest = SpreadRule(machine=width if scheme.is_code else 1)
+    possible = loosest.tightened(view, width, rule.limits)
+    return f"{rule} has no room for {_named(scheme)}: {why}; add hardware, or write spread: {possible}"
+
+
+def _schemes(pangu: PanguConfig) -> list[Redundancy]:
+    return [pangu.scheme] if pangu.code is None else [pangu.code, Replication(pangu.replicas)]
+
+
+def _named(scheme: Redundancy) -> str:
+    return f"the {scheme.width} pieces of {scheme.name}" if scheme.is_code else f"{scheme.width} replicas"
+
+
+def _word(level: str) -> str:
+    return level.replace("_", " ")
+
+
+def _policy(pangu: PanguConfig) -> PlacementPolicy:
+    """Return the built-in policy, or the base class for a user's, whose file is not loaded here."""
+    try:
+        return placement_from(pangu.placement)
+    except ValueError:
+        return PlacementPolicy()
+
+
+def _view(cluster: ClusterConfig) -> ClusterView:
+    by_rack = list(cluster.inventory.by_rack())
+    rack = np.repeat(np.arange(len(by_rack)), [len(kinds) for kinds in by_rack])
+    sizes = {id(kind): (kind.machine.disk_count > 0, kind.machine.disk_count) for kind in cluster.kinds}
+    has_disks, disks = zip(*(sizes[id(kind)] for kinds in by_rack for kind in kinds), strict=True)
+    power_domain, zone = np.array(cluster.rack_power_domains)[rack], np.array(cluster.rack_zones)[rack]
+    return ClusterView([""] * len(rack), rack, power_domain, has_disks, disks, zone)
