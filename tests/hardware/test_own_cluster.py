@@ -7,7 +7,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim import api
+from feitian_sim.api import functions as api
+from feitian_sim.api.results import Results
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates
@@ -35,7 +36,7 @@ def loaded(folder: Path, rest: str = "", rows: str = LIST, cluster: str = "") ->
     return load_text(text_of(folder, rest, rows, cluster), folder)
 
 
-def run(folder: Path, text: str) -> api.Results:
+def run(folder: Path, text: str) -> Results:
     (folder / "own.yaml").write_text(text)
     return api.run(folder / "own.yaml", output=folder / "results")
 
@@ -137,16 +138,20 @@ def test_each_byte_between_zones_counts_once_and_their_link_is_the_bottleneck(tm
     rest += "faults: [{kind: machine-loss, at: 5s, target: {machine: h1}}]"
     rows = "name,zone,rack,fill\nh1,x,A,1%\nh2,x,B,0%\nh3,y,C,1%\nh4,z,D,1%\n"
     cluster = "zones: {bandwidth: 40Mbit/s, transfer_gb_usd: 2}"
-    metrics = run(tmp_path, text_of(tmp_path, rest, rows, cluster).replace("10s", "60s", 1)).metrics
+    results = run(tmp_path, text_of(tmp_path, rest, rows, cluster).replace("10s", "60s", 1))
+    metrics = results.metrics
     # Both chunks are copied into zone x; the rest is messages.
     assert metrics["hardware.cross_zone_bytes"] == pytest.approx(128 * 2**20, rel=0.03)
     assert metrics["hardware.cross_zone_bytes"] > 128 * 2**20
     assert metrics["hardware.cross_zone_usd"] == pytest.approx(2 * metrics["hardware.cross_zone_bytes"] / 1e9)
     assert metrics["hardware.busiest_zone_link_ratio"] == pytest.approx(128 * 2**20 / 5e6 / 60, rel=0.03)
-    assert "cluster.zones.bandwidth" in next((tmp_path / "results").glob("*/report.html")).read_text()
+    assert "cluster.zones.bandwidth" in results.answer
 
 
-@pytest.mark.parametrize("pangu", ["{}", "{placement: random}", "{model: batched}", "{redundancy: rs-2-1}"])
+@pytest.mark.parametrize(
+    "pangu",
+    ["{}", "{placement: random}", pytest.param("{model: batched}", marks=pytest.mark.slow), "{redundancy: rs-2-1}"],
+)
 def test_each_machine_starts_at_its_fill(tmp_path, pangu):
     text = text_of(tmp_path, f"pangu: {pangu}")
     assert not [warning for warning in load_text(text, tmp_path).warnings if "fill" in warning.message]

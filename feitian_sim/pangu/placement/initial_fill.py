@@ -19,8 +19,8 @@ from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Serv
 #: The policies that choose servers for each chunk separately. The others keep chunks in groups of servers, or may do so
 #: (a user's own), and moving single replicas would change their risk of loss.
 FOLLOW_FILL = ("pangu", "random", "rack-spread", "two-choices", "available-space", "hdfs")
-#: The search ends after this many rounds, or after this many in a row without a move.
-_ROUNDS, _IDLE_ROUNDS = 400, 12
+#: The search ends after this many rounds, or after this many in a row with hardly a move.
+_ROUNDS, _IDLE_ROUNDS = 400, 20
 _FEWEST_TRIES = 4096
 
 
@@ -44,25 +44,32 @@ def match_fill(policy: PlacementPolicy, view: ClusterView, rows: Servers, sizes:
     room = np.maximum(view.capacity_bytes - 2 * view.disks * sizes.max(), 0)
     surplus = used - np.minimum(shares / shares.sum() * used.sum(), room)
     idle = 0
-    for _ in range(_ROUNDS):
-        below = np.flatnonzero(surplus < -mean_bytes / 2)
-        if not len(below) or idle == _IDLE_ROUNDS:
+    for number in range(_ROUNDS):
+        if np.ptp(surplus) <= mean_bytes or idle == _IDLE_ROUNDS:
             return
-        tries = min(len(rows), max(_FEWEST_TRIES, int(-4 * surplus[below].sum() / mean_bytes)))
-        row = np.unique(_below(stream, tries, len(rows)))
+        # Replicas move from above a level to below it. Levels other than 0 let a surplus pass through a third server,
+        # and share it evenly where it cannot be removed.
+        excess = surplus - (surplus.min() + stream.uniform() * np.ptp(surplus) if number % 2 else 0.0)
+        below = np.flatnonzero((excess < -mean_bytes / 2) & (shares > 0))
+        idle += 1
+        if not len(below):
+            continue
+        needed = min(-excess[below].sum(), excess[excess > 0].sum()) / mean_bytes
+        row = np.unique(_below(stream, min(4 * len(rows), max(_FEWEST_TRIES, int(4 * needed))), len(rows)))
         place, target = _below(stream, len(row), width), below[_below(stream, len(row), len(below))]
         source, size, moved = rows[row, place], sizes[row], rows[row].astype(np.int64)
         has_disk = (moved == target[:, None]).sum(axis=1) < view.disks[target]
         moved[np.arange(len(row)), place] = target
-        kept = np.flatnonzero(has_disk & (surplus[source] > 0))
+        kept = np.flatnonzero(has_disk & (excess[source] > 0))
         kept = kept[obeying(policy, view, moved[kept])] if len(kept) else kept
         # Random order, so that the first files do not get all the moves.
         kept = kept[stream.permutation(len(kept))]
-        kept = kept[_within(source[kept], size[kept], surplus + size.max() / 2)]
-        kept = kept[_within(target[kept], size[kept], -surplus)]
+        kept = kept[_within(source[kept], size[kept], excess)]
+        kept = kept[_within(target[kept], size[kept], -excess)]
         rows[row[kept], place[kept]] = target[kept]
         surplus += np.bincount(target[kept], size[kept], view.count) - np.bincount(source[kept], size[kept], view.count)
-        idle = 0 if len(kept) else idle + 1
+        if len(kept) > len(row) // _FEWEST_TRIES:
+            idle = 0
 
 
 def _below(stream: Stream, count: int, limit: int) -> Ints:
