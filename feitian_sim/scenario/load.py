@@ -223,7 +223,8 @@ def _checked(
     if draft is not None:
         draft = replace(draft, base_dir=base_dir, data_dirs=folders)
         draft, listed = _with_listed_machines(draft, base_dir, folders)
-        found += listed
+        draft, sized = _with_dataset_size(draft)
+        found += listed + sized
     # A value that could not be read as YAML has its problem already.
     unread = {problem.position for problem in problems}
     problems = problems + [problem for problem in found if problem.position not in unread]
@@ -280,7 +281,7 @@ def _with_listed_machines(
         return replace(draft, unsound=draft.unsound | {key[:1]}), [draft.problem(key, str(error))]
     if problem := problem_of_zones(draft.scenario.cluster):
         return replace(draft, unsound=draft.unsound | {("cluster",)}), [draft.problem(("cluster", "zones"), problem)]
-    return _with_dataset_size(draft)
+    return draft, []
 
 
 def _with_dataset_size(draft: PartialScenario) -> tuple[PartialScenario, list[Problem]]:
@@ -295,8 +296,9 @@ def _with_dataset_size(draft: PartialScenario) -> tuple[PartialScenario, list[Pr
         return replace(draft, scenario=draft.scenario.model_copy(update={"pangu": pangu})), []
     if pangu.dataset is None:
         return draft, []
-    key = ("pangu", "dataset")
-    problem = draft.problem(
-        key, "the key bytes is missing: write it, or give a fill in cluster.machine_list", at_key=True
-    )
-    return replace(draft, unsound=draft.unsound | {key}), [problem]
+    key, cluster = ("pangu", "dataset"), draft.source.data.get("cluster")
+    # A list that could not be read may have a fill.
+    is_unknown = not draft.is_valid(("cluster",)) and isinstance(cluster, dict) and "machine_list" in cluster
+    message = "'bytes' is missing in pangu.dataset: write it, or add the column fill to cluster.machine_list"
+    problems = [] if is_unknown else [draft.problem(key, message, at_key=True)]
+    return replace(draft, unsound=draft.unsound | {key}), problems

@@ -174,7 +174,7 @@ def test_a_fill_that_is_not_kept_gets_a_warning(tmp_path, rest, rows, words):
 
 
 def test_a_dataset_needs_a_size_or_a_fill(tmp_path):
-    with pytest.raises(ScenarioError, match="bytes is missing"):
+    with pytest.raises(ScenarioError, match="'bytes' is missing"):
         loaded(tmp_path, "pangu: {dataset: {file_size: 1GB}}", "rack\nA\nB\nC\n")
 
 
