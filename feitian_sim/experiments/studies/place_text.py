@@ -16,7 +16,7 @@ from feitian_sim.pangu.survey.survey import Survey
 T = TypeVar("T")
 _WIDTH = 100
 _QUORUMS = {"nuwa.server": "Nuwa", "pangu.master": "masters"}
-LEVEL_COLUMNS = ("level", "domains", "can lose", "and serve (limited by)", "rebuild one", "P(loss), one", "two")
+LEVEL_COLUMNS = ("level", "domains", "can lose", "and serve (limit)", "rebuild one", "P(loss), one", "two")
 
 
 def answer_lines(found: Sequence[Placed]) -> list[str]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 import numpy as np
+import numpy.typing as npt
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -82,7 +83,7 @@ def levels_of(
     view = layout.view
     present = np.flatnonzero(np.isin(disks.server, layout.servers))
     server = disks.server[present]
-    of_servers = {
+    of_servers: dict[str, npt.NDArray[np.integer]] = {
         "zone": view.zone,
         "power_domain": view.power_domain,
         "rack": view.rack,
