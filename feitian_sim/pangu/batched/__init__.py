@@ -10,13 +10,13 @@ or dead, which disks have failed, which pieces are damaged. :mod:`.scheduler` qu
 in batches, for which :mod:`.targets` chooses servers in one step. :mod:`.loops` starts and ends each copy in compiled
 code, between simulation events. :mod:`.moves` drains servers and runs the rebalancer.
 
-A test compares it with the explicit model at 100 machines: counts are equal, and repair times differ by less than 3 %.
+A test compares it with the explicit model at 100 machines: counts are equal, and repair times differ by less than 4 %.
 The models differ as follows:
 
 - A master is always available. Faults of masters and of Nuwa have no effect.
 - A copy from or to a server that stops responding ends at once and is queued again, without a timeout.
 - A copy keeps its initial share of links and disks, and no link exceeds its capacity. If bandwidth rather than copy slots
-  limits repair, times differ by up to 5 %, or by 12 % if equal-sized chunks all share one saturated link. The core of a
+  limits repair, times differ by up to 8 %, or by 12 % if equal-sized chunks all share one saturated link. The core of a
   fat tree is never a bottleneck.
 - A repair finds all damage in its group, even in pieces that it does not read.
 - A piece on a dead server is dropped when its replacement is complete, not when the server returns.
