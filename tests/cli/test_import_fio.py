@@ -30,10 +30,11 @@ OLD = """fio: this platform does not support process shared mutexes
 def job(rw: str, size: int, depth: int, service_s: float, **options: str) -> dict[str, Any]:
     """The result of a job on a disk that completes a request every ``service_s``. Mixed jobs write 30 %."""
     shares = {"read": 0.7, "write": 0.3} if rw.endswith("rw") else {rw.removeprefix("rand"): 1.0}
+    latency = {"mean": depth * service_s * 1e9}
     results = {
-        side: {"iops": share / service_s, "bw": share / service_s * size / 1024, "lat_ns": {"mean": depth * service_s * 1e9}}
+        side: {"iops": share / service_s, "bw": share / service_s * size / 1024, "lat_ns": latency}
         for side, share in shares.items()
-    }  # fmt: skip
+    }
     return {"job options": {"rw": rw, "bs": str(size), "iodepth": str(depth), "direct": "1", **options}, **results}
 
 

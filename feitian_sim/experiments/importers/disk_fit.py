@@ -43,7 +43,9 @@ def fit(preset: DiskConfig, runs: Sequence[Measurement]) -> tuple[DiskConfig, li
             if any(run.sizes[side] >= (LARGE_BYTES if run.is_random else 1) for run in stage):
                 names.append(name)
         # Reads that fixed the positioning time at their depth would no longer fit if writes changed the gain.
-        is_deep = stage and stage[0].rates[1] and any(run.is_random and run.depth > 1 and not run.rates[1] for run in runs)
+        is_deep = (
+            stage and stage[0].rates[1] and any(run.is_random and run.depth > 1 and not run.rates[1] for run in runs)
+        )
         names = [name for name in names if name not in fitted and not (is_deep and name == "queue_gain")]
         if names and (names := _determined(disk, names, stage)):
             disk = _solve(disk, names, stage)

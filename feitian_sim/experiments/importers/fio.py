@@ -118,7 +118,9 @@ def _describe(imported: Imported, disk: DiskConfig, fitted: Sequence[str], prese
 def _compare(disk: DiskConfig, runs: Sequence[Measurement], used: Sequence[Measurement]) -> tuple[list[str], list[str]]:
     """Simulate each run, and return the verdict with its table, and the warnings."""
     width = max(len(run.label) for run in runs)
-    lines = [f"  {'':{width}}  {'IOPS measured':>13}  simulated  {'error':>8}  latency measured   simulated  {'error':>8}"]
+    lines = [
+        f"  {'':{width}}  {'IOPS measured':>13}  simulated  {'error':>8}  latency measured   simulated  {'error':>8}"
+    ]
     warnings, close = [], 0
     for run in runs:
         iops, latency_s = simulate(disk, run)
@@ -126,7 +128,8 @@ def _compare(disk: DiskConfig, runs: Sequence[Measurement], used: Sequence[Measu
         lines.append(
             f"  {run.label:{width}}  {run.iops:13,.1f}  {iops:9,.1f}  {100 * errors[0]:+6.1f} %  "
             f"{run.latency_s * 1e3:13.4g} ms  {latency_s * 1e3:7.4g} ms  {100 * errors[1]:+6.1f} %"
-            + "  not fitted" * (run not in used)
+            + "  not fitted"
+            * (run not in used)
         )
         is_close = max(map(abs, errors)) <= _TOLERANCE
         close += is_close
@@ -148,7 +151,9 @@ def _scenario(disk: dict[str, Any]) -> dict[str, Any]:
         "duration": "5m",
         "cluster": {"racks": 4, "machines_per_rack": 3, "machine": {"disks": 4, "nic": "10Gbit/s", "disk": disk}},
         "pangu": {"heartbeat": {"timeout": "1m"}, "dataset": {"bytes": "20GB"}},
-        "load": [{"kind": "read", "name": "readers", "read_size": "4KiB", "arrival": {"kind": "poisson", "rate": "10/s"}}],
+        "load": [
+            {"kind": "read", "name": "readers", "read_size": "4KiB", "arrival": {"kind": "poisson", "rate": "10/s"}}
+        ],
         "faults": [{"kind": "machine-loss", "at": "1m", "target": {"role": "pangu.chunkserver", "mode": "one"}}],
         "expect": ["pangu.chunks_lost == 0"],
     }
