@@ -102,7 +102,7 @@ def tree(used_tib: Callable[[int], float] = lambda _: 1) -> Any:
 def datanode(address: str, rack: str = "", status: str = "Normal", name: str = "", capacity: int = 8 * 10**12) -> str:
     return (
         f"Name: {address}:9866 (lookup)\nHostname: {name or address}\n{f'Rack: {rack}' if rack else ''}\n"
-        f"Decommission Status : {status}\nConfigured Capacity: {capacity} (7.28 TB)\nDFS Used: {capacity // 4} (1.82 TB)\n"
+        f"Decommission Status : {status}\nConfigured Capacity: {capacity} (7 TB)\nDFS Used: {capacity // 4} (2 TB)\n"
         "Non DFS Used: 1000000000000 (931 GB)\nDFS Used%: 25.00%\nLast contact: Mon Apr 09 14:57:19 UTC 2018\n\n"
     )
 

@@ -70,8 +70,8 @@ def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
     if not live:
         raise ScenarioError(f"{paths[0]}: Live datanodes: none has the Decommission Status Normal and a capacity")
     for state, group in states.items():
-        capacity = size(sum(node.bytes("Configured Capacity") for node in group))
-        result.ignored.append(f"Datanodes in the state '{state}', with {capacity}: {some(node.name for node in group)}.")
+        total = size(sum(node.bytes("Configured Capacity") for node in group))
+        result.ignored.append(f"Datanodes in the state '{state}', with {total}: {some(node.name for node in group)}.")
     if other := sum(node.bytes("Non DFS Used") for node in live if node["Non DFS Used"]):
         result.ignored.append(f"Non DFS Used, {size(other)}: that space counts as free.")
     result.ignored.append("Erasure coding policies, storage types, upgrade domains, caches and block counts.")

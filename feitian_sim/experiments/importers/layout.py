@@ -171,7 +171,8 @@ def storage_scenario(
         "pangu.model": "Data, failures and repairs without messages. Client load needs `explicit` and less data.",
         "pangu.spread": "The most replicas of a chunk, or pieces of a stripe, in one failure domain of each level.",
         "pangu.dataset": "Without `bytes`, the dataset fills the machines as the column fill says, redundancy included.",
-        "faults": "`feitian run` shows the repair after the first; `feitian durability` needs faults with a rate.",
+        "faults": "`feitian run` shows the repair after the first. With it, `feitian durability` gives only a bound: for "
+        "an estimate, replace its `at` with `rate: 1%/year`, and give it the target of the second.",
     }
     return result
 
