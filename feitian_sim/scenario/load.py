@@ -287,18 +287,16 @@ def _with_listed_machines(
 def _with_dataset_size(draft: PartialScenario) -> tuple[PartialScenario, list[Problem]]:
     """Derive ``pangu.dataset.bytes`` from the fill of the listed machines, where it is left out."""
     pangu, used = draft.scenario.pangu, draft.scenario.cluster.initial_used_bytes
-    if pangu is None or (pangu.dataset is not None and pangu.dataset.bytes):
+    if pangu is None or (pangu.dataset.bytes if pangu.dataset is not None else not any(used or ())):
         return draft, []
     size_bytes = sum(used or ()) * pangu.scheme.data_count // pangu.scheme.width
-    if size_bytes:
-        dataset = (pangu.dataset or DatasetConfig()).model_copy(update={"bytes": size_bytes})
-        pangu = pangu.model_copy(update={"dataset": dataset})
-        return replace(draft, scenario=draft.scenario.model_copy(update={"pangu": pangu})), []
-    if pangu.dataset is None:
-        return draft, []
+    dataset = (pangu.dataset or DatasetConfig()).model_copy(update={"bytes": size_bytes}) if size_bytes else None
+    scenario = draft.scenario.model_copy(update={"pangu": pangu.model_copy(update={"dataset": dataset})})
+    if dataset is not None:
+        return replace(draft, scenario=scenario), []
     key, cluster = ("pangu", "dataset"), draft.source.data.get("cluster")
-    # A list that could not be read may have a fill.
-    is_unknown = not draft.is_valid(("cluster",)) and isinstance(cluster, dict) and "machine_list" in cluster
+    # A wrong size has its problem already, and a list that could not be read may have a fill.
+    is_unread = not draft.is_valid(("cluster",)) and isinstance(cluster, dict) and "machine_list" in cluster
     message = "'bytes' is missing in pangu.dataset: write it, or add the column fill to cluster.machine_list"
-    problems = [] if is_unknown else [draft.problem(key, message, at_key=True)]
-    return replace(draft, unsound=draft.unsound | {key}), problems
+    problems = [] if is_unread or not draft.is_valid((*key, "bytes")) else [draft.problem(key, message, at_key=True)]
+    return replace(draft, scenario=scenario, unsound=draft.unsound | {key}), problems
