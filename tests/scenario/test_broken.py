@@ -101,7 +101,7 @@ CASES = [
     ("racks: 4", "racks: ▸4000000000", "4000000000 of them is more than the 200000 that can be simulated"),
     ("warmup: 1m", "sample_every: ▸1us", "is more than the 1000000 that can be simulated"),
     ("replicas: 3\n", "replicas: 5\n  spread: ▸{rack: 1}\n", "no room for 5 replicas: 4 racks x 1 = 4"),
-    ("  racks: 4", "  machines: [{name: a, racks: 2, machine: {disks: 0}}, {name: b}]\n  racks: 4", "has 2 with disks"),
+    ("_rack: 5", "_rack: 2\n  machines: [{name: a, racks: 3, machine: {disks: 0}}, {name: b}]", "has 2 with disks"),
     ("bytes: 1TB", "bytes: ▸100TB", "100TB in 3 replicas need 300TB, the disks hold "),
     ("pangu.chunks_lost == 0", "▸pangu.chunk_lost == 0", "did you mean 'pangu.chunks_lost'?"),
     ("pangu.chunks_lost == 0", "▸pangu.chunks_lost = 0", "is not an expectation"),

@@ -152,6 +152,12 @@ def _fill(
                 while not holding[level, count]:
                     count += 1
                 bound += 2 * price[level, count]
+            if pairs and place == 2 and rack[rows[row, 0]] != rack[rows[row, 1]]:
+                # If the rule prefers all other racks to that of the second replica, every best server has the bit.
+                near = 0
+                for level in range(depth - 1):
+                    near += 2 * price[level, held[domain[rows[row, 1], level], level]]
+                bound += near > bound
             best, found = -1, 0
             for _choice in range(choices):
                 other = -1

@@ -133,9 +133,9 @@ def _policy(pangu: PanguConfig) -> PlacementPolicy:
 
 
 def _view(cluster: ClusterConfig) -> ClusterView:
+    """Return the servers' domains and disks. A capacity is 1 or 0, since only having disks matters here."""
     by_rack = list(cluster.inventory.by_rack())
     rack = np.repeat(np.arange(len(by_rack)), [len(kinds) for kinds in by_rack])
-    sizes = {id(kind): (kind.machine.disk_count > 0, kind.machine.disk_count) for kind in cluster.kinds}
-    has_disks, disks = zip(*(sizes[id(kind)] for kinds in by_rack for kind in kinds), strict=True)
+    disks = np.array([kind.machine.disk_count for kinds in by_rack for kind in kinds])
     power_domain, zone = np.array(cluster.rack_power_domains)[rack], np.array(cluster.rack_zones)[rack]
-    return ClusterView([""] * len(rack), rack, power_domain, has_disks, disks, zone)
+    return ClusterView([""] * len(rack), rack, power_domain, disks > 0, disks, zone)
