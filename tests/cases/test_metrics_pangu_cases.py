@@ -40,12 +40,12 @@ def cell(
 @pytest.mark.slow
 @MODELS
 def test_time_at_risk_includes_detection(model: str):
-    """900 s until detection, less up to a heartbeat of 3 s, and 7 rounds of 3.2 s of repair; with 30 s, 870 s less."""
+    """900 s until detection, less up to a heartbeat of 3 s, and about 45 s of repair; with 30 s, 870 s less."""
     slow, fast = (
         case("time-at-risk-leaves-out-detection", f"pangu.model={model}", f"pangu.heartbeat.timeout={timeout}")
         for timeout in ("15m", "30s")
     )
-    assert slow[AT_RISK] == pytest.approx(923, abs=10)
+    assert slow[AT_RISK] == pytest.approx(945, abs=10)
     assert 897 <= slow[AT_RISK] - slow["pangu.restore_after_detection_s"] <= 900
     assert slow[AT_RISK] - fast[AT_RISK] == pytest.approx(870, abs=5)
 

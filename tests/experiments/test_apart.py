@@ -26,6 +26,7 @@ cluster:
   machines_per_rack: 4
   machine: {disks: 4, nic: 10Gbit/s}
 pangu:
+  repair: {per_server: 2, per_cluster_share: 40%}
   replicas: 3
   placement: rack-spread
   heartbeat: {timeout: 1m}

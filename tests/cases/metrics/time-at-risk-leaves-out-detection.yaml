@@ -1,5 +1,5 @@
 # How long is data at risk after a rack is lost, with the default heartbeat timeout of 15 minutes?
-# Right: about 923 s, which is 900 s until detection and 23 s of repair. The expectation fails.
+# Right: about 945 s, which is 900 s until detection and 45 s of repair. The expectation fails.
 name: time-at-risk
 question: A rack loses power. How long are chunks at risk?
 duration: 25m
@@ -8,6 +8,7 @@ cluster:
   machines_per_rack: 4
   machine: {disks: 4, disk: hdd-2tb, nic: 10Gbit/s}
 pangu:
+  repair: {per_server: 2, per_cluster_share: 40%}
   dataset: {bytes: 10GB, file_size: 256MiB}
 faults:
   - {kind: rack-power-loss, at: 1m, target: {rack: r3}}

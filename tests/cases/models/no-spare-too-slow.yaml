@@ -12,6 +12,7 @@ pangu:
   redundancy: rs-10-2
   placement: rack-spread
   chunk_size: 16GiB
+  repair: {per_server: 2, per_cluster_share: 40%}
   dataset: {bytes: 1150TB, file_size: 160GiB}
 faults:
   - {kind: machine-loss, name: hosts, rate: 5%/year, replace_after: 30d, target: {role: pangu.chunkserver, mode: all}}
