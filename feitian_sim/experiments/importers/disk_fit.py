@@ -61,7 +61,7 @@ def _errors(disk: DiskConfig, runs: Sequence[Measurement]) -> Floats:
         if run.is_random:
             busy += run.iops * disk.positioning_ns(run.depth) / SECOND
         errors += [busy, busy * run.depth / (run.iops * run.latency_s)]
-    return np.log(np.array(errors))
+    return np.asarray(np.log(errors), dtype=np.float64)
 
 
 def _with(disk: DiskConfig, names: Sequence[str], logarithms: Floats) -> DiskConfig:
@@ -84,16 +84,15 @@ def _solve(disk: DiskConfig, names: Sequence[str], runs: Sequence[Measurement]) 
     prior, pull = np.clip(np.log([getattr(disk, name) for name in names]), low, high), 0.003
     # A gain above every measured depth has no slope, so a second search starts below them.
     starts = prior, np.where([name == "queue_gain" for name in names], 0.1, prior)
+
+    def errors(x: Floats) -> Floats:
+        return np.concatenate([_errors(_with(disk, names, x), runs), pull * (x - prior)])
+
+    def slopes(x: Floats) -> Floats:
+        return np.concatenate([_slopes(_with(disk, names, x), names, runs), pull * np.eye(len(x))])
+
     solutions = [
-        least_squares(
-            lambda x: np.r_[_errors(_with(disk, names, x), runs), pull * (x - prior)],
-            start,
-            lambda x: np.r_[_slopes(_with(disk, names, x), names, runs), pull * np.eye(len(x))],
-            bounds=(low, high),
-            loss="soft_l1",
-            f_scale=0.1,
-        )
-        for start in starts
+        least_squares(errors, start, slopes, bounds=(low, high), loss="soft_l1", f_scale=0.1) for start in starts
     ]
     return _with(disk, names, min(solutions, key=lambda solution: solution.cost).x)
 
