@@ -35,12 +35,12 @@ _DESTROYING = ("disk-fail", "disk-wiped", "machine-loss")
 _DAMAGING = {"disk-sector-error": 1, "disk-bitrot": 1, "disk-lost-write": 1, "disk-misdirect": 2}
 _STOPPING = (
     "machine-crash", "rack-power-loss", "rack-pdu", "switch-loss", "link-loss", "disk-hang", "process-kill",
-    "process-pause",
+    "process-pause", "zone-loss",
 )  # fmt: skip
 #: Faults that may delay repairs: those that the simulation of years follows, and those that it does not.
 _DELAYING = (
     "process-restart-storm", "cluster-brownout", "operator-rolling-restart", "network-bandwidth", "network-partition",
-    "network-flap", "disk-slow",
+    "network-flap", "disk-slow", "zone-partition",
 )  # fmt: skip
 _IGNORED = ("disk-full", "disk-readonly", "disk-io-error", "network-clog", "network-swizzle", "process-crash-at")
 #: The other faults of these families affect CPUs, clocks, single messages or writes in progress: no stored data.
@@ -183,7 +183,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     """Return the failure sources of one fault, or a string that explains why it cannot be modelled."""
     names = candidates(fault.target, fault.unit, where)
     unit = _unit(fault, names)
-    if unit is None:
+    if unit is None or (unit == "rack" and any(rack_of(unit_name) not in where.racks for unit_name in names)):
         return "it affects the network above the racks"
     is_timed = fault.trigger in ("at", "every")
     times_s = _times_s(fault, horizon_ns) if is_timed else ()
@@ -191,8 +191,8 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     if injections is None:
         return "its targets fail at the same age"
     # The targets that a mode draws. One without data counts too: it may be drawn in place of one with data.
-    by_domain = getattr(fault, "by", "") == "power-domain"
-    drawn_as = [where.power_domain_of[unit_name] if by_domain else unit_name for unit_name in names]
+    domain_of = {"power-domain": where.power_domain_of, "zone": where.zone_of}.get(getattr(fault, "by", ""), {})
+    drawn_as = [domain_of.get(unit_name, unit_name) for unit_name in names]
     targets = tuple(dict.fromkeys(drawn_as))
     chosen = select(fault.target, targets, stream)
     is_burst = is_timed or fault.together

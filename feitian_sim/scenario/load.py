@@ -10,10 +10,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.hardware.machine_list import install_listed
+from feitian_sim.hardware.machine_list import install_listed, problem_of_zones
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
+from feitian_sim.pangu.config import DatasetConfig
 from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
@@ -222,7 +223,8 @@ def _checked(
     if draft is not None:
         draft = replace(draft, base_dir=base_dir, data_dirs=folders)
         draft, listed = _with_listed_machines(draft, base_dir, folders)
-        found += listed
+        draft, sized = _with_dataset_size(draft)
+        found += listed + sized
     # A value that could not be read as YAML has its problem already.
     unread = {problem.position for problem in problems}
     problems = problems + [problem for problem in found if problem.position not in unread]
@@ -277,4 +279,24 @@ def _with_listed_machines(
     except ScenarioError as error:
         key = ("cluster", "machine_list")
         return replace(draft, unsound=draft.unsound | {key[:1]}), [draft.problem(key, str(error))]
+    if problem := problem_of_zones(draft.scenario.cluster):
+        return replace(draft, unsound=draft.unsound | {("cluster",)}), [draft.problem(("cluster", "zones"), problem)]
     return draft, []
+
+
+def _with_dataset_size(draft: PartialScenario) -> tuple[PartialScenario, list[Problem]]:
+    """Derive ``pangu.dataset.bytes`` from the fill of the listed machines, where it is left out."""
+    pangu, used = draft.scenario.pangu, draft.scenario.cluster.initial_used_bytes
+    if pangu is None or (pangu.dataset.bytes if pangu.dataset is not None else not any(used or ())):
+        return draft, []
+    size_bytes = sum(used or ()) * pangu.scheme.data_count // pangu.scheme.width
+    dataset = (pangu.dataset or DatasetConfig()).model_copy(update={"bytes": size_bytes}) if size_bytes else None
+    scenario = draft.scenario.model_copy(update={"pangu": pangu.model_copy(update={"dataset": dataset})})
+    if dataset is not None:
+        return replace(draft, scenario=scenario), []
+    key, cluster = ("pangu", "dataset"), draft.source.data.get("cluster")
+    # A wrong size has its problem already, and a list that could not be read may have a fill.
+    is_unread = not draft.is_valid(("cluster",)) and isinstance(cluster, dict) and "machine_list" in cluster
+    message = "'bytes' is missing in pangu.dataset: write it, or add the column fill to cluster.machine_list"
+    problems = [] if is_unread or not draft.is_valid((*key, "bytes")) else [draft.problem(key, message, at_key=True)]
+    return replace(draft, scenario=scenario, unsound=draft.unsound | {key}), problems

@@ -29,6 +29,8 @@ from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.batched.layout import Layout, laid_out
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
 from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out
 from feitian_sim.scenario.load import Loaded
@@ -75,6 +77,10 @@ class Outcome:
     lost_groups: tuple[int, ...] = ()
     #: The time for which each limit of repair was binding (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
     limit_durations_s: tuple[float, ...] = ()
+    #: Bytes that repairs, and moves of misplaced pieces, sent between zones.
+    cross_zone_bytes: int = 0
+    #: Groups that break the spread rule at the end.
+    misplaced: int = 0
 
     @property
     def lost_chunks(self) -> int:
@@ -111,7 +117,9 @@ class BatchedRuns:
             self.datacenter = DataCenter(sim, scenario.cluster)
             self._planned = operations.prepare(sim, self.datacenter, scenario.operations, self._roles)
             self._rebalancer: Rebalancer = self._own("pangu.rebalance") or rebalancer_from(config.rebalance)
-            policy = self._rebalancer.placement(self._own("pangu.placement") or placement_from(config.placement))
+            chosen = self._own("pangu.placement") or placement_from(config.placement)
+            servers = ClusterView.of(self.datacenter.machines)
+            policy = self._rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
             self.layout: Layout = laid_out(sim, self.datacenter, policy, config)
 
     def _own(self, key: str) -> Any:
@@ -123,6 +131,7 @@ class BatchedRuns:
         # The hardware does not see the copies, so its samples of traffic and energy would be wrong.
         sim.probes.clear()
         sim.final_probes.clear()
+        sim.final_probes.append(self.datacenter.emit_zones)
         cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
         Observer(sim, cell, self.layout.chunks)
         self._start(self.datacenter, cell, scenario.faults, scenario.duration)
@@ -190,7 +199,7 @@ class BatchedRuns:
     def table_on(self, disks: Column) -> GroupTable:
         """Return a placement table that puts each replica or fragment on the disk given by ``disks[group, i]``."""
         first, count = self.layout.table, len(self.layout.server_of)
-        table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths)
+        table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths, first.shares_servers)
         # Each disk is treated as a separate server.
         own, room_bytes = np.arange(count + 1, dtype=np.int32), np.full(count, np.iinfo(np.int64).max)
         ends, dealt = np.ones(count), np.zeros(count, dtype=np.int64)
@@ -255,6 +264,8 @@ def _outcome(
         unavailable_s=sum(span_ns for span_ns, groups in spans if groups) / SECOND,
         unavailable_group_s=sum(span_ns * groups for span_ns, groups in spans) / SECOND,
         repairs=repairs,
+        cross_zone_bytes=total(arrays.CROSS_ZONE_BYTES) + cell.scheduler.total(arrays.RESPREAD, arrays.CROSS_ZONE_BYTES),
+        misplaced=cell.respreading.misplaced if cell.respreading else 0,
         limit_durations_s=cell.scheduler.limit_durations_s(),
         disks=cell.table.arrays.disks if keep_table else None,
     )
