@@ -80,8 +80,8 @@ def read_trace(
     listed = cluster.own_names
     full_names = {name.partition("/")[2]: name for name in sorted(listed)}
     read = [_with_rack(row, full_names) if isinstance(row, Row) else row for row in read]
-    names = [_own_name(row) for row in read if isinstance(row, Row)]
-    is_own = any("/".join(name.split("/")[:2]) in listed for name in names) or all(map(_OWN_NAME.fullmatch, names))
+    given = [_own_name(row) for row in read if isinstance(row, Row)]
+    is_own = any("/".join(name.split("/")[:2]) in listed for name in given) or all(map(_OWN_NAME.fullmatch, given))
     fit = config.fit or ("names" if is_own else "fold")
     unknown_rows = _unknown(read, unit, cluster) if fit == "names" else {}
     read = [unknown_rows.get(row.line, row) for row in read]

@@ -68,7 +68,7 @@ def cross_zone_usd(tables: Tables) -> Measured:
 def _scaled(value: Measured, factor: float) -> Measured:
     if isinstance(value, AtLeast):
         return AtLeast(value * factor, value.maximum * factor if factor else 0.0)
-    return None if value is None else value * factor
+    return value * factor if isinstance(value, float | int) else None
 
 
 def energy_kwh(tables: Tables) -> float | None:
