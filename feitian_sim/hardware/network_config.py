@@ -40,7 +40,9 @@ class NetLatency(StrictModel):
 class ZonePair(StrictModel):
     """The latency between two particular zones, such as a distant site and a near one."""
 
-    between: tuple[str, str] = Field(description="The two zones (names); no default. Source: set by the experiment.")
+    between: tuple[str, ...] = Field(
+        min_length=2, max_length=2, description="The two zones (names); no default. Source: set by the experiment."
+    )
     latency: Duration = Field(
         description="Replaces cluster.zones.latency for them, one way, in time units; no default. Source: half of the "
         "round trip that ping measures."

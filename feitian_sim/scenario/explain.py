@@ -214,7 +214,8 @@ def _explanation(key: str, found: list[Branch], field: FieldInfo | None) -> Expl
 
 def _default(field: FieldInfo) -> str:
     value: Any = field.get_default(call_default_factory=True, validated_data={})
-    if value is PydanticUndefined:
+    # A default that is not validated is a placeholder for a value that comes from a data file.
+    if value is PydanticUndefined or field.validate_default is False:
         return ""
     if value is None:
         return "none"
