@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import groupby
 from typing import Annotated, Any, Self
 
-from pydantic import Field, PrivateAttr, ValidationInfo, field_validator, model_validator
+from pydantic import Field, PrivateAttr, ValidationInfo, ValidatorFunctionWrapHandler, field_validator, model_validator
 from pydantic_core import PydanticKnownError
 
 from feitian_sim.hardware.disk_models import DISKS, DiskConfig, DiskGroup, known_disk
@@ -334,12 +334,12 @@ class ClusterConfig(StrictModel):
             return {"racks": _MISSING, "machines_per_rack": _MISSING, **keys}
         return keys
 
-    @field_validator("racks", "machines_per_rack", mode="before")
+    @field_validator("racks", "machines_per_rack", mode="wrap")
     @classmethod
-    def _is_given(cls, value: Any) -> Any:
+    def _is_given(cls, value: Any, validate: ValidatorFunctionWrapHandler) -> Any:
         if value is _MISSING:
             raise PydanticKnownError("missing")
-        return value
+        return validate(value)
 
     @field_validator("network", mode="after")
     @classmethod

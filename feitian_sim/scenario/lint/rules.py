@@ -30,6 +30,7 @@ from feitian_sim.scenario.lint.ineffective_options import (
     options_have_an_effect,
     replicas_are_not_overridden,
 )
+from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.members import members_can_change
 from feitian_sim.scenario.lint.sizes import drawn_sizes_are_within_limits, sizes_are_within_limits
@@ -38,7 +39,6 @@ from feitian_sim.scenario.lint.stalls import (
     readers_have_files,
     requests_start_in_time,
 )
-from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
 from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
 from feitian_sim.scenario.metrics import library
