@@ -38,8 +38,8 @@ def fill_is_reproduced(draft: PartialScenario) -> Iterator[Problem]:
         yield draft.problem(
             ("pangu", "dataset", "bytes"),
             f"the dataset takes {rounded_size(raw_bytes)} raw, and the column fill of the machine list says "
-            f"{rounded_size(sum(used))}: each machine's fill is scaled by {raw_bytes / sum(used):.2g}; leave bytes out to "
-            "keep it",
+            f"{rounded_size(sum(used))}: each machine's fill is scaled by {raw_bytes / sum(used):.2g}; leave bytes out "
+            "to keep it",
         )
     stated = [fill for fill, (_, kind) in zip(fills, cluster.inventory.named(), strict=True) if kind.machine.disk_count]
     if not follows_fill(pangu.placement):
