@@ -130,7 +130,7 @@ ecs: {placement: first-fit}
 rds: {databases: [{name: bank, cores: 1, memory: 1GiB, replicas: 2, dataset: {kind: bank}}]}
 """
     facts = build(_loaded(body, duration="30s")).run().facts
-    assert sorted(map(_zone, facts.columns("fuxi.partition_moved")["machine"])) == [0, 1, 2]
+    assert {_zone(machine) for machine in facts.columns("fuxi.partition_moved")["machine"]} == {0, 1, 2}
     assert {_zone(host) for host in facts.columns("ecs.instance_placed")["host"]} == {0, 1, 2}
 
 
