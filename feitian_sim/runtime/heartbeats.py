@@ -164,7 +164,7 @@ class Heartbeats:
             concerned = list(self._elided.items())
         else:
             concerned = [(machine.name, self._elided[machine.name])] if machine.name in self._elided else []
-        for name, (server, _) in concerned:
+        for name, (server, _, _) in concerned:
             if not server.alive or not server.reaches_leader():
                 self._materialise(name)
                 if server.alive:
