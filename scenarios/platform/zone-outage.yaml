@@ -4,8 +4,8 @@ question: One of three zones is lost. Is any acknowledged write lost, and how so
 description: >-
   The whole platform runs on three zones, with one replica of each chunk in each. A shop serves pages from virtual machines, while
   clients in all zones write files, rows, objects and transactions, and run queries. After one minute the zone with the first
-  leaders loses power and does not return. The invariants check every acknowledged write. All loads run to the end, so a
-  service that did not resume would fail the expectation on its longest pause.
+  leaders loses power for two minutes. The invariants of the `check` section compare what clients read with every acknowledged
+  write. The expected pauses are shorter than the outage, so each service must resume on the two other zones.
 seed: 5
 duration: 4m
 warmup: 40s
@@ -51,7 +51,8 @@ ace:
 
 load:
   - {kind: web, name: users, application: shop, start: 40s, arrival: {kind: poisson, rate: 3/s}, processes: 3}
-  - {kind: nuwa-history, name: settings, clients: 3, operations: 1000, files: 3, think: 2s, start: 40s}
+  - {kind: nuwa, name: settings, ratios: {get: 1, put: 1}, sessions: 3, arrival: {kind: poisson, rate: 2/s}, start: 40s}
+  - {kind: ycsb, name: catalogue, table: products, workload: a, arrival: {kind: poisson, rate: 2/s}, start: 40s}
   - {kind: write, name: files, file_size: 4MiB, clients: 3, think: 5s, start: 40s}
   - {kind: table-history, name: rows, clients: 3, operations: 1000, files: 4, groups: 2, think: 1s, start: 40s}
   - {kind: object-history, name: objects, clients: 3, operations: 1000, files: 3, think: 2s, start: 40s, ratios: {get: 3, put: 2, delete: 1}}
@@ -59,7 +60,7 @@ load:
   - {kind: odps-queries, name: analysts, start: 40s, clients: 3, think: 40s, queries: {items: 'SELECT item, sum(quantity) AS n FROM sales GROUP BY item'}}
 
 faults:
-  - {kind: zone-loss, at: 1m, target: {zone: z0}}
+  - {kind: zone-loss, at: 1m, duration: 2m, target: {zone: z0}}
 
 check: {profile: none}
 
@@ -68,10 +69,10 @@ expect:
   - pangu.acknowledged_lost_count == 0
   - nuwa.acknowledged_lost_count == 0
   - rds.lost_transactions_count == 0
-  - nuwa.write_pause_s < 90s
-  - pangu.longest_pause_s < 90s
-  - ots.longest_pause_s < 90s
-  - oss.longest_pause_s < 90s
-  - rds.longest_commit_pause_s < 90s
-  - odps.longest_pause_s < 90s
-  - ace.longest_pause_s < 90s
+  - nuwa.write_pause_s < 5s
+  - pangu.longest_pause_s < 30s
+  - ots.longest_pause_s < 1m
+  - oss.longest_pause_s < 1m
+  - rds.longest_commit_pause_s < 1m
+  - odps.longest_pause_s < 1m
+  - ace.longest_pause_s < 1m
