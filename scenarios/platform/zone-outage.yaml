@@ -28,7 +28,7 @@ fuxi: {}
 ots:
   workers: 3
   tables:
-    - {name: products, records: 2000, fields: 5, partitions: 6}
+    - {name: products, records: 2000, partitions: 6}
 oss: {}
 # first-fit alone would put every instance into the first zone.
 ecs: {placement: first-fit, hosts: {resources: {cpu: 16, memory: 64GiB}}}

@@ -94,11 +94,6 @@ class Masters:
         active = self.active
         return active is not None and _epoch(active) == epoch and active.is_reachable(machine, address)
 
-    def zone_latency_ns(self, machine: Machine) -> int:
-        """The latency between the zones of a machine and of the active master; 0 if there is none."""
-        active = self.active
-        return active._datacenter.network.zone_latency_ns(machine, active.machine) if active is not None else 0
-
     def knows(self, report: Holdings) -> bool:
         """Whether a report of a registered server would change nothing at the active master."""
         core = self.core
