@@ -365,6 +365,7 @@ class Holdings:
     gone: Ints
     #: Number of replica changes that the report covers, including those reported before.
     changes: int
+    working_disks: int = 1
 
     @property
     def wire_bytes(self) -> int:
@@ -390,6 +391,7 @@ class Heartbeat:
     server: int
     used_bytes: int
     capacity_bytes: int
+    working_disks: int = 1
 
 
 @record
@@ -492,6 +494,8 @@ class CloneChunk:
     moving: bool = False
     #: Epoch of the master that commands: its fencing token.
     epoch: int = 0
+    #: The chunks of its stripe, if pieces may share a machine: it must not share a disk with them.
+    members: tuple[int, ...] = ()
 
 
 @record

@@ -10,7 +10,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.move")
 class ReplicaMoved(Fact):
-    """A replica went from ``source`` to ``target``, copied from ``read_from``; ``reason`` is balance or drain."""
+    """A replica went from ``source`` to ``target``, copied from ``read_from``; ``reason``: balance, drain or spread."""
 
     chunk: int
     source: str

@@ -77,8 +77,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.moves_count",
         "",
-        "Number of pangu.move facts: replicas moved from one server to another, for balance or from a server that is "
-        "being drained. In the batched model, the sum of pangu.move_batch: moves. A lower bound while moves are open.",
+        "Number of pangu.move facts: replicas moved from one server to another, for balance, to restore the spread rule, "
+        "or from a server that is being drained. "
+        "In the batched model, the sum of pangu.move_batch: moves. A lower bound while moves are open.",
         lambda tables: _move_total(tables.count(_MOVE) + tables.total(_BATCH, "moves"), tables),
         label="replicas moved",
         category="total",

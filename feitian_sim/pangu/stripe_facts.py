@@ -94,7 +94,8 @@ class StripeTold(Fact):
 
     Lists of chunks are separated by spaces. ``missing``: fragments without a good copy. ``mislisted``: fragments that are
     not where the master lists them. ``wrong``: fragments that match their checksum, but differ from what the others
-    decode to. ``servers``: the servers that the master lists for the fragments.
+    decode to. ``servers``: the servers that the master lists for the fragments. ``per_machine``: the most fragments
+    that the spread rule allows on a machine. ``places``: how many the machines that are up can then hold together.
     """
 
     stripe: int
@@ -105,3 +106,5 @@ class StripeTold(Fact):
     servers: str
     readable: bool
     living_servers: int
+    per_machine: int
+    places: int

@@ -64,6 +64,8 @@ class RebuildPiece:
     reads: tuple[int, ...]
     #: Epoch of the master that commands: its fencing token.
     epoch: int
+    #: Whether pieces may share a machine: the piece must then not share a disk with another.
+    shares_machines: bool = False
 
     @property
     def wire_bytes(self) -> int:
@@ -82,6 +84,12 @@ class EncodeStripe:
     stripe: StripePlace
     targets: tuple[int, ...]
     epoch: int
+    #: Whether pieces may share a machine. Every target is then told of its pieces, to keep them on distinct disks.
+    shares_machines: bool = False
+
+    def chunks_for(self, server: int) -> list[int]:
+        """Return the chunks whose target is ``server``."""
+        return [chunk for chunk, target in zip(self.stripe.chunks, self.targets, strict=True) if target == server]
 
     @property
     def wire_bytes(self) -> int:
@@ -107,6 +115,10 @@ class StorePiece:
     cap_bps: int
     #: Epoch of the master that requested the stripe.
     epoch: int
+    #: The chunks of the stripe, if pieces may share a machine: it must not share a disk with them.
+    members: tuple[int, ...] = ()
+    #: Whether the target has a replica of the chunk, which serves if its disk holds no other piece.
+    is_there: bool = False
 
     @property
     def wire_bytes(self) -> int:

@@ -428,3 +428,26 @@ class DrainStatus(Fact):
 
     width: int
     linger_ns: int
+
+
+@fact("pangu.placement_made", canonical=False, detail=True)
+class PlacementMade(Fact):
+    """A replica or piece was placed on ``server``; ``cause`` is preload, write, coding, repair or move.
+
+    ``broken``: the limit of the spread rule that this exceeds, or empty. ``legal``: if so, the available servers that
+    would have kept the rule. A new chunk or stripe has one fact, about the first server that exceeds a limit.
+    """
+
+    chunk: int
+    cause: str
+    server: str
+    broken: str
+    legal: str
+
+
+@fact("pangu.pieces_on_disks", canonical=False, detail=True)
+class PiecesOnDisks(Fact):
+    """The disk of each piece of a stripe, after its piece ``chunk`` was stored; only if pieces may share a machine."""
+
+    chunk: int
+    disks: str

@@ -7,7 +7,7 @@ A source whose own replica is damaged reports the damage instead of sending.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import partial
 
@@ -29,18 +29,18 @@ _TIMEOUT = 10
 DEPOSED = "another master has been elected since"
 
 
-def reserve_space(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str) -> Disk | None:
+def reserve_space(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str, taken: Collection[Disk] = ()) -> Disk | None:
     """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
 
     Replies with a failure and returns None if the requesting master is deposed, if no disk has room, or if the caller
-    passes its own rejection reason in ``rejected``.
+    passes its own rejection reason in ``rejected``. The disks in ``taken`` are not used.
     """
     order = call.message
     if not fence.admits(order.epoch):
         rejected = DEPOSED
     elif not rejected:
         try:
-            disk = replicas.emptiest_disk(order.length_bytes)
+            disk = replicas.emptiest_disk(order.length_bytes, taken)
             disk.allocate(order.length_bytes)
             return disk
         except SimulatedError as error:
@@ -86,6 +86,7 @@ class Cloning:
         # Space reserved for clones in progress; the death of the process frees it.
         self._rooms: dict[int, _Reservation] = {}
         self._owner.on_death(self._release_all)
+        replicas.incoming.append(lambda: ((chunk, room.disk) for chunk, room in self._rooms.items()))
         endpoint.serve(CloneChunk, self._serve, BE_SERVER)
 
     def _serve(self, call: IncomingCall) -> None:
@@ -94,7 +95,8 @@ class Cloning:
             self._blocks.copy(call)
             return
         rejected = "a clone of it is under way here" if order.chunk in self._rooms else ""
-        disk = reserve_space(call, self._fence, self._replicas, rejected)
+        self._replicas.note_pieces(order.members, order.members)
+        disk = reserve_space(call, self._fence, self._replicas, rejected, self._replicas.disks_of_stripe(order.chunk))
         if disk is None:
             return
         self._rooms[order.chunk] = _Reservation(call, disk, order.length_bytes, self._endpoint.sim.now)

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
+from itertools import islice
 
 from feitian_sim.hardware import DataCenter, Disk
 from feitian_sim.kernel import Owner, SimulatedError, Simulation
@@ -91,7 +92,7 @@ class DiskBalancer:
         if found is None:
             return
         source, target = disks[found[0]], disks[found[1]]
-        chosen = self._choose(source, found[2])
+        chosen = self._choose(source, target, found[2])
         if chosen is None:
             return
         chunk, replica = chosen
@@ -115,9 +116,13 @@ class DiskBalancer:
             on_fail=partial(self._failed, job),
         )
 
-    def _choose(self, source: Disk, max_bytes: int) -> tuple[int, Replica] | None:
-        """Return the disk's first replica that is undamaged, at most ``max_bytes`` and not being written."""
-        for chunk in self._replicas.store.on_disk(source.index)[:_MAX_CHECKS].tolist():
+    def _choose(self, source: Disk, target: Disk, max_bytes: int) -> tuple[int, Replica] | None:
+        """Return the disk's first replica that is undamaged, at most ``max_bytes`` and not being written.
+
+        A piece never goes to a disk that holds another piece of its stripe.
+        """
+        chunks = map(int, self._replicas.store.on_disk(source.index))
+        for chunk in islice((chunk for chunk in chunks if target not in self._replicas.disks_of_stripe(chunk)), _MAX_CHECKS):
             replica = self._replicas.store.get(chunk)
             if replica is None or not self._replicas.is_intact(chunk, replica.version) or self._is_writing(chunk):
                 continue
@@ -137,7 +142,7 @@ class DiskBalancer:
             return
         self._end_job(job)
         unchanged = self._replicas.store.get(job.chunk) == job.replica and not self._is_writing(job.chunk)
-        if not unchanged:
+        if not unchanged or job.target in self._replicas.disks_of_stripe(job.chunk):
             job.target.release(job.replica.length_bytes)
             return
         self._replicas.change_disk(job.chunk, job.target)

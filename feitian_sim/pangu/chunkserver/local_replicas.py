@@ -7,7 +7,7 @@ its space is freed when the master requests its removal.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 import numpy as np
 import numpy.typing as npt
@@ -47,6 +47,12 @@ class LocalReplicas:
         self.on_damage: Callable[[int], object] = noop
         #: Whether a chunk-server process serves these replicas now.
         self.served = False
+        # By piece: the chunks of its stripe, which are stored with it.
+        self._stripes: dict[int, tuple[int, ...]] = {}
+        #: The same for a piece of the preloaded dataset; empty for other chunks.
+        self.preloaded_stripe: Callable[[int], tuple[int, ...]] = lambda _: ()
+        #: Each lists chunks that the running process is writing as a whole, with their disks.
+        self.incoming: list[Callable[[], Iterable[tuple[int, Disk]]]] = []
         for disk in machine.disks:
             disk.contents = ContentsOfDisk(self, disk)
 
@@ -58,6 +64,7 @@ class LocalReplicas:
     def forget_process(self) -> None:
         """Clear the callbacks of the dead chunk-server process and mark the replicas as not served."""
         self.on_change = self.on_disk_lost = self.on_damage = noop
+        self.incoming = []
         self.serve(False)
 
     # Reading
@@ -66,6 +73,11 @@ class LocalReplicas:
     def capacity_bytes(self) -> int:
         """Bytes that the working disks can hold."""
         return sum(disk.capacity_bytes for disk in self.machine.disks if not disk.failed)
+
+    @property
+    def working_disks(self) -> int:
+        """The number of disks that have not failed."""
+        return sum(not disk.failed for disk in self.machine.disks)
 
     @property
     def used_bytes(self) -> int:
@@ -154,8 +166,23 @@ class LocalReplicas:
             return self.machine.disks[replica.disk]
         return self.emptiest_disk(length_bytes)
 
-    def emptiest_disk(self, length_bytes: int) -> Disk:
-        """Return the working disk with room and the highest free ratio; ties go to the first.
+    def note_pieces(self, chunks: Iterable[int], members: tuple[int, ...]) -> None:
+        """Record that the local copies of ``chunks`` are pieces of the stripe with these ``members``."""
+        self._stripes.update(dict.fromkeys(chunks, members))
+
+    def disks_of_stripe(self, chunk: int) -> list[Disk]:
+        """Return the disks that hold, or are receiving, another piece of the chunk's stripe."""
+        members = self._stripe_of(chunk)
+        others = [other for other in members if other != chunk and self._stripe_of(other) == members]
+        coming = {other: disk for listed in self.incoming for other, disk in listed() if other in others}
+        stored = [self.store.get(other) for other in others if other not in coming and other not in self._quarantined]
+        return [*coming.values(), *(self.machine.disks[replica.disk] for replica in stored if replica is not None)]
+
+    def _stripe_of(self, chunk: int) -> tuple[int, ...]:
+        return self._stripes.get(chunk) or self.preloaded_stripe(chunk)
+
+    def emptiest_disk(self, length_bytes: int, taken: Collection[Disk] = ()) -> Disk:
+        """Return the working disk outside ``taken`` with room and the highest free ratio; ties go to the first.
 
         Raises :class:`DiskFull` if no disk has room.
         """
@@ -163,12 +190,13 @@ class LocalReplicas:
         for disk in self.machine.disks:
             whole_bytes = disk.capacity_bytes
             # Faults only take space away, so they matter only for a disk that is the emptiest without them.
-            if (whole_bytes - disk.used_bytes) / whole_bytes > maximum:
+            if (whole_bytes - disk.used_bytes) / whole_bytes > maximum and disk not in taken:
                 free_bytes = disk.free_bytes
                 if free_bytes >= length_bytes and free_bytes / whole_bytes > maximum:
                     emptiest, maximum = disk, free_bytes / whole_bytes
         if emptiest is None:
-            raise DiskFull(f"no disk of {self.machine.name} has {length_bytes} bytes left")
+            which = " without a piece of the stripe" if taken else ""
+            raise DiskFull(f"no disk of {self.machine.name}{which} has {length_bytes} bytes left")
         return emptiest
 
     def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None) -> Ints | None:

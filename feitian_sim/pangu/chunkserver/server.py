@@ -322,7 +322,7 @@ class ChunkServer:
         sizes = replicas.capacity_bytes, replicas.used_bytes
         if self._sim.facts.wants(ReportMade):
             self._sim.emit(ReportMade(self._machine.name, " ".join(map(str, chunks.tolist()))))
-        return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes)
+        return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes, replicas.working_disks)
 
     def registered(self, reply: HoldingsRead) -> int:
         """Handle the master's reply to a replica report: drop unwanted replicas and return the master's epoch.

@@ -22,7 +22,7 @@ from feitian_sim.pangu.messages import Cloned, CloneFailed
 from feitian_sim.pangu.permissions import BE_SERVER
 from feitian_sim.pangu.piece_reads import PieceReads
 from feitian_sim.pangu.stripe_content import Extents, decoded, parity_of, sealed_part
-from feitian_sim.pangu.stripe_messages import EncodeStripe, RebuildPiece, StorePiece, StripeEncoded, StripePlace
+from feitian_sim.pangu.stripe_messages import NONE, EncodeStripe, RebuildPiece, StorePiece, StripeEncoded, StripePlace
 from feitian_sim.pangu.trace_facts import CloneStored
 from feitian_sim.runtime.fencing import Fence
 
@@ -61,6 +61,7 @@ class StripeCoding:
         self._fence = fence
         self._rooms: dict[IncomingCall, _Reservation] = {}
         endpoint.owner.on_death(self._release_all)
+        replicas.incoming.append(lambda: ((call.message.chunk, room.disk) for call, room in self._rooms.items()))
         endpoint.serve(RebuildPiece, self._rebuild, BE_SERVER)
         endpoint.serve(EncodeStripe, self._encode, BE_SERVER)
         endpoint.serve(StorePiece, self._store, BE_SERVER)
@@ -88,6 +89,9 @@ class StripeCoding:
     def _rebuild(self, call: IncomingCall) -> None:
         order: RebuildPiece = call.message
         rate_bps = self._config.repair.rate
+        if order.shares_machines:
+            members = tuple(chunk for chunk in order.stripe.chunks if chunk != NONE)
+            self._replicas.note_pieces(members, members)
         if self._reserve(call, sum(order.stripe.lengths[piece] for piece in order.reads), rate_bps):
             self._read(order.stripe, order.reads, rate_bps, partial(self._decode, call))
 
@@ -121,6 +125,9 @@ class StripeCoding:
             contents[parity] = parity_of(self._code, stripe, parity, contents)
         waiting = {piece: None for piece, target in enumerate(order.targets) if target != stripe.servers[piece]}
         total_bytes = sum(stripe.lengths[piece] for piece in waiting)
+        if order.shares_machines:
+            # Pieces that are already there come first, so that they keep their disks.
+            waiting = dict.fromkeys(sorted(range(self._code.width), key=waiting.__contains__))
         deadline_ns = self._config.client.data_deadline + _TIMEOUT * total_bytes * 8 * 1_000_000_000 // rate_bps
         at_fault: list[int] = []
         for piece in tuple(waiting):
@@ -134,6 +141,8 @@ class StripeCoding:
                 checksum(extents),
                 cap_bps,
                 order.epoch,
+                members=stripe.chunks if order.shares_machines else (),
+                is_there=order.targets[piece] == stripe.servers[piece],
             )
             ended = partial(self._stored, call, waiting, at_fault, piece)
             self._endpoint.call(self._address_of(order.targets[piece]), store, deadline_ns, ended, ended)
@@ -154,6 +163,14 @@ class StripeCoding:
 
     def _store(self, call: IncomingCall) -> None:
         order: StorePiece = call.message
+        replicas = self._replicas
+        if order.members and self._fence.admits(order.epoch):
+            # Replicas of the other chunks are no pieces unless they are ordered here too: they will be dropped.
+            replicas.note_pieces((order.chunk,), order.members)
+            here = replicas.stored(order.chunk) if order.is_there else None
+            if here is not None and here.sound and here.disk not in replicas.disks_of_stripe(order.chunk):
+                call.reply(Cloned(order.chunk, order.version, order.length_bytes))
+                return
         if self._reserve(call, order.length_bytes, order.cap_bps):
             self._write(call, call.machine, order.cap_bps, order.version, order.extents, order.crc)
 
@@ -161,7 +178,7 @@ class StripeCoding:
 
     def _reserve(self, call: IncomingCall, moved_bytes: int, max_bps: int) -> bool:
         """Reserve disk space for the fragment that a command will write; False if the command was rejected."""
-        disk = reserve_space(call, self._fence, self._replicas, "")
+        disk = reserve_space(call, self._fence, self._replicas, "", self._replicas.disks_of_stripe(call.message.chunk))
         if disk is not None:
             self._rooms[call] = _Reservation(disk, self._endpoint.sim.now, moved_bytes, max_bps)
         return disk is not None

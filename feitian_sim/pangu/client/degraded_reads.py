@@ -112,7 +112,7 @@ class CodedReads:
     def _still_wanted(self, stripe: StripePlace, piece: int, missing: int, got: list[int]) -> list[int] | None:
         """Return the stripe fragments still to be read besides ``got``, or None if too few are available."""
         near = self._path.nearest_first([server for server in stripe.servers if server != NONE])
-        order = [*got, *map(stripe.servers.index, near)]
+        order = [*got, *(index for server in near for index, holder in enumerate(stripe.servers) if holder == server)]
         suspect = stripe.on(self._suspects.avoided(self._sim.now)) & ~mask_of(got)
         reads = stripe.reads(self._code, piece, missing | suspect, order) or stripe.reads(
             self._code, piece, missing, order

@@ -27,6 +27,7 @@ from feitian_sim.pangu.invariants.files import (
 )
 from feitian_sim.pangu.invariants.histories import LinearizableTree
 from feitian_sim.pangu.invariants.logs import LogsAreWhole, SealedLogsStay
+from feitian_sim.pangu.invariants.placements import PlacementsKeepTheRule
 from feitian_sim.pangu.invariants.repairs import LostCopiesAreReplaced
 from feitian_sim.pangu.invariants.replicas import DamageIsNotServed, ReplicasHoldThePromise
 from feitian_sim.pangu.invariants.stripes import ParitiesComeFirst, PiecesComeBack, StripesDecode
@@ -59,6 +60,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         ParitiesComeFirst(),
         PiecesStay(),
         StripesDecode(),
+        PlacementsKeepTheRule(),
     ]
     if context.core is None:
         return safety

@@ -59,7 +59,7 @@ class StripesDecode(Invariant):
 
 
 class PiecesComeBack(Invariant):
-    """PG20: every stripe has all its fragments again, on distinct servers and where the master lists them.
+    """PG20: every stripe has all its fragments again, no more on a server than the rule allows, where the master lists them.
 
     This is PG3, PG4 and PG9 for stripes. Checked at the end of a run in which enough machines were healed.
     """
@@ -67,7 +67,7 @@ class PiecesComeBack(Invariant):
     id = "PG20"
     name = "pangu.stripes-repaired"
     needs = _CODED
-    claim = "with a healthy core every stripe has all its pieces again, each on another server, where the master lists it"
+    claim = "with a healthy core every stripe has all its pieces again, spread over servers, where the master lists it"
     remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
@@ -77,11 +77,11 @@ class PiecesComeBack(Invariant):
         servers = fact.servers.split()
         if fact.mislisted:
             self.violate(now_ns, f"chunks {fact.mislisted} of stripe {fact.stripe} are not where the master lists them")
-        elif fact.living_servers < fact.pieces:
+        elif fact.places < fact.pieces:
             return
         elif fact.missing:
             self.violate(
                 now_ns, f"stripe {fact.stripe} is missing chunks {fact.missing}, with {fact.living_servers} servers up"
             )
-        elif len({*servers}) < len(servers):
-            self.violate(now_ns, f"two pieces of stripe {fact.stripe} are on one machine: {fact.servers}")
+        elif (most := max(map(servers.count, servers), default=0)) > fact.per_machine:
+            self.violate(now_ns, f"{most} pieces of stripe {fact.stripe} are on one machine: {fact.servers}")

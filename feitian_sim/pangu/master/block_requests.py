@@ -206,6 +206,7 @@ class BlockRequests:
                 )
             except PlacementImpossible:
                 return []
+            context.on_placed("write", chunk, servers, failed)
         else:
             if len(known) < len(table.blocks[chunk].servers) and not context.settled and now_ns < self._reported_ns:
                 # Replicas that are not known yet would become stale only because their servers were late.

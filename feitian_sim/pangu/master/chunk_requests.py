@@ -473,6 +473,7 @@ class ChunkRequests:
             return [Reply(ticket, Failed(str(error), final=False))]
         chunk = context.state.chunks.count
         effects = context.log(ChunkAdded(request.path, chunk))
+        context.on_placed("write", chunk, servers, (*request.exclude, *silent))
         for server in servers:
             context.locations.add(chunk, server)
         context.locations.touch(chunk, now_ns)

@@ -243,6 +243,8 @@ class Locations:
         self._held: dict[int, int] = {}
         #: Chunks whose replicas have changed, for an observer that empties the list; None while there is none.
         self.changed: list[int] | None = None
+        #: The same, for :mod:`.misplaced`.
+        self.unchecked: list[int] | None = None
 
     def cover(self, rows: int) -> None:
         """Ensure that there is a row for every chunk below ``rows``."""
@@ -349,6 +351,8 @@ class Locations:
         self._held[server] = self._held.get(server, 0) + more
         if self.changed is not None:
             self.changed.extend(chunks)
+        if self.unchecked is not None:
+            self.unchecked.extend(chunks)
 
     def count_on(self, server: int) -> int:
         """The number of chunks of which ``server`` holds a good replica."""

@@ -89,14 +89,14 @@ class Coder:
     def coming_to(self, server: int) -> list[int]:
         """Return the chunks that running encoding attempts will store on ``server``."""
         orders = [attempt.order for attempt in self._running.values() if server in attempt.order.targets]
-        return [order.stripe.chunks[order.targets.index(server)] for order in orders]
+        return [chunk for order in orders for chunk in order.chunks_for(server)]
 
     def doubt(self, server: int, chunks: tuple[int, ...] | None = None) -> None:
         """Invalidate the encoding attempts that rely on ``chunks`` (None: any) that ``server`` may have lost."""
         for attempt in self._running.values():
             order = attempt.order
             if server in order.targets:
-                attempt.in_doubt |= chunks is None or order.stripe.chunks[order.targets.index(server)] in chunks
+                attempt.in_doubt |= chunks is None or any(chunk in chunks for chunk in order.chunks_for(server))
 
     def advance(self, now_ns: int) -> list[Effect]:
         """Start encoding the stripes that are due, unless repairs are running.
@@ -179,7 +179,9 @@ class Coder:
             lengths=(*lengths, *[max(lengths)] * len(parities)),
             servers=(*sources, *[NONE] * len(parities)),
         )
-        order, encoder = EncodeStripe(stripe, targets, context.incarnation), targets[code.data_count]
+        context.on_placed("coding", data[0], targets, avoided)
+        order = EncodeStripe(stripe, targets, context.incarnation, shares_machines=context.per_machine > 1)
+        encoder = targets[code.data_count]
         self._running[parities[0]] = _Attempt(order, encoder, now_ns)
         moving_ns = (sum(lengths) + sum(stripe.lengths)) * 8 * 1_000_000_000 // self._config.rate
         deadline_ns = 2 * context.config.client.data_deadline + _TIMEOUT * moving_ns

@@ -6,7 +6,7 @@ and the failure detector. Each component (files, chunks, replicas) is a class th
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 
 import numpy as np
@@ -55,6 +55,11 @@ class MasterContext:
     coming_to: Callable[[int], list[int]] = lambda _: []
     #: Called with a server that may have lost data, and with the affected chunks if they are known.
     doubt: Callable[..., object] = lambda *_: None
+    #: Called with each placement, for observers: its cause (write, coding, repair or move), the chunk, the servers and
+    #: those that were avoided. The servers of a repair are its target; of a move, its target and its source.
+    on_placed: Callable[[str, int, Sequence[int], Collection[int]], object] = lambda *_: None
+    #: Whether a replica of the chunk is being moved.
+    is_moving: Callable[[int], bool] = lambda _: False
     #: Servers that have registered with this incarnation and were not declared dead since.
     registered: dict[int, None] = field(default_factory=dict)
     #: Servers that were added and have not registered yet.
@@ -102,6 +107,26 @@ class MasterContext:
         if self.stripes is not None and self.state.chunks.is_coded(chunk):
             return self.stripes.servers(chunk)
         return self.locations.servers(chunk)
+
+    def members(self, chunk: int) -> list[int]:
+        """Return the chunks of the chunk's stripe; for a replicated chunk, only itself."""
+        return self.stripes.members(chunk) if self.stripes is not None and self.state.chunks.is_coded(chunk) else [chunk]
+
+    def is_copied(self, chunk: int) -> bool:
+        """Whether the chunk is being repaired or moved; under a spread rule, whether any piece of its stripe is."""
+        members = [chunk] if self.policy_of(chunk).rule is None else self.members(chunk)
+        return any(self.repair.is_running(member) or self.is_moving(member) for member in members)
+
+    @property
+    def per_machine(self) -> int:
+        """The most pieces of a stripe that the spread rule allows on one machine."""
+        rule = self.stripe_policy.rule
+        return 1 if rule is None else rule.machine
+
+    def note_disks(self, server: int, working: int) -> None:
+        """Record a server's working disks. They matter only if pieces share machines: each needs its own disk."""
+        if self.per_machine > 1:
+            self.view.disks[server] = working
 
     def policy_of(self, chunk: int) -> PlacementPolicy:
         """Return the placement policy for the chunk: the stripe policy if it is erasure-coded."""

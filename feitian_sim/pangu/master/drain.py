@@ -17,6 +17,7 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.master.context import MasterContext
+from feitian_sim.pangu.master.legal_targets import best_targets, excess, without
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, Servers, chosen
 from feitian_sim.pangu.rebalance import Move, keeps_rule
@@ -175,8 +176,8 @@ class Drains:
         """Plan the move of ``chunk``; return the move and the server to copy from, or the reason it cannot move."""
         context = self._context
         holders = context.locations.servers(chunk)
-        if len(holders) < context.wanted(chunk) or context.repair.is_running(chunk):
-            return _LATER  # missing replicas are repaired first
+        if len(holders) < context.wanted(chunk) or context.is_copied(chunk):
+            return _LATER  # missing replicas are repaired first, and the pieces of a stripe move one at a time
         if self._is_being_written(chunk, now_ns):
             return _LATER
         reader = self._moves.reader("drain", holders, chunk + now_ns // self._retry_ns)
@@ -193,6 +194,15 @@ class Drains:
         context = self._context
         rest, policy = [server for server in dict.fromkeys(holders) if server != leaving], context.policy_of(chunk)
         size_bytes = int(context.state.chunks.lengths[chunk])
+        if (rule := policy.rule) is not None:
+            rest = list(without(holders, leaving))
+            best = best_targets(rule, context.view, rest, size_bytes, (leaving,))
+            if not best.any() or excess(rule, context.view, (*rest, int(best.argmax()))) > excess(rule, context.view, holders):
+                return None
+            best[busy] = False
+            if not best.any():
+                return None
+            busy = np.flatnonzero(~best).tolist()
         try:
             (target,) = chosen(
                 policy,
@@ -206,7 +216,7 @@ class Drains:
         except PlacementImpossible:
             return None
         # A policy may accept a worse place for a chunk at risk; this chunk is not at risk.
-        return int(target) if keeps_rule(policy, context.view, holders, [*rest, int(target)]) else None
+        return int(target) if rule is not None or keeps_rule(policy, context.view, holders, [*rest, int(target)]) else None
 
     def _no_target(self, chunk: int) -> str:
         view = self._context.view

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from feitian_sim.pangu.facts import ChunkHot, HotCopyMade
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
+from feitian_sim.pangu.master.legal_targets import best_targets
 from feitian_sim.pangu.messages import Cloned, CopyHot, Done, HeatReport
 
 #: The timeout of a copy, as a multiple of the time that its bytes take at the configured rate.
@@ -56,7 +57,7 @@ class HotChunks:
         holders = self._context.locations.servers(chunk)
         living = [server for server in holders if self._context.view.alive[server]]
         length_bytes = int(table.lengths[chunk])
-        target = self._target((*holders, *here.until_ns, *here.coming), length_bytes)
+        target = self._target(chunk, (*holders, *here.until_ns, *here.coming), length_bytes)
         if target is None or not living:
             return [done]
         # Sources take turns, so that copying does not create a hot spot of its own.
@@ -113,10 +114,11 @@ class HotChunks:
     def _gone(self, server: int) -> None:
         self._on[server] -= 1
 
-    def _target(self, taken: tuple[int, ...], length_bytes: int) -> int | None:
+    def _target(self, chunk: int, taken: tuple[int, ...], length_bytes: int) -> int | None:
         """Choose the server for another temporary copy, or return None if no server can take it.
 
-        Racks with few copies are preferred, since clients read nearby, and then servers with few copies.
+        Racks with few copies are preferred, since clients read nearby, and then servers with few copies. Under a spread
+        rule the copy goes to a legal server or, since it is one more than the rule was made for, to the most even place.
         """
         view = self._context.view
         racks: dict[int, int] = {}
@@ -124,6 +126,10 @@ class HotChunks:
             racks[int(view.rack[server])] = racks.get(int(view.rack[server]), 0) + 1
         used = view.used_ratio()
         free = view.candidates(taken, length_bytes).tolist()
+        if (rule := self._context.policy_of(chunk).rule) is not None:
+            group = self._context.group(chunk)
+            group += tuple(server for server in taken if server not in self._context.locations.servers(chunk))
+            free = best_targets(rule, view, group, length_bytes, taken).nonzero()[0].tolist()
         return min(
             free,
             key=lambda candidate: (

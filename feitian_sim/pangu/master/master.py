@@ -121,6 +121,8 @@ class Master:
         self._migration = Migration(
             self.context, rebalancer or NoRebalance(), self._replicas, moving, self._is_changing, now_ns
         )
+        self.context.is_moving = self._migration.moves.__contains__
+        planner.move_of = self._migration.moves.of
         self._coder: Coder | None = None
         if stripes is not None:
             self._coder = Coder(self.context, stripes, placing, self._migration.moves.__contains__)
@@ -328,6 +330,7 @@ class Master:
         if known:
             self.context.view.used_bytes[message.server] = message.used_bytes
             self.context.view.capacity_bytes[message.server] = message.capacity_bytes
+            self.context.note_disks(message.server, message.working_disks)
             self.context.detector.record_contact(message.server, now_ns)
         return [Reply(ticket, HeartbeatSeen(known, self.context.incarnation))]
 
@@ -468,12 +471,14 @@ class Master:
             clone = self.context.repair.next_clone(now_ns, lambda chunk: not self._is_changing(chunk, now_ns))
             if clone is None:
                 break
+            self.context.on_placed("repair", clone.chunk, (clone.target,), self.context.repair.avoided(clone.chunk))
             command: CloneChunk | RebuildPiece
             epoch, moved_bytes = self.context.incarnation, clone.length_bytes
             if clone.stripe is None:
                 command = CloneChunk(clone.chunk, clone.version, clone.length_bytes, clone.source, epoch=epoch)
             else:
-                command = RebuildPiece(clone.chunk, clone.length_bytes, clone.stripe, clone.reads, epoch)
+                shares = self.context.per_machine > 1
+                command = RebuildPiece(clone.chunk, clone.length_bytes, clone.stripe, clone.reads, epoch, shares)
                 moved_bytes += sum(clone.stripe.lengths[piece] for piece in clone.reads)
             moving_ns = moved_bytes * 8 * 1_000_000_000 // repair.rate
             deadline_ns = self.context.config.client.data_deadline + _CLONE_TIMEOUT * moving_ns

@@ -2,8 +2,9 @@
 
 A move is a clone and then a drop. When the clone has arrived, the chunk has one replica too many, and that of the source
 is dropped. If a replica was lost meanwhile, the clone replaces it and nothing is dropped. So a chunk never has fewer
-replicas than before the move. The rebalancer (:mod:`feitian_sim.pangu.rebalance`) and the drains (:mod:`.drain`) decide
-which replicas move; this module starts the moves within their concurrency limits.
+replicas than before the move. The rebalancer (:mod:`feitian_sim.pangu.rebalance`), the drains (:mod:`.drain`) and
+:mod:`.misplaced` decide which replicas move; this module starts the moves within their concurrency limits. Under a
+spread rule, a stripe has one move at a time, and none starts while one of its pieces is being repaired.
 """
 
 from __future__ import annotations
@@ -18,11 +19,13 @@ from feitian_sim.pangu.facts import Repair
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send, WakeAt
+from feitian_sim.pangu.master.legal_targets import best_targets, excess, without
 from feitian_sim.pangu.master.log_records import ServerModeSet
+from feitian_sim.pangu.master.misplaced import MisplacedChunks
 from feitian_sim.pangu.master.moves import Limits, Moves, Reason, Running
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages import CloneChunk, Cloned, CloneFailed, Done
-from feitian_sim.pangu.move_facts import DrainBlocked, MoveFailed, ReplicaMoved, ServerDrained
+from feitian_sim.pangu.move_facts import DrainBlocked, Misplaced, MoveFailed, ReplicaMoved, ServerDrained
 from feitian_sim.pangu.placement.cluster_view import Ints
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 
@@ -51,8 +54,12 @@ class Migration:
         drain = context.config.drain
         balancing = Limits(rebalancer.per_server, rebalancer.per_cluster, rebalancer.bandwidth)
         draining = Limits(drain.per_server, drain.per_cluster, drain.bandwidth)
-        self.moves = Moves(context.view, {"balance": balancing, "drain": draining})
+        self.moves = Moves(context.view, {"balance": balancing, "drain": draining, "spread": draining})
         self._drains = Drains(context, self.moves, stream, is_being_written, drain.retry_after)
+        has_rule = context.policy.rule is not None or context.stripe_policy.rule is not None
+        self._misplaced = MisplacedChunks(context, self.moves, stream, is_being_written) if has_rule else None
+        # The last number of misplaced chunks that was published.
+        self._published: int | None = None
         # Moves of the rebalancer that wait for slots, by target.
         self._planned: dict[int, deque[Move]] = {}
         self._plans_ns = self._after(now_ns) if rebalancer.active else None
@@ -81,7 +88,7 @@ class Migration:
 
         Called after every input, once every chunk server has registered with this master or been declared dead.
         """
-        effects: list[Effect] = []
+        effects = [] if self._misplaced is None else self._move_back(self._misplaced, now_ns)
         if self._plans_ns is None and not self._changed and not self._drains.any:
             return effects
         if self._plans_ns is not None and now_ns >= self._plans_ns:
@@ -99,6 +106,17 @@ class Migration:
         if times:
             effects.append(WakeAt(min(times)))
         return effects
+
+    def _move_back(self, misplaced: MisplacedChunks, now_ns: int) -> list[Effect]:
+        """Publish the number of misplaced chunks if it has changed, and start the moves that reduce it."""
+        effects: list[Effect] = []
+        if misplaced.update(now_ns) or self._changed:
+            while (found := misplaced.next_move(now_ns)) is not None:
+                effects.append(self._start(found[0], "spread", found[1], now_ns))
+        if len(misplaced) != self._published:
+            self._published = len(misplaced)
+            effects.append(Emit(Misplaced(len(misplaced))))
+        return effects if misplaced.next_ns is None else [*effects, WakeAt(misplaced.next_ns)]
 
     def situation(self) -> Situation:
         """Return the rebalancer's input: the cluster as it will be once the running moves have finished."""
@@ -159,22 +177,35 @@ class Migration:
     def _is_still_right(self, move: Move) -> bool:
         context, view = self._context, self._context.view
         holders = context.locations.servers(move.chunk)
-        if (
-            move.chunk in self.moves
-            or context.repair.is_running(move.chunk)
-            or not context.state.chunks.knows(move.chunk)
-        ):
+        if not context.state.chunks.knows(move.chunk) or context.is_copied(move.chunk):
             return False
         usable = view.alive[move.target] and view.accepting[move.target] and view.alive[move.source]
-        is_whole = len(holders) == context.wanted(move.chunk)
-        return bool(usable) and move.source in holders and move.target not in context.group(move.chunk) and is_whole
+        if not usable or move.source not in holders or len(holders) != context.wanted(move.chunk):
+            return False
+        group, rule = context.group(move.chunk), context.policy_of(move.chunk).rule
+        if rule is None:
+            return move.target not in group
+        best = best_targets(rule, view, without(group, move.source), move.size_bytes, holders)
+        return bool(best[move.target]) and self._keeps_rule(move, group)
+
+    def _keeps_rule(self, move: Move, group: tuple[int, ...]) -> bool:
+        """Whether the move leaves the chunk or stripe, which is now on ``group``, at least as well spread."""
+        policy, view = self._context.policy_of(move.chunk), self._context.view
+        if policy.rule is not None:
+            after = (*without(group, move.source), move.target)
+            return excess(policy.rule, view, after) <= excess(policy.rule, view, group)
+        if move.target in group and move.target not in self._context.locations.servers(move.chunk):
+            return False
+        return keeps_rule(policy, view, group, [move.target if server == move.source else server for server in group])
 
     def _start(self, move: Move, reason: Reason, reader: int, now_ns: int) -> Send:
         config, limits = self._context.config, self.moves.limits[reason]
         version = int(self._context.state.chunks.versions[move.chunk])
         self.moves.start(Running(move, reason, reader, now_ns))
+        epoch, members = self._context.incarnation, self._context.members(move.chunk)
+        apart = tuple(members) if self._context.per_machine > 1 and len(members) > 1 else ()
         command = CloneChunk(
-            move.chunk, version, move.size_bytes, reader, limits.rate_bps, moving=True, epoch=self._context.incarnation
+            move.chunk, version, move.size_bytes, reader, limits.rate_bps, moving=True, epoch=epoch, members=apart
         )
         moving_ns = move.size_bytes * 8 * 1_000_000_000 // limits.rate_bps
         deadline_ns = config.client.data_deadline + _TIMEOUT * moving_ns
@@ -241,6 +272,9 @@ class Migration:
         if running is None:
             return []
         self._changed = True
+        if self._misplaced is not None:
+            # If the move has failed, no replica changes, and nothing else would bring up its chunk again.
+            self._misplaced.retry(now_ns)
         table = self._context.state.chunks
         current = table.knows(requested.chunk) and int(table.versions[requested.chunk]) == requested.version
         if isinstance(reply, Cloned) and current:
@@ -260,20 +294,23 @@ class Migration:
         holders = context.locations.servers(move.chunk)
         # If source and target together violate the placement rule, the move continues, and repair finds another place.
         group, policy, wanted = context.group(move.chunk), context.policy_of(move.chunk), context.wanted(move.chunk)
+        if policy.rule is not None:
+            clones = map(context.repair.running, context.members(move.chunk))
+            group += tuple(clone.target for clone in clones if clone is not None)
         fits = policy.satisfied(context.view, [*group, move.target])
         if len(holders) < wanted and context.view.alive[move.target] and fits:
             return self._substitutes_for(running, reply, len(holders), now_ns)
-        after = [move.target if server == move.source else server for server in group]
         rejection_reason = ""
         if not context.view.alive[move.target]:
             rejection_reason = "the target has died"
         elif move.source not in holders or len(holders) > wanted:
             rejection_reason = "the chunk's replicas have changed"
-        elif not keeps_rule(policy, context.view, group, after) or (move.target in group and move.target not in holders):
+        elif not self._keeps_rule(move, group):
             rejection_reason = "the placement rule would not hold any more"
         if rejection_reason:
             drop = [] if move.target in holders else [context.drop(move.target, (move.chunk,))]
             return [*drop, self._failed(running, rejection_reason)]
+        context.on_placed("move", move.chunk, (move.target, move.source), ())
         effects = self._replicas.restored(move.chunk, move.target, now_ns)
         context.locations.remove(move.chunk, move.source)
         context.view.used_bytes[move.target] += reply.length_bytes

@@ -1,7 +1,7 @@
 """Replica moves in progress: a replica is copied to its target and then dropped at its source.
 
-Balancing and draining each have their own concurrency limits, per server and per cluster. A server that takes part in a
-repair gets no new move, so that repair goes first.
+Balancing, draining and the return of misplaced replicas each have their own concurrency limits, per server and per
+cluster. A server that takes part in a repair gets no new move, so that repair goes first.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import numpy.typing as npt
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.rebalance import Move
 
-Reason = Literal["balance", "drain"]
+Reason = Literal["balance", "drain", "spread"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +62,11 @@ class Moves:
 
     def __contains__(self, chunk: int) -> bool:
         return chunk in self._running
+
+    def of(self, chunk: int) -> Move | None:
+        """The move of the chunk that is in progress; None when there is none."""
+        running = self._running.get(chunk)
+        return None if running is None else running.move
 
     def all(self) -> list[Running]:
         """Every move in progress, in the order of their start."""

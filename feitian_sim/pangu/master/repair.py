@@ -14,6 +14,10 @@ A missing erasure-coded fragment waits in the same queues, ranked by the fewest 
 stripe. Its repair takes a slot on every server that it reads from, and ``source`` does not apply. While it waits for
 these slots, they are withheld from less urgent repairs, which would starve it. Each fragment is rebuilt separately.
 
+Under a spread rule, a repair waits for a busy legal target rather than take an illegal one, and counts the targets of the
+repairs and moves of its stripe that are in progress. If no legal server is left it takes the most even place
+(:mod:`.legal_targets`, :mod:`.misplaced`). With zones, it reads from the target's zone where it can.
+
 A chunk for which no server has room, or that is on every live server already, is *blocked*. It leaves its queue, and
 returns when a server joins, comes back or gains space.
 
@@ -32,15 +36,19 @@ from feitian_sim.kernel import Stream, record
 from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Ints, Locations
+from feitian_sim.pangu.master.legal_targets import best_targets, without
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen
+from feitian_sim.pangu.rebalance import Move
 from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 
 #: Maximum number of waiting chunks examined for one that fits a free slot, and of servers examined for one that the
 #: placement allows.
 _MAX_CHECKS = 64
+#: A legal target that has failed this many times to store a chunk no longer keeps it from a worse place.
+_MAX_FAILURES = 2
 _BEING_WRITTEN, _SOURCES_BUSY = "is being written", "all sources are busy"
 
 
@@ -106,6 +114,11 @@ class RepairPlanner:
         self.limit_at_last_start = 0
         # Servers to avoid for each chunk that is still under-replicated: those of its failed clones, and silent ones.
         self._tried: dict[int, dict[int, None]] = {}
+        # For each such chunk, the target of each clone that failed through no known fault of a source.
+        self._failed_on: dict[int, list[int]] = {}
+        #: Returns the move of a chunk that is in progress.
+        self.move_of: Callable[[int], Move | None] = lambda _: None
+        self._has_zones = bool(view.zone.any())
         # Chunks whose repair is delayed, each with when it is due, in order of time.
         self._delayed: deque[tuple[int, int]] = deque()
         # Waiting chunks without a target; the longest of them; and the room of each server at the last check.
@@ -216,12 +229,12 @@ class RepairPlanner:
             self._release_blocked()
 
     def _usable_room(self) -> Ints:
-        """Return each server's free bytes, capped at the size of the largest blocked chunk.
+        """Return each server's free bytes, capped at the size of the largest blocked chunk, times its disks.
 
         The value is -1 for a server that accepts no replicas, and -2 for a dead server.
         """
         view = self._view
-        room = np.clip(view.capacity_bytes - view.used_bytes, 0, self._blocked_bytes)
+        room = np.clip(view.capacity_bytes - view.used_bytes, 0, self._blocked_bytes) * view.disks
         return np.where(view.alive, np.where(view.accepting, room, -1), -2)
 
     def _block(self, chunk: int, holders: tuple[int, ...]) -> bool:
@@ -230,7 +243,9 @@ class RepairPlanner:
         A server that is merely busy still counts as able to store it.
         """
         length_bytes = int(self._chunks.lengths[chunk])
-        if self._view.usable(holders, length_bytes).any():
+        rule = (self._stripe_policy if self._chunks.is_coded(chunk) else self._policy).rule
+        view = self._view
+        if (view.usable(holders, length_bytes) if rule is None else best_targets(rule, view, holders, length_bytes)).any():
             return False
         if not self._blocked or length_bytes > self._blocked_bytes:
             self._blocked_bytes = max(length_bytes, 1)
@@ -296,7 +311,10 @@ class RepairPlanner:
             self._view.clones_in[clone.target] -= 1
             if failed:
                 self.avoid(chunk, (clone.source, clone.target) if clone.stripe is None else at_fault or (clone.target,))
+                if not at_fault:
+                    self._failed_on.setdefault(chunk, []).append(clone.target)
             else:
+                self._failed_on.pop(chunk, None)
                 self._tried.pop(chunk, None)
                 if clone.stripe is not None:
                     self._started.pop(chunk, None)
@@ -305,6 +323,10 @@ class RepairPlanner:
     def avoid(self, chunk: int, servers: Iterable[int]) -> None:
         """Avoid ``servers`` as sources and targets of this chunk's clones, as long as there are alternatives."""
         self._tried.setdefault(chunk, {}).update(dict.fromkeys(servers))
+
+    def avoided(self, chunk: int) -> Collection[int]:
+        """The servers that the chunk's clones avoid."""
+        return self._tried.get(chunk, ())
 
     def _place(self, chunk: int) -> int:
         if self._config.order == "fifo":
@@ -330,6 +352,7 @@ class RepairPlanner:
             del self._waiting[chunk]
             self._started.pop(chunk, None)
             self._tried.pop(chunk, None)
+            self._failed_on.pop(chunk, None)
             return False
         if self._config.lazy_below is not None and chunk not in self._started:
             if copies >= self._config.lazy_below:
@@ -348,20 +371,21 @@ class RepairPlanner:
     def _plan(self, chunk: int, now_ns: int) -> Clone | None:
         if self._stripes is not None and self._chunks.is_coded(chunk):
             return self._plan_piece(self._stripes, chunk, now_ns)
-        holders = self._locations.servers(chunk)
+        holders, tried = self._locations.servers(chunk), self.avoided(chunk)
         source = self._source(chunk, holders)
         if source is None:
             self._defer(_SOURCES_BUSY)
             return None
         length_bytes = int(self._chunks.lengths[chunk])
         try:
-            target = self._untried_target(self._policy, chunk, holders, self._full_targets(), length_bytes)
+            busy = self._full_targets() | self._worse_targets(self._policy, chunk, holders, length_bytes)
+            target = self._untried_target(self._policy, chunk, holders, busy, length_bytes)
         except PlacementImpossible as error:
             self._defer(str(error))
             self._block(chunk, holders)
             return None
-        if self._config.source == "same-rack":
-            source = self._source_near(target, chunk, holders)
+        if self._config.source == "same-rack" or self._has_zones:
+            source = self._source_near(target, chunk, holders, tried)
         clone = Clone(
             chunk=chunk,
             version=int(self._chunks.versions[chunk]),
@@ -380,25 +404,52 @@ class RepairPlanner:
         full = [
             holder for holder in holders if view.clones_out[holder] >= self.max_clones[holder] or holder in self._kept
         ]
-        reads = stripes.reads(chunk, stripe, view.clones_out, full, self._tried.get(chunk, ()))
+        tried, policy = self.avoided(chunk), self._stripe_policy
+        reads = stripes.reads(chunk, stripe, view.clones_out, full, tried)
         if reads is None:
             self._awaited.update(dict.fromkeys(holders))
             self._defer(_SOURCES_BUSY)
             return None
         coming = (self._running[member].target for member in stripe.chunks if member in self._running)
-        beside, length_bytes = tuple(dict.fromkeys((*holders, *coming))), int(self._chunks.lengths[chunk])
+        beside, length_bytes = (*holders, *coming), int(self._chunks.lengths[chunk])
+        if policy.rule is None:
+            beside = tuple(dict.fromkeys(beside))
         try:
-            busy = self._full_targets() | self._on_taken_racks(chunk, beside, length_bytes)
-            target = self._untried_target(self._stripe_policy, chunk, beside, busy, length_bytes)
+            busy = self._full_targets() | self._worse_targets(policy, chunk, beside, length_bytes)
+            target = self._untried_target(policy, chunk, beside, busy, length_bytes)
         except PlacementImpossible as error:
             self._defer(str(error))
             self._block(chunk, beside)
             return None
+        if self._has_zones:
+            # Servers of other zones rank behind the most loaded one of the target's zone.
+            load = view.clones_out + (view.zone != view.zone[target]) * (view.clones_out.max() + 1)
+            reads = stripes.reads(chunk, stripe, load, full, tried) or reads
         source, version = stripe.servers[reads[0]] if reads else target, int(self._chunks.versions[chunk])
         left, queued_ns = stripes.losses_left(chunk), self._waiting.pop(chunk)
         return self._take_slots(
             Clone(chunk, version, length_bytes, left, source, target, queued_ns, now_ns, stripe, reads)
         )
+
+    def _worse_targets(
+        self, policy: PlacementPolicy, chunk: int, holders: tuple[int, ...], length_bytes: int
+    ) -> npt.NDArray[np.bool_]:
+        """Return a mask of the servers to exclude as targets because a better one exists, even if that one is busy."""
+        view, rule = self._view, policy.rule
+        stripes = self._stripes if self._chunks.is_coded(chunk) else None
+        if rule is None:
+            return self._on_taken_racks(chunk, holders, length_bytes) if stripes else np.zeros(view.count, np.bool_)
+        failed = self._failed_on.get(chunk, [])
+        given_up = [server for server in failed if failed.count(server) >= _MAX_FAILURES]
+        best = best_targets(rule, view, holders, length_bytes, given_up)
+        if not best.any():
+            best = best_targets(rule, view, holders, length_bytes)
+        for move in map(self.move_of, [chunk] if stripes is None else stripes.members(chunk)):
+            if move is not None and move.source in holders:
+                # If no server suits both outcomes of the move, the repair goes first and the move is rejected.
+                both = best & rule.allowed(view, (*without(holders, move.source), move.target))
+                best = both if both.any() else best
+        return ~best
 
     def _on_taken_racks(self, chunk: int, holders: tuple[int, ...], length_bytes: int) -> npt.NDArray[np.bool_]:
         """Return a mask of the servers to exclude as targets because their rack holds a fragment of the stripe.
@@ -448,7 +499,7 @@ class RepairPlanner:
             try:
                 return self._target(policy, holders, excluded, length_bytes)
             except PlacementImpossible:
-                if self._chunks.is_coded(chunk) and (busy & ~self._full_targets()).any():
+                if policy.rule is None and self._chunks.is_coded(chunk) and (busy & ~self._full_targets()).any():
                     # Servers on other racks have room, and are busy.
                     raise
                 del self._tried[chunk]
@@ -459,8 +510,10 @@ class RepairPlanner:
     ) -> int:
         """Choose a server that is not ``busy`` and can store the replica. Raises PlacementImpossible."""
         view = self._view
+        if policy.rule is not None and busy.all():
+            raise PlacementImpossible("no server that the spread rule leaves is free and has room")
         if self._config.target == "same-rack":
-            free = view.candidates(holders, length_bytes)
+            free = view.candidates(_barred(policy, holders), length_bytes)
             near = free[np.isin(view.rack[free], view.rack[list(holders)]) & ~busy[free]]
             near = near[[policy.satisfied(view, (*holders, int(server))) for server in near]] if len(near) else near
             if len(near):
@@ -495,7 +548,7 @@ class RepairPlanner:
 
         Ties go to the emptiest server. Return None if none of the first few candidates satisfies the policy.
         """
-        free = (self._view.usable(holders, length_bytes) & ~busy).nonzero()[0]
+        free = (self._view.usable(_barred(policy, holders), length_bytes) & ~busy).nonzero()[0]
         if not len(free):
             return None
         # Break ties between equally full servers by rotating from a random start.
@@ -514,14 +567,14 @@ class RepairPlanner:
             best = free[np.lexsort((self._view.used_ratio(free), received))][:_MAX_CHECKS].tolist()
         return next((server for server in best if policy.satisfied(self._view, (*holders, server))), None)
 
-    def _source_near(self, target: int, chunk: int, holders: tuple[int, ...]) -> int:
-        """Return a server to copy from that has a free transfer slot, preferring the target's rack."""
-        near = tuple(server for server in holders if self._view.rack[server] == self._view.rack[target])
-        source = self._source(chunk, near)
-        if source is None:
-            source = self._source(chunk, holders)
-        assert source is not None, "a source was free a moment ago"
-        return source
+    def _source_near(self, target: int, chunk: int, holders: tuple[int, ...], tried: Collection[int]) -> int:
+        """Return a server with a free transfer slot, preferring the target's rack (if configured), then its zone."""
+        view = self._view
+        in_rack = [server for server in holders if view.rack[server] == view.rack[target]]
+        in_zone = [server for server in holders if view.zone[server] == view.zone[target] and server not in tried]
+        nearest = (in_rack if self._config.source == "same-rack" else (), in_zone if self._has_zones else (), holders)
+        sources = (self._source(chunk, tuple(near)) for near in nearest)
+        return next(source for source in sources if source is not None)
 
     def _source(self, chunk: int, holders: tuple[int, ...]) -> int | None:
         out = self._view.clones_out
@@ -541,6 +594,11 @@ class RepairPlanner:
     def _defer(self, reason: str) -> None:
         self.put_off[reason] = self.put_off.get(reason, 0) + 1
         self._last_put_off = reason
+
+
+def _barred(policy: PlacementPolicy, holders: tuple[int, ...]) -> tuple[int, ...]:
+    """Return the holders that cannot be targets. Under a spread rule, the mask of excluded servers covers them."""
+    return holders if policy.rule is None else ()
 
 
 def _emptiest(servers: Ints, used: npt.NDArray[np.float64]) -> list[int]:

@@ -28,6 +28,7 @@ from feitian_sim.pangu.facts import (
 )
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply
+from feitian_sim.pangu.master.legal_targets import excess, without
 from feitian_sim.pangu.messages import BadReplica, Done, Holdings, HoldingsRead, ReplicasGone
 from feitian_sim.pangu.move_facts import ServerJoined
 from feitian_sim.pangu.stripe_messages import NONE
@@ -66,6 +67,7 @@ class ReplicaTracker:
         view.alive[server] = True
         view.capacity_bytes[server] = report.capacity_bytes
         view.used_bytes[server] = report.used_bytes
+        context.note_disks(server, report.working_disks)
         context.detector.record_contact(server, now_ns)
         good = self._good(report)
         stale = report.chunks[~good]
@@ -339,25 +341,34 @@ class ReplicaTracker:
                 context.locations.remove(chunk, other)
                 context.locations.add(chunk, server)
                 exchanged[chunk] = other
-        for chunk in context.locations.crowded(surplus, (view.rack, view.power_domain)).tolist():
-            holders = context.locations.servers(chunk)
-            if context.policy.satisfied(view, holders) or not view.accepting[server]:
-                continue
-            for other in holders:
-                rest = [holder for holder in holders if holder != other]
-                if context.policy.satisfied(view, [*rest, server]):
-                    context.locations.remove(chunk, other)
-                    context.locations.add(chunk, server)
-                    exchanged[chunk] = other
-                    break
+        replicated = self._replicated(surplus)
+        if context.policy.rule is None:
+            replicated = context.locations.crowded(surplus, (view.rack, view.power_domain))
+        for chunk in replicated.tolist() if view.accepting[server] else ():
+            worse = self._worse_holder(context.locations.servers(chunk), server)
+            if worse is not None:
+                context.locations.remove(chunk, worse)
+                context.locations.add(chunk, server)
+                exchanged[chunk] = worse
         return exchanged
+
+    def _worse_holder(self, holders: tuple[int, ...], server: int) -> int | None:
+        """Return the holder of a misplaced chunk whose replica the one on ``server`` should replace, if there is one."""
+        policy, view = self._context.policy, self._context.view
+        if policy.satisfied(view, holders):
+            return None
+        swapped = {holder: (*without(holders, holder), server) for holder in holders}
+        if (rule := policy.rule) is None:
+            return next((holder for holder in holders if policy.satisfied(view, swapped[holder])), None)
+        worst = min(holders, key=lambda holder: excess(rule, view, swapped[holder]))
+        return worst if excess(rule, view, swapped[worst]) < excess(rule, view, holders) else None
 
     def _is_better_place(self, chunk: int, server: int, holder: int) -> bool:
         """Return whether the copy of an erasure-coded fragment on ``server`` should replace the one on ``holder``.
 
         A new master may first learn of a replica that the previous master had no time to drop. Until all servers have
         reported, it prefers the server named in the log. After that, it prefers the copy that does not share a server or
-        rack with the other fragments.
+        rack with the other fragments or, under a spread rule, the one that gives the more even spread.
         """
         context, rack = self._context, self._context.view.rack
         assert context.stripes is not None, f"chunk {chunk} is coded in a cell without a code"
@@ -365,6 +376,8 @@ class ReplicaTracker:
             return server == context.stripes.table.home(chunk)
         others = list(context.group(chunk))
         others.remove(holder)
+        if (rule := context.stripe_policy.rule) is not None:
+            return excess(rule, context.view, (*others, server)) < excess(rule, context.view, (*others, holder))
         shares = [(candidate in others, bool(rack[candidate] in rack[others])) for candidate in (server, holder)]
         return shares[0] < shares[1]
 
@@ -416,7 +429,7 @@ class ReplicaTracker:
                 absent = context.locations.absent(table.count)
                 lost = stripes.unreadable(stripe, missing & stripes.missing(stripe, absent))
                 effects += [effect for chunk in unreadable for effect in self._report(chunk, chunk in lost, now_ns)]
-            elif not missing:
+            elif not missing and context.stripe_policy.rule is None:
                 effects += self._spread(members, now_ns)
         return effects
 

@@ -224,7 +224,8 @@ class GroundTruth:
         if chunks.stripes is not None:
             up = {server: replicas for server, replicas in self._local_replicas.items() if replicas.machine.up}
             for stripe in chunks.stripes.stripes_of(np.flatnonzero(chunks.present & chunks.coded).tolist()):
-                self._sim.emit(StripeOnDisks(chunks, stripe, up).as_fact(context.locations, context.view.names))
+                on_disks = StripeOnDisks(chunks, stripe, up)
+                self._sim.emit(on_disks.as_fact(context.locations, context.view.names, context.per_machine))
         for chunk in np.flatnonzero(chunks.present & chunks.sealed & ~chunks.coded).tolist():
             if chunk in chunks.blocks and not chunks.blocks[chunk].servers and chunk not in promised:
                 continue  # a random access file that no client has opened yet: its replicas are made then

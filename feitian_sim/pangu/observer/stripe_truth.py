@@ -52,7 +52,7 @@ class StripeOnDisks:
         read = {source_piece: self._copies[source_piece][self._place.servers[source_piece]] for source_piece in reads}
         return decoded(self._code, self._place, piece, read)
 
-    def as_fact(self, locations: Locations, names: Sequence[str]) -> StripeTold:
+    def as_fact(self, locations: Locations, names: Sequence[str], per_machine: int) -> StripeTold:
         """Return a trace fact that compares the stripe's fragments on disk with the master's ``locations``."""
         chunks = self._place.chunks
         listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}
@@ -82,4 +82,6 @@ class StripeOnDisks:
             servers=" ".join(names[server] for servers in listed.values() for server in servers),
             readable=not self._code.is_fatal(self.missing),
             living_servers=len(self._local_replicas),
+            per_machine=per_machine,
+            places=sum(min(per_machine, replicas.working_disks) for replicas in self._local_replicas.values()),
         )

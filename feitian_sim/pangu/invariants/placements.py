@@ -1,0 +1,36 @@
+"""The invariant of placement: each replica or piece obeys the spread rule when it is placed."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts
+
+
+class PlacementsKeepTheRule(Invariant):
+    """PG24: preloading, writing, coding, repair and moves break the spread rule only if no legal server is available.
+
+    The rule is ``pangu.spread`` or the one derived from the cluster; otherwise it is the policy's own rule about racks.
+    """
+
+    id = "PG24"
+    name = "pangu.placements-keep-the-rule"
+    needs = ("pangu",)
+    claim = "a replica or piece is placed by the rule if a legal server is available, and pieces never share a disk"
+
+    @on("pangu.placement_made")
+    def _placed(self, now_ns: int, fact: trace_facts.PlacementMade) -> None:
+        self.evaluated += 1
+        if fact.broken and fact.legal:
+            text = f"{fact.cause} puts chunk {fact.chunk} on {fact.server}, which makes {fact.broken}"
+            self.violate(now_ns, f"{text}; legal and available: {fact.legal}")
+
+    @on("pangu.pieces_on_disks")
+    def _stored(self, now_ns: int, fact: trace_facts.PiecesOnDisks) -> None:
+        self.evaluated += 1
+        disks = fact.disks.split()
+        if len({*disks}) < len(disks):
+            self.violate(now_ns, f"two pieces of the stripe of chunk {fact.chunk} are on one disk: {fact.disks}")

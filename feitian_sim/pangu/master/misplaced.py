@@ -1,0 +1,146 @@
+"""Misplaced chunks: those that break the spread rule, because no legal server was left when they were repaired.
+
+The master counts them, and moves one replica or piece at a time as long as that makes the spread more even. A chunk for
+which no such move exists is examined again when its replicas change, or when a server gains room or a disk. Moves then
+pause for ``heartbeat.timeout``: the other servers of a returning zone bring copies that need not be made again.
+
+A stripe counts as one chunk, and is listed under its first piece. Without a spread rule nothing is tracked.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable
+
+import numpy as np
+
+from feitian_sim.kernel import Stream
+from feitian_sim.pangu.master.context import MasterContext
+from feitian_sim.pangu.master.legal_targets import best_targets, excess, without
+from feitian_sim.pangu.master.moves import Moves
+from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, chosen
+from feitian_sim.pangu.rebalance import Move
+
+#: Maximum number of chunks that wait for slots and are examined in one search.
+_MAX_WAIT = 16
+
+
+class MisplacedChunks:
+    """Tracks the misplaced chunks of one master, and picks the moves that bring them back."""
+
+    def __init__(
+        self, context: MasterContext, moves: Moves, stream: Stream, is_being_written: Callable[[int, int], bool]
+    ) -> None:
+        self._context = context
+        self._moves = moves
+        self._stream = stream
+        self._is_being_written = is_being_written
+        # Each misplaced chunk, and whether it is in ``_queue``.
+        self._chunks: dict[int, bool] = {}
+        self._queue: deque[int] = deque()
+        # The disks of each server that has room, at the last update.
+        self._open = np.zeros(context.view.count, dtype=np.int64)
+        self._paused_until_ns = 0
+        #: When all misplaced chunks are examined again; None if nothing waits for a time.
+        self.next_ns: int | None = None
+        context.locations.unchecked = []
+
+    def __len__(self) -> int:
+        return len(self._chunks)
+
+    def update(self, now_ns: int) -> bool:
+        """Judge the chunks whose replicas have changed; return whether a move may have become possible."""
+        context, view = self._context, self._context.view
+        changed, context.locations.unchecked = context.locations.unchecked, []
+        if changed:
+            self._judge(np.unique(changed))
+        if not self._chunks:
+            self.next_ns = None
+            return False
+        before, self._open = self._open, view.usable((), context.config.chunk_size) * view.disks
+        if (self._open > before).any() and now_ns >= self._paused_until_ns:
+            self.next_ns = self._paused_until_ns = now_ns + context.config.heartbeat.timeout
+        if self.next_ns is None or now_ns < self.next_ns:
+            return bool(changed)
+        self.next_ns = None
+        self._chunks, self._queue = dict.fromkeys(self._chunks, True), deque(self._chunks)
+        return True
+
+    def _judge(self, chunks: Ints) -> None:
+        context = self._context
+        coded = context.state.chunks.coded[chunks]
+        for chunk in chunks.tolist():
+            if not context.state.chunks.is_coded(chunk) or context.members(chunk)[0] != chunk:
+                self._chunks.pop(chunk, None)
+        self._note(chunks[~coded].tolist(), context.locations.servers_of(chunks[~coded].tolist()))
+        firsts = list(dict.fromkeys(context.members(chunk)[0] for chunk in chunks[coded].tolist()))
+        self._note(firsts, list(map(context.group, firsts)))
+
+    def _note(self, chunks: list[int], groups: list[tuple[int, ...]]) -> None:
+        """Judge chunks that have the same rule, in one step for each number of replicas."""
+        for width in dict.fromkeys(map(len, groups)):
+            rule, rows = self._context.policy_of(chunks[0]).rule, [row for row in groups if len(row) == width]
+            holds = rule.holds(self._context.view, np.array(rows)).tolist() if rule and width else [True] * len(rows)
+            alike = (chunk for chunk, row in zip(chunks, groups, strict=True) if len(row) == width)
+            for chunk, is_legal in zip(alike, holds, strict=True):
+                if is_legal:
+                    self._chunks.pop(chunk, None)
+                elif not self._chunks.get(chunk):
+                    self._chunks[chunk] = True
+                    self._queue.append(chunk)
+
+    def retry(self, now_ns: int) -> None:
+        """Examine the misplaced chunks again after ``drain.retry_after``."""
+        if self.next_ns is None:
+            self.next_ns = now_ns + self._context.config.drain.retry_after
+
+    def next_move(self, now_ns: int) -> tuple[Move, int] | None:
+        """Return the next move and the server to copy from, or None if no move can start now."""
+        waiting = 0
+        while self._queue and waiting < _MAX_WAIT and now_ns >= self._paused_until_ns and not self._moves.is_full("spread"):
+            first = self._queue.popleft()
+            if not self._chunks.get(first):
+                continue
+            try:
+                found = self._choose(first, now_ns)
+            except PlacementImpossible:
+                # The end of a move or of a repair frees the slots.
+                self._queue.append(first)
+                self.retry(now_ns)
+                waiting += 1
+                continue
+            self._chunks[first] = False
+            if found is not None:
+                return found
+        return None
+
+    def _choose(self, first: int, now_ns: int) -> tuple[Move, int] | None:
+        """Plan a move that spreads the chunk more evenly. Raises PlacementImpossible if its servers are busy."""
+        context, view = self._context, self._context.view
+        policy, group, members = context.policy_of(first), context.group(first), context.members(first)
+        rule = policy.rule
+        assert rule is not None, f"chunk {first} is misplaced without a rule"
+        if context.is_copied(first):
+            self.retry(now_ns)
+            return None
+        now = excess(rule, view, group)
+        copies = [(chunk, server) for chunk in members for server in context.locations.servers(chunk)]
+        rests = [without(group, server) for _, server in copies]
+        left = rule.excess(view, np.array(rests, dtype=np.int64))
+        # The copies in the most crowded domains come first.
+        for place in np.argsort(left, kind="stable")[: np.count_nonzero(left < now)].tolist():
+            (chunk, source), rest = copies[place], rests[place]
+            holders, size_bytes = context.locations.servers(chunk), int(context.state.chunks.lengths[chunk])
+            best = best_targets(rule, view, rest, size_bytes, holders)
+            if not best.any() or excess(rule, view, (*rest, int(best.argmax()))) >= now:
+                continue
+            if len(holders) != context.wanted(chunk) or self._is_being_written(chunk, now_ns):
+                self.retry(now_ns)
+                return None
+            reader = self._moves.reader("spread", holders, chunk)
+            exclude = np.flatnonzero(~best | self._moves.busy("spread")).tolist()
+            if reader is None or len(exclude) == view.count:
+                raise PlacementImpossible("the servers are busy")
+            (target,) = chosen(policy, view, 1, self._stream, exclude=exclude, existing=rest, size_bytes=size_bytes)
+            return Move(chunk, source, int(target), size_bytes), reader
+        return None
