@@ -77,7 +77,11 @@ def read_trace(
     known = _needed(resolved(config), unit, ends)
     path = find_data_file(known.file, base_dir, data_dirs, known.what_it_is)
     read = list(rows(path, known))
-    is_own = all(_OWN_NAME.fullmatch(_own_name(row)) for row in read if isinstance(row, Row))
+    listed = cluster.own_names
+    full_names = {name.partition("/")[2]: name for name in sorted(listed)}
+    read = [_with_rack(row, full_names) if isinstance(row, Row) else row for row in read]
+    names = [_own_name(row) for row in read if isinstance(row, Row)]
+    is_own = any("/".join(name.split("/")[:2]) in listed for name in names) or all(map(_OWN_NAME.fullmatch, names))
     fit = config.fit or ("names" if is_own else "fold")
     unknown_rows = _unknown(read, unit, cluster) if fit == "names" else {}
     read = [unknown_rows.get(row.line, row) for row in read]
@@ -211,6 +215,12 @@ class _FirstSeen:
         return self._numbers[path]
 
 
+def _with_rack(row: Row, full_names: Mapping[str, str]) -> Row:
+    """Add the rack to a row that names a machine only by its own name (``h1``, ``h1/d0``)."""
+    full = full_names.get(row.machine[0].partition("/")[0]) if row.machine and not row.rack else None
+    return row if full is None else replace(row, rack=(full.partition("/")[0],))
+
+
 def _own_name(row: Row) -> str:
     """Join the row's location columns into one name; a column may include the earlier ones (r3, r3/m12)."""
     name = ""
@@ -238,13 +248,13 @@ def _named(good: Sequence[Row], _unit: Unit, _cluster: ClusterConfig) -> list[st
 
 def _folded(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | None]:
     seen = _FirstSeen()
-    disks = _disk_counts(cluster)
+    there = _servers(cluster)
     names: list[str | None] = []
     for row in good:
         lap, rack = divmod(seen.number(row.rack), cluster.racks)
-        lap, machine = divmod(seen.number(row.rack, row.machine) + lap, len(disks[rack]))
-        _, disk = divmod(seen.number(row.rack, row.machine, row.disk) + lap, max(1, disks[rack][machine]))
-        names.append(_name(unit, rack, machine, disk))
+        lap, machine = divmod(seen.number(row.rack, row.machine) + lap, len(there[rack]))
+        _, disk = divmod(seen.number(row.rack, row.machine, row.disk) + lap, max(1, there[rack][machine][1]))
+        names.append(_name(unit, there[rack][machine][0], disk))
     return names
 
 
@@ -252,20 +262,21 @@ def _cut(good: Sequence[Row], unit: Unit, cluster: ClusterConfig) -> list[str | 
     racks = _ranks(row.rack for row in good)
     machines = _ranks(row.machine for row in good)
     disks = _ranks(row.disk for row in good)
-    there = _disk_counts(cluster)
+    there = _servers(cluster)
     names: list[str | None] = []
     for row in good:
         rack, machine, disk = racks[row.rack], machines[row.machine], disks[row.disk]
         inside = rack < cluster.racks and machine < len(there[rack])
         if unit == "disk":
-            inside = inside and disk < there[rack][machine]
-        names.append(_name(unit, rack, machine, disk) if inside else None)
+            inside = inside and disk < there[rack][machine][1]
+        names.append(_name(unit, there[rack][machine][0], disk) if inside else None)
     return names
 
 
-def _disk_counts(cluster: ClusterConfig) -> list[list[int]]:
-    """Return the number of disks in each machine, grouped by rack."""
-    return [[kind.machine.disk_count for kind in kinds] for kinds in cluster.inventory.by_rack()]
+def _servers(cluster: ClusterConfig) -> list[list[tuple[str, int]]]:
+    """Return the name and the number of disks of each server, grouped by rack."""
+    names = (name for name, _ in cluster.inventory.named())
+    return [[(next(names), kind.machine.disk_count) for kind in kinds] for kinds in cluster.inventory.by_rack()]
 
 
 def _ranks(keys: Iterable[Key]) -> dict[Key, int]:
@@ -277,6 +288,5 @@ def _numbers_by_value(key: Key) -> tuple[tuple[int, int, str], ...]:
     return tuple((0, int(part), part) if part.isdecimal() else (1, 0, part) for part in key)
 
 
-def _name(unit: Unit, rack: int, machine: int, disk: int) -> str:
-    name = f"r{rack}/m{machine}"
-    return f"{name}/d{disk}" if unit == "disk" else name
+def _name(unit: Unit, machine: str, disk: int) -> str:
+    return f"{machine}/d{disk}" if unit == "disk" else machine

@@ -10,7 +10,7 @@ from feitian_sim.hardware.accounts import keep_account
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.disk import Disk
 from feitian_sim.hardware.energy import EnergyAccount
-from feitian_sim.hardware.facts import DiskUse, EnergyUsed, RackPowerLost, RackPowerRestored, Traffic
+from feitian_sim.hardware.facts import DiskUse, EnergyUsed, RackPowerLost, RackPowerRestored, Traffic, ZoneInstalled
 from feitian_sim.hardware.inventory import Kind
 from feitian_sim.hardware.machine import NO_POWER_DOMAIN, Machine
 from feitian_sim.hardware.machine_use import MachineUseSampling
@@ -93,13 +93,16 @@ class DataCenter:
         self._listeners: dict[Callable[[Machine | None], object], None] = {}
         #: Racks of servers, by index, without the clients' rack.
         self.racks: tuple[Rack, ...] = tuple(
-            Rack(sim, name, index, index // config.power.racks_per_domain) for index, name in enumerate(config.rack_names)
+            Rack(sim, name, index, domain)
+            for index, (name, domain) in enumerate(zip(config.rack_names, config.rack_power_domains, strict=True))
         )
         self.client_rack = Rack(sim, CLIENT_RACK, config.racks, NO_POWER_DOMAIN)
         #: Servers, by index.
         self.machines: tuple[Machine, ...] = ()
         for rack, kinds, zone in zip(self.racks, config.inventory.by_rack(), config.rack_zones, strict=True):
             self.machines += self._fill(rack, len(self.machines), kinds, [zone] * len(kinds))
+        for machine, size_bytes in zip(self.machines, config.initial_used_bytes or (), strict=False):
+            machine.initial_bytes = size_bytes
         #: Machines that run only clients; their indices follow those of the servers.
         clients = [Kind("", config.machine, config.client_config.machines)] * config.client_config.machines
         client_zones = [config.client_zone(client) for client in range(len(clients))]
@@ -127,10 +130,11 @@ class DataCenter:
         sim.final_probes.append(self.energy.emit_work)
 
     def _fill(self, rack: Rack, first: int, kinds: Sequence[Kind], zones: Sequence[int]) -> tuple[Machine, ...]:
+        listed = self.config.inventory.names[first : first + len(kinds)]
         rack.machines = tuple(
             Machine(
                 self.sim,
-                f"{rack.name}/m{position}",
+                listed[position] if listed else f"{rack.name}/m{position}",
                 first + position,
                 rack.index,
                 rack.name,
@@ -144,10 +148,8 @@ class DataCenter:
         return rack.machines
 
     def _power_domains(self) -> tuple[PowerDomain, ...]:
-        size = self.config.power.racks_per_domain
         return tuple(
-            PowerDomain(index, self.racks[index * size : (index + 1) * size])
-            for index in range(self.config.power_domain_count)
+            PowerDomain(index, tuple(racks)) for index, racks in groupby(self.racks, lambda rack: rack.power_domain)
         )
 
     # By name
@@ -185,6 +187,15 @@ class DataCenter:
         self.network.recheck()
         for listener in list(self._listeners):
             listener(machine)
+
+    def emit_zones(self) -> None:
+        """Publish the zones, if there are any; called once, at the start of a run."""
+        config = self.config
+        if config.zones is None:
+            return
+        for index, zone in enumerate(config.zone_names):
+            racks = " ".join(rack.name for rack in self.racks if rack.machines[0].zone == index)
+            self.sim.emit(ZoneInstalled(zone, racks, config.zones.transfer_gb_usd))
 
     def emit_disk_use(self) -> None:
         """Publish how full the working disks of each server in service are, if there is a subscriber."""
