@@ -274,7 +274,7 @@ def _cluster(values: Values) -> Node:
     }
     cluster: Node = {"machine": machine, "clients": {"machines": 2}}
     if values.chance(20):
-        return cluster | {"machine_list": values.pick(_MACHINE_LISTS)}
+        return cluster | {"machine_list": {"file": values.pick(_MACHINE_LISTS)}}
     cluster |= {"racks": racks, "machines_per_rack": per_rack}
     if values.chance(25):
         cluster["zones"] = {"count": min(racks, values.pick((3, 3, 2, 4, 1)))}
@@ -378,7 +378,7 @@ def _add_references(values: Values, scenario: Node) -> None:
         **dict.fromkeys(("version", "compatible_with"), ("1.0", "1.1")),
         "leader": [] if is_batched else leaders,
         "rack": racks,
-        "zone": zones,
+        **dict.fromkeys(("zone", "between"), zones),
         "database": ("bank",),
         "application": ("app",),
         "pages.*": ("home",),

@@ -126,8 +126,8 @@ class _Monitor:
                 if at_instant >= STALL_EVENTS:
                     raise _Finding(f"time stands still in {_next_callback(sim)}", f"{at_instant} events at {now} ns")
 
-        def checked_run(platform: Platform) -> RunResult:
-            result = run(platform)
+        def checked_run(platform: Platform, **options: Any) -> RunResult:
+            result = run(platform, **options)
             self._digests.append(result.digest)
             scenario = platform._loaded.scenario
             # Overload and absurd settings may cause failures, but never losses.

@@ -179,7 +179,7 @@ class Values:
                 count = min(node.get("minItems", 0) + self.pick((1, 2) if typical else (0, 1)), node.get("maxItems", 9))
                 items = [self.value(node["items"], (*path, index), typical=typical) for index in range(count)]
                 return _ascending(items)
-            case "object" if "between" in node.get("properties", ()):
+            case "object" if "items" in node.get("properties", {}).get("between", ()):
                 bound = node["properties"]["between"]["items"]
                 bounds = _ascending(list({self.value(bound, path, typical=typical): None for _ in range(4)}))
                 return {"between": [bounds[0], bounds[-1]]}
