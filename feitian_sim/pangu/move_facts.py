@@ -10,7 +10,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.move")
 class ReplicaMoved(Fact):
-    """A replica went from ``source`` to ``target``, copied from ``read_from``; ``reason``: balance, drain or spread."""
+    """A replica went from ``source`` to ``target``, read from ``read_from``; ``reason``: balance, drain or misplaced."""
 
     chunk: int
     source: str

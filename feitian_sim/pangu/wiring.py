@@ -7,7 +7,7 @@ all processes know each other, without any messages being simulated.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import cached_property
+from functools import cached_property, partial
 
 import numpy as np
 
@@ -26,10 +26,12 @@ from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.namespace import dataset_path
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.server import ELECTION, MASTER_PORT, MASTER_ROLE, SERVICE, MasterContext, MasterServer
+from feitian_sim.pangu.master.stripe_table import StripeTable
 from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.ground_truth import GroundTruth
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.observer.open_work import OpenWork
+from feitian_sim.pangu.observer.placement_witness import PlacementWitness
 from feitian_sim.pangu.observer.repair_limit_monitor import RepairLimitMonitor
 from feitian_sim.pangu.observer.replica_witness import ReplicaWitness
 from feitian_sim.pangu.observer.risk import RiskObserver
@@ -122,6 +124,7 @@ class PanguCell:
         if sampled := datacenter.config.sample_machines:
             sim.probes.append(ShortChunkSampling(sim, self.truth, self.local_replicas.values(), sampled).sample)
         sim.final_probes += [self.risk.evaluate, self.truth.account, self.open_work.publish]
+        self._placements = PlacementWitness(sim, self.local_replicas, self.masters)
         self._preload()
         context.daemons += self.daemons
         context.leaders[MASTER_ROLE] = self._leading_machine
@@ -217,19 +220,32 @@ class PanguCell:
             core.adopt([replicas.used_bytes for replicas in self.local_replicas.values()], everywhere.alive.tolist())
             if placed is not None:
                 core.context.locations.load(placed)
+                self._placements.preloaded(core.context)
         if placed is not None:
             self.truth.load()
         self._active_master.catch_up()
+        if core is not None and core.context.locations.unchecked is not None:
+            # The master counts the misplaced chunks. The dataset has some only if machines are still to be added.
+            core.context.locations.unchecked.extend(range(core.context.state.chunks.count if self._absent else 0))
+            self.masters.run(core.wake(self._sim.now))
 
     def _fill(self, placed: Servers, chunk_lengths: Column, group_ranks: Servers | None) -> None:
         """Store the preloaded replicas on their servers' disks. ``group_ranks`` has the shape of ``placed``."""
         held = datasets.by_server(placed, len(self.local_replicas))
+        rule, stripes = self._stripe_policy.rule, None
+        if self._config.code is not None and rule is not None and rule.machine > 1:
+            table = StripeTable(self._config.code)
+            table.load(self._dataset.chunk_count)
+            numbers = np.arange(table.count, dtype=np.int32).repeat(table.code.width).reshape(table.count, -1)
+            stripes = datasets.by_chunk(numbers, self._dataset.chunk_count, table.code)[:, 0].astype(np.int64)
+            for replicas in self.local_replicas.values():
+                replicas.preloaded_stripe = table.preloaded_members
         try:
             for server, replicas in enumerate(self.local_replicas.values()):
                 # Taken out, so that all chunks are never in memory twice.
                 chunks = held.popleft()
                 ranks = None if group_ranks is None else group_ranks[chunks][placed[chunks] == server].astype(np.int64)
-                replicas.fill(chunks, picked(chunk_lengths, chunks), ranks)
+                replicas.fill(chunks, picked(chunk_lengths, chunks), ranks, None if stripes is None else stripes[chunks])
         except SimulatedError as error:
             raise ScenarioError(f"the dataset cannot be placed: {error}") from error
 
@@ -258,9 +274,12 @@ class PanguCell:
         stream = self._sim.stream
         streams = (stream("pangu.placement"), stream("pangu.placement", "", "repair"), stream("pangu.rebalance"))
         view = self._view()
-        return Master(
+        core = Master(
             config, view, self._policy, state, streams, incarnation, now_ns, self._rebalancer, self._stripe_policy
         )
+        if self._placements.is_active:
+            core.context.on_placed = partial(self._placements.placed, core.context)
+        return core
 
     def _view(self) -> ClusterView:
         machines = self._datacenter.machines
@@ -352,6 +371,7 @@ class ActiveMaster:
     ) -> None:
         self._sim = sim
         self._index = {machine.name: machine.index for machine in datacenter.machines}
+        self._machines = datacenter.machines
         self._masters = masters
         self._disk_use = disk_use
         self._every_ns = every_ns
@@ -381,4 +401,6 @@ class ActiveMaster:
         self._due_ns = self._sim.now + self._every_ns
         view, elided = core.context.view, self._elided
         view.used_bytes[elided] = self._disk_use.bytes[elided]
+        for server in np.flatnonzero(elided & (view.capacity_bytes != self._disk_use.capacity_bytes)).tolist():
+            core.context.note_disks(server, sum(not disk.failed for disk in self._machines[server].disks))
         view.capacity_bytes[elided] = self._disk_use.capacity_bytes[elided]

@@ -34,6 +34,7 @@ class CellBench:
         absent: Sequence[str] = (),
         sharing: dict[str, Any] | None = None,
         jitter: str = "2us",
+        zones: int | None = None,
         **pangu: Any,
     ) -> None:
         self.sim = Simulation(seed=seed)
@@ -43,6 +44,7 @@ class CellBench:
             ClusterConfig.model_validate(
                 {
                     "racks": racks,
+                    "zones": zones,
                     "machines_per_rack": per_rack,
                     "machine": {"disks": disks, "disk": disk},
                     "sharing": sharing or {},

@@ -5,7 +5,9 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.pangu.chunkserver import stripe_coding
+from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.stripe_coding import StripeCoding
+from feitian_sim.pangu.master.repair import RepairPlanner
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
 from feitian_sim.pangu.messages import Cloned
@@ -14,6 +16,7 @@ from tests.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant
 _CODING = "scenarios/check/coding.yaml"
+_FEW_HOSTS = "scenarios/check/few-hosts.yaml"
 
 
 def _failed_store_counts(patch: Patch, hit: Hit) -> None:
@@ -69,6 +72,31 @@ def _parities_not_rebuilt(patch: Patch, hit: Hit) -> None:
     patch.setattr(StripeLocations, "losses_left", left)
 
 
+def _rebuilt_in_a_taken_rack(patch: Patch, hit: Hit) -> None:
+    choose = RepairPlanner._target
+
+    def target(self: RepairPlanner, policy: Any, holders: tuple[int, ...], busy: Any, length_bytes: int) -> int:
+        view = self._view
+        for server in view.candidates(holders, length_bytes).tolist() if policy is not self._policy else ():
+            if view.rack[server] in view.rack[list(holders)] and not self._full_targets()[server]:
+                hit()
+                return int(server)
+        return choose(self, policy, holders, busy, length_bytes)
+
+    patch.setattr(RepairPlanner, "_target", target)
+
+
+def _disks_of_the_stripe_forgotten(patch: Patch, hit: Hit) -> None:
+    disks_of_stripe = LocalReplicas.disks_of_stripe
+
+    def none(self: LocalReplicas, chunk: int) -> Any:
+        if disks_of_stripe(self, chunk):
+            hit()
+        return []
+
+    patch.setattr(LocalReplicas, "disks_of_stripe", none)
+
+
 MUTANTS = (
     _m("OWN-280", "a parity that could not be stored counts as stored", "generic", ("PG17", "PG18"), _failed_store_counts,
        _CODING, "crash-heavy"),
@@ -78,4 +106,8 @@ MUTANTS = (
        _CODING, "crash-heavy"),
     _m("OWN-283", "a parity is of no file, and is not repaired", "generic", ("PG20",), _parities_not_rebuilt, _CODING,
        "crash-heavy"),
+    _m("OWN-530", "a repair puts two pieces of a stripe into one rack", "generic", ("PG24",), _rebuilt_in_a_taken_rack,
+       _CODING, "crash-heavy"),
+    _m("OWN-531", "a server puts two pieces of a stripe on one disk", "generic", ("PG24",), _disks_of_the_stripe_forgotten,
+       _FEW_HOSTS, "crash-heavy"),
 )  # fmt: skip

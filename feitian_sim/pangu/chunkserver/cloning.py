@@ -29,7 +29,9 @@ _TIMEOUT = 10
 DEPOSED = "another master has been elected since"
 
 
-def reserve_space(call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str, taken: Collection[Disk] = ()) -> Disk | None:
+def reserve_space(
+    call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str, taken: Collection[Disk] = ()
+) -> Disk | None:
     """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
 
     Replies with a failure and returns None if the requesting master is deposed, if no disk has room, or if the caller

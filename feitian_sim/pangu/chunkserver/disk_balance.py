@@ -122,7 +122,9 @@ class DiskBalancer:
         A piece never goes to a disk that holds another piece of its stripe.
         """
         chunks = map(int, self._replicas.store.on_disk(source.index))
-        for chunk in islice((chunk for chunk in chunks if target not in self._replicas.disks_of_stripe(chunk)), _MAX_CHECKS):
+        for chunk in islice(
+            (chunk for chunk in chunks if target not in self._replicas.disks_of_stripe(chunk)), _MAX_CHECKS
+        ):
             replica = self._replicas.store.get(chunk)
             if replica is None or not self._replicas.is_intact(chunk, replica.version) or self._is_writing(chunk):
                 continue

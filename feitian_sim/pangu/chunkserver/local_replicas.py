@@ -199,10 +199,11 @@ class LocalReplicas:
             raise DiskFull(f"no disk of {self.machine.name}{which} has {length_bytes} bytes left")
         return emptiest
 
-    def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None) -> Ints | None:
+    def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None, barred: Sequence[list[int]] = ()) -> Ints | None:
         """Assign each replica in turn to the emptiest disk, and return the disks; None if they do not all fit.
 
-        ``taken_bytes``: the space on each disk that other replicas are about to use.
+        ``taken_bytes``: the space on each disk that other replicas are about to use. ``barred``: for each piece, the
+        disks of its stripe, to which its own is added; the pieces of a stripe share one list.
         """
         free = {disk.index: disk.free_bytes for disk in self.machine.disks if not disk.failed}
         if taken_bytes is not None:
@@ -210,12 +211,14 @@ class LocalReplicas:
         whole = [disk.capacity_bytes for disk in self.machine.disks]
         chosen = np.empty(len(lengths), dtype=np.int64)
         for row, length_bytes in enumerate(lengths.tolist()):
-            room = [disk for disk, free_bytes in free.items() if free_bytes >= length_bytes]
+            used = barred[row] if barred else []
+            room = [disk for disk, free_bytes in free.items() if free_bytes >= length_bytes and disk not in used]
             if not room:
                 return None
             disk = max(room, key=lambda index: free[index] / whole[index])
             free[disk] -= length_bytes
             chosen[row] = disk
+            used.append(disk)
         return chosen
 
     def extend(
@@ -280,16 +283,16 @@ class LocalReplicas:
         for disk in np.flatnonzero(by_disk).tolist():
             self.machine.disks[disk].allocate(int(by_disk[disk]))
 
-    def fill(self, chunks: Ints, lengths: Ints, group_ranks: Ints | None = None) -> None:
+    def fill(self, chunks: Ints, lengths: Ints, group_ranks: Ints | None = None, stripes: Ints | None = None) -> None:
         """Add a dataset's replicas by the rule of :mod:`..placement.disks`. Raises :class:`DiskFull`.
 
         ``group_ranks``: the rank of each replica's placement group, or -1. Replicas for which their disk has no room go
-        to the emptiest one.
+        to the emptiest one. ``stripes``: the stripe of each piece, if pieces may share this machine.
         """
         ranks = np.arange(len(chunks))
         if group_ranks is not None:
             ranks = np.where(group_ranks < 0, ranks, group_ranks)
-        disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks])
+        disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks], stripes)
         by_disk = np.bincount(disks, weights=lengths, minlength=len(self.machine.disks))
         fits = np.ones(len(chunks), dtype=np.bool_)
         for disk, taken in zip(self.machine.disks, by_disk, strict=False):
@@ -297,9 +300,9 @@ class LocalReplicas:
                 fits[disks == disk.index] = np.cumsum(lengths[disks == disk.index]) <= disk.free_bytes
         if not fits.all():
             taken_bytes = np.bincount(disks[fits], weights=lengths[fits], minlength=len(by_disk)).astype(np.int64)
-            if (others := self.disks_for(lengths[~fits], taken_bytes)) is not None:
+            if (others := self.disks_for(lengths[~fits], taken_bytes, _barred(stripes, disks, fits))) is not None:
                 disks[~fits] = others
-            elif (repacked := self.disks_for(lengths)) is not None:
+            elif (repacked := self.disks_for(lengths, None, _barred(stripes, disks, np.zeros_like(fits)))) is not None:
                 disks = repacked
             else:
                 raise DiskFull(f"{int(lengths.sum())} bytes in {len(lengths)} replicas do not fit on {self.machine.name}")
@@ -328,6 +331,16 @@ class LocalReplicas:
     def _sound(self, chunk: int) -> bool:
         replica = self.store.get(chunk)
         return replica is None or replica.sound
+
+
+def _barred(stripes: Ints | None, disks: Ints, placed: npt.NDArray[np.bool_]) -> list[list[int]]:
+    """For each piece that is not ``placed``, return the disks of its stripe's placed pieces, in one list per stripe."""
+    if stripes is None:
+        return []
+    used: dict[int, list[int]] = {stripe: [] for stripe in stripes.tolist()}
+    for stripe, disk in zip(stripes[placed].tolist(), disks[placed].tolist(), strict=True):
+        used[stripe].append(disk)
+    return [used[stripe] for stripe in stripes[~placed].tolist()]
 
 
 class ContentsOfDisk:

@@ -369,7 +369,8 @@ class ChunkServer:
 
     def heartbeat(self) -> Heartbeat:
         """Build a heartbeat with the used space and capacity of the disks."""
-        return Heartbeat(self._machine.index, self.replicas.used_bytes, self.replicas.capacity_bytes)
+        replicas = self.replicas
+        return Heartbeat(self._machine.index, replicas.used_bytes, replicas.capacity_bytes, replicas.working_disks)
 
     def epoch_in(self, reply: HeartbeatSeen) -> int:
         """Return the master's epoch from a heartbeat reply, or 0 if the master does not know this server."""

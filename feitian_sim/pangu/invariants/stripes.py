@@ -59,7 +59,7 @@ class StripesDecode(Invariant):
 
 
 class PiecesComeBack(Invariant):
-    """PG20: every stripe has all its fragments again, no more on a server than the rule allows, where the master lists them.
+    """PG20: every stripe has all its fragments again, spread over servers by the rule and where the master lists them.
 
     This is PG3, PG4 and PG9 for stripes. Checked at the end of a run in which enough machines were healed.
     """

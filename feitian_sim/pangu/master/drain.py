@@ -17,7 +17,7 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.master.legal_targets import best_targets, excess, without
+from feitian_sim.pangu.master.legal_targets import best_targets, without
 from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, Servers, chosen
 from feitian_sim.pangu.rebalance import Move, keeps_rule
@@ -197,11 +197,7 @@ class Drains:
         if (rule := policy.rule) is not None:
             rest = list(without(holders, leaving))
             best = best_targets(rule, context.view, rest, size_bytes, (leaving,))
-            if not best.any() or excess(rule, context.view, (*rest, int(best.argmax()))) > excess(rule, context.view, holders):
-                return None
             best[busy] = False
-            if not best.any():
-                return None
             busy = np.flatnonzero(~best).tolist()
         try:
             (target,) = chosen(
@@ -216,7 +212,7 @@ class Drains:
         except PlacementImpossible:
             return None
         # A policy may accept a worse place for a chunk at risk; this chunk is not at risk.
-        return int(target) if rule is not None or keeps_rule(policy, context.view, holders, [*rest, int(target)]) else None
+        return int(target) if keeps_rule(policy, context.view, holders, [*rest, int(target)]) else None
 
     def _no_target(self, chunk: int) -> str:
         view = self._context.view

@@ -19,7 +19,7 @@ from feitian_sim.pangu.facts import Repair
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send, WakeAt
-from feitian_sim.pangu.master.legal_targets import best_targets, excess, without
+from feitian_sim.pangu.master.legal_targets import best_targets, without
 from feitian_sim.pangu.master.log_records import ServerModeSet
 from feitian_sim.pangu.master.misplaced import MisplacedChunks
 from feitian_sim.pangu.master.moves import Limits, Moves, Reason, Running
@@ -54,7 +54,7 @@ class Migration:
         drain = context.config.drain
         balancing = Limits(rebalancer.per_server, rebalancer.per_cluster, rebalancer.bandwidth)
         draining = Limits(drain.per_server, drain.per_cluster, drain.bandwidth)
-        self.moves = Moves(context.view, {"balance": balancing, "drain": draining, "spread": draining})
+        self.moves = Moves(context.view, {"balance": balancing, "drain": draining, "misplaced": draining})
         self._drains = Drains(context, self.moves, stream, is_being_written, drain.retry_after)
         has_rule = context.policy.rule is not None or context.stripe_policy.rule is not None
         self._misplaced = MisplacedChunks(context, self.moves, stream, is_being_written) if has_rule else None
@@ -112,7 +112,7 @@ class Migration:
         effects: list[Effect] = []
         if misplaced.update(now_ns) or self._changed:
             while (found := misplaced.next_move(now_ns)) is not None:
-                effects.append(self._start(found[0], "spread", found[1], now_ns))
+                effects.append(self._start(found[0], "misplaced", found[1], now_ns))
         if len(misplaced) != self._published:
             self._published = len(misplaced)
             effects.append(Emit(Misplaced(len(misplaced))))
@@ -192,8 +192,7 @@ class Migration:
         """Whether the move leaves the chunk or stripe, which is now on ``group``, at least as well spread."""
         policy, view = self._context.policy_of(move.chunk), self._context.view
         if policy.rule is not None:
-            after = (*without(group, move.source), move.target)
-            return excess(policy.rule, view, after) <= excess(policy.rule, view, group)
+            return keeps_rule(policy, view, group, (*without(group, move.source), move.target))
         if move.target in group and move.target not in self._context.locations.servers(move.chunk):
             return False
         return keeps_rule(policy, view, group, [move.target if server == move.source else server for server in group])

@@ -97,7 +97,12 @@ class MisplacedChunks:
     def next_move(self, now_ns: int) -> tuple[Move, int] | None:
         """Return the next move and the server to copy from, or None if no move can start now."""
         waiting = 0
-        while self._queue and waiting < _MAX_WAIT and now_ns >= self._paused_until_ns and not self._moves.is_full("spread"):
+        while (
+            self._queue
+            and waiting < _MAX_WAIT
+            and now_ns >= self._paused_until_ns
+            and not self._moves.is_full("misplaced")
+        ):
             first = self._queue.popleft()
             if not self._chunks.get(first):
                 continue
@@ -137,10 +142,10 @@ class MisplacedChunks:
             if len(holders) != context.wanted(chunk) or self._is_being_written(chunk, now_ns):
                 self.retry(now_ns)
                 return None
-            reader = self._moves.reader("spread", holders, chunk)
-            exclude = np.flatnonzero(~best | self._moves.busy("spread")).tolist()
-            if reader is None or len(exclude) == view.count:
-                raise PlacementImpossible("the servers are busy")
+            reader = self._moves.reader("misplaced", holders, chunk)
+            exclude = np.flatnonzero(~best | self._moves.busy("misplaced")).tolist()
+            if reader is None:
+                raise PlacementImpossible("all holders are busy")
             (target,) = chosen(policy, view, 1, self._stream, exclude=exclude, existing=rest, size_bytes=size_bytes)
             return Move(chunk, source, int(target), size_bytes), reader
         return None

@@ -15,7 +15,7 @@ import numpy.typing as npt
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.rebalance import Move
 
-Reason = Literal["balance", "drain", "spread"]
+Reason = Literal["balance", "drain", "misplaced"]
 
 
 @dataclass(frozen=True, slots=True)

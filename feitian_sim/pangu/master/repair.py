@@ -245,7 +245,9 @@ class RepairPlanner:
         length_bytes = int(self._chunks.lengths[chunk])
         rule = (self._stripe_policy if self._chunks.is_coded(chunk) else self._policy).rule
         view = self._view
-        if (view.usable(holders, length_bytes) if rule is None else best_targets(rule, view, holders, length_bytes)).any():
+        if (
+            view.usable(holders, length_bytes) if rule is None else best_targets(rule, view, holders, length_bytes)
+        ).any():
             return False
         if not self._blocked or length_bytes > self._blocked_bytes:
             self._blocked_bytes = max(length_bytes, 1)
@@ -510,8 +512,6 @@ class RepairPlanner:
     ) -> int:
         """Choose a server that is not ``busy`` and can store the replica. Raises PlacementImpossible."""
         view = self._view
-        if policy.rule is not None and busy.all():
-            raise PlacementImpossible("no server that the spread rule leaves is free and has room")
         if self._config.target == "same-rack":
             free = view.candidates(_barred(policy, holders), length_bytes)
             near = free[np.isin(view.rack[free], view.rack[list(holders)]) & ~busy[free]]

@@ -90,6 +90,12 @@ class StripeTable:
         data = range(first, min(first + self.code.data_count, self._dataset_chunks))
         return (*data, *[NONE] * (self.code.data_count - len(data)), *range(parity, parity + self._parities))
 
+    def preloaded_members(self, chunk: int) -> tuple[int, ...]:
+        """Return the chunks of the dataset's stripe that contains ``chunk``; empty if it is not in the dataset."""
+        if chunk >= self._dataset_chunks + self._dataset_stripes * self._parities:
+            return ()
+        return tuple(member for member in self.members(self.place_of(chunk)[0]) if member != NONE)
+
     def home(self, chunk: int) -> int:
         """Return the server assigned to the chunk when its stripe was encoded; ``NONE`` for a dataset chunk."""
         stripe, piece = self.place_of(chunk)
