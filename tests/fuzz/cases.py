@@ -288,7 +288,7 @@ def _cluster(values: Values) -> Node:
 def _names(cluster: Node) -> tuple[list[str], list[str], list[str]]:
     """The names of a cluster's zones, racks and servers."""
     if "machine_list" in cluster:
-        rows = list(csv.DictReader((DATA / cluster["machine_list"]).read_text(encoding="utf-8").splitlines()))
+        rows = list(csv.DictReader((DATA / cluster["machine_list"]["file"]).read_text(encoding="utf-8").splitlines()))
         zones, racks = (list(dict.fromkeys(row[key] for row in rows if key in row)) for key in ("zone", "rack"))
         return zones, racks, [f"{row['rack']}/{row['name']}" for row in rows]
     zones = [f"z{zone}" for zone in range(cluster.get("zones", {}).get("count", 0))]
