@@ -30,7 +30,7 @@ pangu:
   redundancy: rs-3-3
   spread: {machine: 2}
   drain: {retry_after: 300ms}
-  rebalance: {kind: threshold, threshold: 0.0005%, interval: 1s, disks: {threshold: 0.0005%, interval: 1s}}
+  rebalance: {kind: threshold, threshold: 0.000005, interval: 1s, disks: {threshold: 0.000005, interval: 1s}}
   coding: {delay: 100ms, rate: 100MB/s}
   chunk_size: 4MiB
   lease: 800ms
