@@ -273,7 +273,9 @@ def _with_listed_machines(
 ) -> tuple[PartialScenario, list[Problem]]:
     """Load the machines of ``cluster.machine_list`` into the scenario. Return it and that file's problems."""
     if not draft.is_valid(("cluster",)):
-        return draft, []
+        # Without its list, nothing is known about the racks and machines of such a cluster.
+        is_listed = draft.scenario.cluster.machine_list is not None or not draft.is_valid(("cluster", "machine_list"))
+        return replace(draft, unsound=draft.unsound | {("cluster",)}) if is_listed else draft, []
     try:
         install_listed(draft.scenario.cluster, base_dir, folders)
     except ScenarioError as error:

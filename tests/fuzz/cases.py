@@ -421,6 +421,8 @@ def _fault(values: Values, kind: str) -> Node:
     fault = {trigger: values.value(properties[trigger], ("faults", 0, trigger), typical=not values.chance(15))}
     if trigger == "at" and values.chance(70):
         fault["at"] = values.time(0.3, 0.1, 0.6)
+    if kind == "zone-loss" and trigger in ("rate", "distribution"):
+        fault["together"] = True
     if kind == "network-partition":
         fault |= {"split": values.pick(("one", "majority", "racks", "ring", "bridge"))}
     elif kind == "network-message":

@@ -72,7 +72,11 @@ class RepairLimitMonitor:
         move.
         """
         core = self._masters.core if self._running else None
-        if core is None or not core.context.view.clones_in[flow.machines[-1].index]:
+        if core is None:
+            return
+        # The target of a background read is a client machine, which is not in the view.
+        view, target = core.context.view, flow.machines[-1].index
+        if target >= view.count or not view.clones_in[target]:
             return
         self._account()
         busy_s = self._network.link_busy_s

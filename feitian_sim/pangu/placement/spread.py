@@ -145,6 +145,8 @@ class _UnderRule(PlacementPolicy):
         inner, rule = self._inner, self._rule
         if rule.even and self._lacks(view, replicas, ()):
             # Machines are still to be added: the dataset gets the most even spread over those that are there.
+            if rule.machine == 1 and (alive := int(view.alive.sum())) < replicas:
+                raise PlacementImpossible(f"{replicas} replicas or pieces need as many servers; {alive} are there")
             present = view.copy()
             present.capacity_bytes[~view.alive] = 0
             looser = SpreadRule(machine=replicas if rule.machine > 1 else 1, even=True)
