@@ -312,6 +312,9 @@ class Migration:
         context.on_placed("move", move.chunk, (move.target, move.source), ())
         effects = self._replicas.restored(move.chunk, move.target, now_ns)
         context.locations.remove(move.chunk, move.source)
+        if len(holders) < wanted:
+            # The copy counted as a restored replica, but without the source the chunk misses as many as before.
+            context.missing_balance += context.state.chunks.is_complete(move.chunk)
         context.view.used_bytes[move.target] += reply.length_bytes
         context.view.used_bytes[move.source] = max(0, context.view.used_bytes[move.source] - reply.length_bytes)
         moved = ReplicaMoved(
