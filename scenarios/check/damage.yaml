@@ -30,4 +30,4 @@ check:
   keep_faults: true
   faults_until: 3500ms
   converge: 1s
-  invariants: [PG2, PG2F, PG5, PG6, PG7, PG8T, PG10, PG12, PG14, PG21, PG22, PG23, G4]
+  invariants: [PG2, PG2F, PG5, PG6, PG7, PG8T, PG10, PG12, PG14, PG21, PG22, PG23, PG24, G4]
