@@ -133,7 +133,11 @@ class Case:
         found = [f"commands:{self.command}", *(f"sections:{key}" for key in self.scenario)]
         if self.scenario.get("pangu", {}).get("model") == "batched":
             found.append("sections:batched")
-        found += [f"layouts:{key}" for key in _LAYOUTS if key in self.scenario.get("cluster", {}) | self.scenario.get("pangu", {})]
+        found += [
+            f"layouts:{key}"
+            for key in _LAYOUTS
+            if key in self.scenario.get("cluster", {}) | self.scenario.get("pangu", {})
+        ]
         for section in ("load", "faults", "operations"):
             found += [f"{section}:{item['kind']}" for item in self.scenario.get(section, ())]
         return list(dict.fromkeys(found))
