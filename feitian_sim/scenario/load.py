@@ -273,9 +273,10 @@ def _with_listed_machines(
 ) -> tuple[PartialScenario, list[Problem]]:
     """Load the machines of ``cluster.machine_list`` into the scenario. Return it and that file's problems."""
     if not draft.is_valid(("cluster",)):
-        # Without its list, nothing is known about the racks and machines of such a cluster.
-        is_listed = draft.scenario.cluster.machine_list is not None or not draft.is_valid(("cluster", "machine_list"))
-        return replace(draft, unsound=draft.unsound | {("cluster",)}) if is_listed else draft, []
+        # The list is not read and the zones are not checked, so other rules cannot know the racks of such a cluster.
+        cluster = draft.scenario.cluster
+        is_unknown = cluster.machine_list or cluster.zones or not draft.is_valid(("cluster", "machine_list"))
+        return replace(draft, unsound=draft.unsound | {("cluster",)}) if is_unknown else draft, []
     try:
         install_listed(draft.scenario.cluster, base_dir, folders)
     except ScenarioError as error:

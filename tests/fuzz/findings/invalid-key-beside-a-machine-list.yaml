@@ -2,7 +2,7 @@
 # Expected: rejected: uplink
 name: fuzz
 duration: 8s
-cluster: {machine_list: {file: uneven-racks.csv}, network: {uplink: fast}}
+cluster: {machine_list: {file: uneven-racks.csv}, network: {kind: tree, uplink: fast}}
 nuwa: {}
 faults:
   - {kind: machine-crash, at: 1s, target: {machine: big/n3}}
