@@ -133,7 +133,11 @@ class Case:
         found = [f"commands:{self.command}", *(f"sections:{key}" for key in self.scenario)]
         if self.scenario.get("pangu", {}).get("model") == "batched":
             found.append("sections:batched")
-        found += [f"layouts:{key}" for key in _LAYOUTS if key in self.scenario.get("cluster", {}) | self.scenario.get("pangu", {})]
+        found += [
+            f"layouts:{key}"
+            for key in _LAYOUTS
+            if key in self.scenario.get("cluster", {}) | self.scenario.get("pangu", {})
+        ]
         for section in ("load", "faults", "operations"):
             found += [f"{section}:{item['kind']}" for item in self.scenario.get(section, ())]
         return list(dict.fromkeys(found))
@@ -274,7 +278,7 @@ def _cluster(values: Values) -> Node:
     }
     cluster: Node = {"machine": machine, "clients": {"machines": 2}}
     if values.chance(20):
-        return cluster | {"machine_list": values.pick(_MACHINE_LISTS)}
+        return cluster | {"machine_list": {"file": values.pick(_MACHINE_LISTS)}}
     cluster |= {"racks": racks, "machines_per_rack": per_rack}
     if values.chance(25):
         cluster["zones"] = {"count": min(racks, values.pick((3, 3, 2, 4, 1)))}
@@ -288,7 +292,7 @@ def _cluster(values: Values) -> Node:
 def _names(cluster: Node) -> tuple[list[str], list[str], list[str]]:
     """The names of a cluster's zones, racks and servers."""
     if "machine_list" in cluster:
-        rows = list(csv.DictReader((DATA / cluster["machine_list"]).read_text(encoding="utf-8").splitlines()))
+        rows = list(csv.DictReader((DATA / cluster["machine_list"]["file"]).read_text(encoding="utf-8").splitlines()))
         zones, racks = (list(dict.fromkeys(row[key] for row in rows if key in row)) for key in ("zone", "rack"))
         return zones, racks, [f"{row['rack']}/{row['name']}" for row in rows]
     zones = [f"z{zone}" for zone in range(cluster.get("zones", {}).get("count", 0))]
@@ -378,7 +382,7 @@ def _add_references(values: Values, scenario: Node) -> None:
         **dict.fromkeys(("version", "compatible_with"), ("1.0", "1.1")),
         "leader": [] if is_batched else leaders,
         "rack": racks,
-        "zone": zones,
+        **dict.fromkeys(("zone", "between"), zones),
         "database": ("bank",),
         "application": ("app",),
         "pages.*": ("home",),
@@ -421,6 +425,8 @@ def _fault(values: Values, kind: str) -> Node:
     fault = {trigger: values.value(properties[trigger], ("faults", 0, trigger), typical=not values.chance(15))}
     if trigger == "at" and values.chance(70):
         fault["at"] = values.time(0.3, 0.1, 0.6)
+    if kind == "zone-loss" and trigger in ("rate", "distribution"):
+        fault["together"] = True
     if kind == "network-partition":
         fault |= {"split": values.pick(("one", "majority", "racks", "ring", "bridge"))}
     elif kind == "network-message":

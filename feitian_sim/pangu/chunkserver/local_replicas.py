@@ -7,7 +7,7 @@ its space is freed when the master requests its removal.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 
 import numpy as np
 import numpy.typing as npt
@@ -47,6 +47,12 @@ class LocalReplicas:
         self.on_damage: Callable[[int], object] = noop
         #: Whether a chunk-server process serves these replicas now.
         self.served = False
+        # By piece: the chunks of its stripe, which are stored with it.
+        self._stripes: dict[int, tuple[int, ...]] = {}
+        #: The same for a piece of the preloaded dataset; empty for other chunks.
+        self.preloaded_stripe: Callable[[int], tuple[int, ...]] = lambda _: ()
+        #: Each lists chunks that the running process is writing as a whole, with their disks.
+        self.incoming: list[Callable[[], Iterable[tuple[int, Disk]]]] = []
         for disk in machine.disks:
             disk.contents = ContentsOfDisk(self, disk)
 
@@ -58,6 +64,7 @@ class LocalReplicas:
     def forget_process(self) -> None:
         """Clear the callbacks of the dead chunk-server process and mark the replicas as not served."""
         self.on_change = self.on_disk_lost = self.on_damage = noop
+        self.incoming = []
         self.serve(False)
 
     # Reading
@@ -66,6 +73,11 @@ class LocalReplicas:
     def capacity_bytes(self) -> int:
         """Bytes that the working disks can hold."""
         return sum(disk.capacity_bytes for disk in self.machine.disks if not disk.failed)
+
+    @property
+    def working_disks(self) -> int:
+        """The number of disks that have not failed."""
+        return sum(not disk.failed for disk in self.machine.disks)
 
     @property
     def used_bytes(self) -> int:
@@ -154,8 +166,23 @@ class LocalReplicas:
             return self.machine.disks[replica.disk]
         return self.emptiest_disk(length_bytes)
 
-    def emptiest_disk(self, length_bytes: int) -> Disk:
-        """Return the working disk with room and the highest free ratio; ties go to the first.
+    def note_pieces(self, chunks: Iterable[int], members: tuple[int, ...]) -> None:
+        """Record that the local copies of ``chunks`` are pieces of the stripe with these ``members``."""
+        self._stripes.update(dict.fromkeys(chunks, members))
+
+    def disks_of_stripe(self, chunk: int) -> list[Disk]:
+        """Return the disks that hold, or are receiving, another piece of the chunk's stripe."""
+        members = self._stripe_of(chunk)
+        others = [other for other in members if other != chunk and self._stripe_of(other) == members]
+        coming = {other: disk for listed in self.incoming for other, disk in listed() if other in others}
+        stored = [self.store.get(other) for other in others if other not in coming and other not in self._quarantined]
+        return [*coming.values(), *(self.machine.disks[replica.disk] for replica in stored if replica is not None)]
+
+    def _stripe_of(self, chunk: int) -> tuple[int, ...]:
+        return self._stripes.get(chunk) or self.preloaded_stripe(chunk)
+
+    def emptiest_disk(self, length_bytes: int, taken: Collection[Disk] = ()) -> Disk:
+        """Return the working disk outside ``taken`` with room and the highest free ratio; ties go to the first.
 
         Raises :class:`DiskFull` if no disk has room.
         """
@@ -163,18 +190,20 @@ class LocalReplicas:
         for disk in self.machine.disks:
             whole_bytes = disk.capacity_bytes
             # Faults only take space away, so they matter only for a disk that is the emptiest without them.
-            if (whole_bytes - disk.used_bytes) / whole_bytes > maximum:
+            if (whole_bytes - disk.used_bytes) / whole_bytes > maximum and disk not in taken:
                 free_bytes = disk.free_bytes
                 if free_bytes >= length_bytes and free_bytes / whole_bytes > maximum:
                     emptiest, maximum = disk, free_bytes / whole_bytes
         if emptiest is None:
-            raise DiskFull(f"no disk of {self.machine.name} has {length_bytes} bytes left")
+            which = " without a piece of the stripe" if taken else ""
+            raise DiskFull(f"no disk of {self.machine.name}{which} has {length_bytes} bytes left")
         return emptiest
 
-    def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None) -> Ints | None:
+    def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None, barred: Sequence[list[int]] = ()) -> Ints | None:
         """Assign each replica in turn to the emptiest disk, and return the disks; None if they do not all fit.
 
-        ``taken_bytes``: the space on each disk that other replicas are about to use.
+        ``taken_bytes``: the space on each disk that other replicas are about to use. ``barred``: for each piece, the
+        disks of its stripe, to which its own is added; the pieces of a stripe share one list.
         """
         free = {disk.index: disk.free_bytes for disk in self.machine.disks if not disk.failed}
         if taken_bytes is not None:
@@ -182,12 +211,14 @@ class LocalReplicas:
         whole = [disk.capacity_bytes for disk in self.machine.disks]
         chosen = np.empty(len(lengths), dtype=np.int64)
         for row, length_bytes in enumerate(lengths.tolist()):
-            room = [disk for disk, free_bytes in free.items() if free_bytes >= length_bytes]
+            used = barred[row] if barred else []
+            room = [disk for disk, free_bytes in free.items() if free_bytes >= length_bytes and disk not in used]
             if not room:
                 return None
             disk = max(room, key=lambda index: free[index] / whole[index])
             free[disk] -= length_bytes
             chosen[row] = disk
+            used.append(disk)
         return chosen
 
     def extend(
@@ -252,16 +283,16 @@ class LocalReplicas:
         for disk in np.flatnonzero(by_disk).tolist():
             self.machine.disks[disk].allocate(int(by_disk[disk]))
 
-    def fill(self, chunks: Ints, lengths: Ints, group_ranks: Ints | None = None) -> None:
+    def fill(self, chunks: Ints, lengths: Ints, group_ranks: Ints | None = None, stripes: Ints | None = None) -> None:
         """Add a dataset's replicas by the rule of :mod:`..placement.disks`. Raises :class:`DiskFull`.
 
         ``group_ranks``: the rank of each replica's placement group, or -1. Replicas for which their disk has no room go
-        to the emptiest one.
+        to the emptiest one. ``stripes``: the stripe of each piece, if pieces may share this machine.
         """
         ranks = np.arange(len(chunks))
         if group_ranks is not None:
             ranks = np.where(group_ranks < 0, ranks, group_ranks)
-        disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks])
+        disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks], stripes)
         by_disk = np.bincount(disks, weights=lengths, minlength=len(self.machine.disks))
         fits = np.ones(len(chunks), dtype=np.bool_)
         for disk, taken in zip(self.machine.disks, by_disk, strict=False):
@@ -269,9 +300,9 @@ class LocalReplicas:
                 fits[disks == disk.index] = np.cumsum(lengths[disks == disk.index]) <= disk.free_bytes
         if not fits.all():
             taken_bytes = np.bincount(disks[fits], weights=lengths[fits], minlength=len(by_disk)).astype(np.int64)
-            if (others := self.disks_for(lengths[~fits], taken_bytes)) is not None:
+            if (others := self.disks_for(lengths[~fits], taken_bytes, _barred(stripes, disks, fits))) is not None:
                 disks[~fits] = others
-            elif (repacked := self.disks_for(lengths)) is not None:
+            elif (repacked := self.disks_for(lengths, None, _barred(stripes, disks, np.zeros_like(fits)))) is not None:
                 disks = repacked
             else:
                 raise DiskFull(f"{int(lengths.sum())} bytes in {len(lengths)} replicas do not fit on {self.machine.name}")
@@ -300,6 +331,16 @@ class LocalReplicas:
     def _sound(self, chunk: int) -> bool:
         replica = self.store.get(chunk)
         return replica is None or replica.sound
+
+
+def _barred(stripes: Ints | None, disks: Ints, placed: npt.NDArray[np.bool_]) -> list[list[int]]:
+    """For each piece that is not ``placed``, return the disks of its stripe's placed pieces, in one list per stripe."""
+    if stripes is None:
+        return []
+    used: dict[int, list[int]] = {stripe: [] for stripe in stripes.tolist()}
+    for stripe, disk in zip(stripes[placed].tolist(), disks[placed].tolist(), strict=True):
+        used[stripe].append(disk)
+    return [used[stripe] for stripe in stripes[~placed].tolist()]
 
 
 class ContentsOfDisk:

@@ -322,7 +322,7 @@ class ChunkServer:
         sizes = replicas.capacity_bytes, replicas.used_bytes
         if self._sim.facts.wants(ReportMade):
             self._sim.emit(ReportMade(self._machine.name, " ".join(map(str, chunks.tolist()))))
-        return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes)
+        return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes, replicas.working_disks)
 
     def registered(self, reply: HoldingsRead) -> int:
         """Handle the master's reply to a replica report: drop unwanted replicas and return the master's epoch.
@@ -369,7 +369,8 @@ class ChunkServer:
 
     def heartbeat(self) -> Heartbeat:
         """Build a heartbeat with the used space and capacity of the disks."""
-        return Heartbeat(self._machine.index, self.replicas.used_bytes, self.replicas.capacity_bytes)
+        replicas = self.replicas
+        return Heartbeat(self._machine.index, replicas.used_bytes, replicas.capacity_bytes, replicas.working_disks)
 
     def epoch_in(self, reply: HeartbeatSeen) -> int:
         """Return the master's epoch from a heartbeat reply, or 0 if the master does not know this server."""
