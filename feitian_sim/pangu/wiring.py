@@ -118,8 +118,8 @@ class PanguCell:
             config.replicas,
             bool(config.redundancy),
         )
-        servers = [machine.name for machine in datacenter.machines]
-        self.open_work = OpenWork(sim, self.truth, self.risk, self.masters, servers, config.replicas)
+        names = [machine.name for machine in datacenter.machines]
+        self.open_work = OpenWork(sim, self.truth, self.risk, self.masters, names, config.replicas)
         sim.probes.append(self.truth.sample)
         if sampled := datacenter.config.sample_machines:
             sim.probes.append(ShortChunkSampling(sim, self.truth, self.local_replicas.values(), sampled).sample)

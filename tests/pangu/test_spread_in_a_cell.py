@@ -63,12 +63,16 @@ def zone_without_the_master(bench: CellBench) -> list[Any]:
     return [machine for machine in bench.machines.machines if machine.zone == zone]
 
 
-def test_a_code_on_three_hosts_survives_any_two_disks():
-    bench = few_hosts(chunks=96)
-    assert shapes(bench, "name") == {(2, 2, 2)}
-    stripes = groups(bench)
-    for pair in combinations({disk for group in stripes for disk in group}, 2):
-        assert all(sum(disk in pair for disk in group) <= 2 for group in stripes)
+@pytest.mark.slow
+def test_a_code_on_three_hosts_survives_any_two_disks_of_a_stripe():
+    for pair in combinations(range(6), 2):
+        bench = few_hosts(chunks=4)
+        assert shapes(bench, "name") == {(2, 2, 2)}
+        (stripe,) = groups(bench)
+        for machine, disk in (stripe[piece] for piece in pair):
+            machine.disks[disk].fail("a test")
+        read_all(bench, "r0/m0")
+        assert bench.cell.truth.survival().lost == 0
 
 
 def test_a_code_on_three_hosts_is_read_without_one_and_spreads_again_when_it_returns():
