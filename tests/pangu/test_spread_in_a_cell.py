@@ -71,8 +71,10 @@ def test_a_code_on_three_hosts_survives_any_two_disks_of_a_stripe():
         (stripe,) = groups(bench)
         for machine, disk in (stripe[piece] for piece in pair):
             machine.disks[disk].fail("a test")
-        read_all(bench, "r0/m0")
         assert bench.cell.truth.survival().lost == 0
+        # Two of the disks may hold the logs of two of the three masters, which then have no majority.
+        if sum(master.disk.failed for master in bench.cell.masters.servers) < 2:
+            read_all(bench, "r0/m0")
 
 
 def test_a_code_on_three_hosts_is_read_without_one_and_spreads_again_when_it_returns():
