@@ -170,7 +170,9 @@ def test_three_hosts_lose_data_when_a_second_fails_before_the_first_is_replaced(
 def test_biasing_matches_plain_simulation_where_zones_are_lost_often(scheme, disk):
     cluster = {"racks": 9, "machines_per_rack": 1, "zones": 3, "machine": {"disks": 1, "disk": {"capacity": disk}}}
     site = {**SITE, "rate": "1.5/year", "duration": "1s", "replace_after": "60d"}
-    study = Assessment(loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=120, durability={"precision": 0.05}))
+    study = Assessment(
+        loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=120, durability={"precision": 0.05})
+    )
     plain, biased = (finding.losses for finding in study.verdict(("plain", "biasing")).findings.values())
     assert 0 < plain.hazard.low < biased.hazard.value < plain.hazard.high
 
@@ -180,7 +182,9 @@ def test_the_cost_of_repair_between_zones_is_part_of_the_cost_of_a_terabyte():
     disks = {"kind": "disk-fail", "at": "1d", "target": {"disk": "r0/*/d0", "mode": "all"}}
     figures = []
     for price in (0, 0.05):
-        study = Assessment(loaded({**ZONES, "zones": {"count": 3, "transfer_gb_usd": price}}, "replicas-3", disks, runs=2))
+        study = Assessment(
+            loaded({**ZONES, "zones": {"count": 3, "transfer_gb_usd": price}}, "replicas-3", disks, runs=2)
+        )
         figures.append({name: amount.value for name, amount in run_figures(study).items()})
     lost_bytes = int(study.runs.layout.used_bytes[[0, 4, 8]].sum())
     assert figures[1]["durability.cross_zone_usd"] == pytest.approx(lost_bytes / 1e9 * 0.05)

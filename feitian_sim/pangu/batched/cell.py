@@ -190,9 +190,9 @@ class BatchedCell:
         if self.scheduler.open_count or self._has_gained:
             self._balancing.wake()
         has_gained, self._has_gained = self._has_gained, False
+        self.scheduler.resume(has_gained=has_gained)
         if has_gained and self.respreading:
             self.respreading.wake()
-        self.scheduler.resume(has_gained=has_gained)
 
     def _settle_servers(self, servers: list[int]) -> None:
         serving = self._are_serving(servers)

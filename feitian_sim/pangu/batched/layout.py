@@ -82,7 +82,8 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
     view.alive[:] = [machine.up for machine in machines]
     prepare(sim, view, policy, scheme)
     files, chunks, lengths = _drawn(sim.stream("pangu.dataset"), config)
-    table = GroupTable.empty(scheme, np.r_[0, np.cumsum(view.disks)].astype(np.int32), lengths)
+    shares_servers = policy.rule is not None and policy.rule.machine > 1
+    table = GroupTable.empty(scheme, np.r_[0, np.cumsum(view.disks)].astype(np.int32), lengths, shares_servers)
     # The table has its own copy, and the index is about to take gigabytes.
     del lengths
     try:

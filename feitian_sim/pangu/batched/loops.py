@@ -18,6 +18,7 @@ from numba.extending import intrinsic, overload
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched.arrays import Column, Copies, Floats, Ints, Numbers, Table
+from feitian_sim.pangu.placement.disks import ATTEMPTS, other_rank
 from feitian_sim.pangu.placement.disks import position as disk_position
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -45,6 +46,7 @@ def _inlined(function: F) -> F:
 
 
 _disk_position = _inlined(disk_position)
+_other_rank = _inlined(other_rank)
 _copy_limits = _inlined(limits.copy_limits)
 
 
@@ -245,6 +247,17 @@ def write_index(t: Table, disk: int, groups: Numbers) -> None:
         _enter(t, disk, group)
 
 
+@_inlined
+def _disk_at(point: float, lowest: int, count: int, ends: Floats) -> int:
+    """Return the disk, of ``count`` from ``lowest`` on, whose share of [0, 1) contains ``point``."""
+    disk = lowest + int(point * count)
+    while ends[disk] <= point:
+        disk += 1
+    while disk > lowest and ends[disk - 1] > point:
+        disk -= 1
+    return disk
+
+
 @_compiled
 def deal(
     t: Table,
@@ -269,17 +282,21 @@ def deal(
             lowest, count = first_disk[server], first_disk[server + 1] - first_disk[server]
             if not count:
                 return int(server)
-            point = _disk_position(server, rank, count)
-            disk = lowest + int(point * count)
-            while ends[disk] <= point:
-                disk += 1
-            while disk > lowest and ends[disk - 1] > point:
-                disk -= 1
-            if t.used_bytes[disk] + size_bytes > room_bytes[disk]:
+            is_first = True
+            for earlier in range(piece):
+                is_first &= servers[row, earlier] != server
+            disk, before = lowest, 0 if is_first else piece
+            for attempt in range(ATTEMPTS + count):
+                point = _disk_position(server, rank if is_first else _other_rank(rank, attempt, count), count)
+                disk = _disk_at(point, lowest, count, ends) if attempt < ATTEMPTS else lowest + attempt - ATTEMPTS
+                if not _holds(t, first + row, disk, before):
+                    break
+            if t.used_bytes[disk] + size_bytes > room_bytes[disk] or _holds(t, first + row, disk, before):
                 disk, soonest = -1, np.inf
                 for candidate in range(first_disk[server], first_disk[server + 1]):
                     turn = (t.held[candidate] + 0.5) / room_bytes[candidate]
-                    if turn < soonest and t.used_bytes[candidate] + size_bytes <= room_bytes[candidate]:
+                    fits = t.used_bytes[candidate] + size_bytes <= room_bytes[candidate]
+                    if turn < soonest and fits and not _holds(t, first + row, candidate, before):
                         disk, soonest = candidate, turn
                 if disk < 0:
                     return int(server)

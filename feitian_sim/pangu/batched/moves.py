@@ -302,6 +302,7 @@ class Respreading(_Lane):
         self._changed: list[Numbers] = []
         # Whether another pass may find a better place for some group.
         self._is_due = False
+        self._last_room = np.zeros(view.count, dtype=np.int64)
         self._timer: Timer | None = None
         scheduler.feeds[a.RESPREAD] = self._feed
         scheduler.on_change = self.note
@@ -313,8 +314,13 @@ class Respreading(_Lane):
         self._changed.append(groups.copy())
 
     def wake(self) -> None:
-        """Look for better places again, since a server or a disk has become available."""
-        self._is_due = True
+        """Look for better places again if a server has more room than in the last pass."""
+        self._is_due |= self.misplaced > 0 and bool((self._room() > self._last_room).any())
+        self._schedule()
+
+    def _room(self) -> Ints:
+        self._scheduler.refresh_view()
+        return self._rule.slots(self._view, 1)
 
     def _check(self) -> None:
         time_ns, before = self._scheduler.clock_ns, self.misplaced
@@ -326,8 +332,12 @@ class Respreading(_Lane):
             self._changed = [copied] if len(copied) else []
         if self.misplaced != before:
             self._sim.call_at(time_ns, self._sim.emit, Misplaced(self.misplaced))
+        self._schedule()
+
+    def _schedule(self) -> None:
         if self.misplaced and self._is_due and self.is_idle and (self._timer is None or not self._timer.active):
-            self._timer = self._sim.timer(time_ns + self._config.retry_after - self._sim.now, self._start_round)
+            delay_ns = self._scheduler.clock_ns + self._config.retry_after - self._sim.now
+            self._timer = self._sim.timer(delay_ns, self._start_round)
 
     def _judge(self, groups: Numbers) -> None:
         holders, found = self._scheduler.described(groups, np.full(len(groups), -2))
@@ -340,7 +350,7 @@ class Respreading(_Lane):
 
     def _start_round(self) -> None:
         self._scheduler.interrupt()
-        self._is_due = False
+        self._is_due, self._last_room = False, self._room()
         groups = np.flatnonzero(self._is_misplaced)
         self._wait(np.column_stack([groups, np.full((len(groups), 2), -1)]))
         self._scheduler.resume()
@@ -354,7 +364,9 @@ class Respreading(_Lane):
         # Among equals, that of the fullest server.
         self._scheduler.refresh_view()
         fill = view.used_bytes[servers] / np.maximum(view.capacity_bytes[servers], 1)
-        moves[:, 1] = servers[np.arange(len(moves)), np.where(left.T == left.min(axis=0)[:, None], fill, -1).argmax(axis=1)]
+        moves[:, 1] = servers[
+            np.arange(len(moves)), np.where(left.min(axis=0)[:, None] == left.T, fill, -1).argmax(axis=1)
+        ]
         moves, holders, found = self._next()
         if not len(moves):
             return

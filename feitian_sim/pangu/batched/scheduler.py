@@ -290,10 +290,10 @@ class Scheduler:
             return np.zeros(len(counts), dtype=np.bool_)
         is_holder = np.arange(holders.shape[1]) < counts[:, np.newaxis]
         if table.shares_servers:
-            # A server counts once, and only if it holds as many pieces as it may.
+            # A server counts once, and only if each of its disks holds a piece.
             same = (holders[:, :, np.newaxis] == holders[:, np.newaxis, :]) & is_holder[:, np.newaxis, :]
             is_first = same.argmax(axis=2) == np.arange(holders.shape[1])
-            is_holder &= is_first & (same.sum(axis=2) >= self._targets.most_on(holders * is_holder))
+            is_holder &= is_first & (same.sum(axis=2) >= view.disks[holders * is_holder])
         holders_with_room = ((room[holders * is_holder] >= sizes[:, np.newaxis]) & is_holder).sum(axis=1)
         missing: a.Mask = holders_with_room == len(room) - np.searchsorted(np.sort(room), sizes)
         return missing

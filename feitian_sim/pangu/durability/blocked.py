@@ -408,4 +408,5 @@ def _repeated(distribution: Floats, times: int) -> Floats:
 
 
 def binomial(chance: Floats, trials: int) -> Floats:
+    """The distribution of the number of successes, for each probability in ``chance``."""
     return _repeated(np.stack([1 - chance, chance], axis=1), trials)
