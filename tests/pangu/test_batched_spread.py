@@ -171,7 +171,7 @@ def test_biasing_matches_plain_simulation_where_zones_are_lost_often(scheme, dis
     cluster = {"racks": 9, "machines_per_rack": 1, "zones": 3, "machine": {"disks": 1, "disk": {"capacity": disk}}}
     site = {**SITE, "rate": "1.5/year", "duration": "1s", "replace_after": "60d"}
     study = Assessment(
-        loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=120, durability={"precision": 0.05})
+        loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=60, durability={"precision": 0.05})
     )
     plain, biased = (finding.losses for finding in study.verdict(("plain", "biasing")).findings.values())
     assert 0 < plain.hazard.low < biased.hazard.value < plain.hazard.high

@@ -439,6 +439,11 @@ class Assessment:
         # A group that misses a piece at the end gets its initial placement.
         short = np.unique(np.flatnonzero(last == self.table.disk_count) // last.shape[1])
         last[short] = self.table.disks[short]
+        layout = self.runs.layout
+        if self.outcomes[0].misplaced and layout.policy.rule is not None:
+            # So does a misplaced one, since the run may have ended while a zone was out.
+            misplaced = ~layout.policy.rule.holds(layout.view, layout.server_of[last])
+            last[misplaced] = self.table.disks[misplaced]
         return self._table(last)
 
     @cached_property

@@ -33,7 +33,6 @@ class RepairLimitMonitor:
         self._dispatch_ns = config.repair.dispatch_cost
         self._link_limits = {topology.NIC: limits.NICS, topology.RACK: limits.UPLINKS, topology.CORE: limits.CORE}
         self._link_limits[topology.ZONE] = limits.ZONE_LINKS
-        self._link_limits[topology.ZONE] = limits.ZONE_LINKS
         if network.topology.has_choice:
             self._link_limits |= dict.fromkeys((topology.RACK, topology.CORE), limits.FABRIC)
         # Since the last decision: the running repairs, and what chunks wait for.
