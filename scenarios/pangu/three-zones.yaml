@@ -22,6 +22,8 @@ pangu:
   # The disks are 59 % full with replicas, which leaves room to rebuild a zone, and 30 to 39 % with the codes.
   dataset: {bytes: 170TB, file_size: 96GiB}
 
+durability: {precision: 0.05}
+
 faults:
   # Schroeder and Gibson, FAST 2007: 2 to 4 % are common.
   - {kind: disk-fail, name: disks, rate: 3%/year, target: {role: pangu.chunkserver, mode: all}}

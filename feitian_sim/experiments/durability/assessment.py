@@ -60,6 +60,8 @@ _NOTABLE = 0.01
 _FEW_SPARES = 8
 #: Group tables in memory at once: the first, the last, and that of a run.
 _TABLES = 3
+#: Standard error for each state of displaced data: there are many, and the error of the model is larger.
+_STATE_PRECISION = 0.07
 _REPLACE_AFTER = "faults.replace_after"
 
 
@@ -340,11 +342,14 @@ class Assessment:
         self._emit(NAMES[method])
         total, omitted = Losses(), dict[str, None]()
 
-        def estimate(span: Span, table: PieceTable, sources: Sequence[Source], waits: Waits, stream: Stream) -> Losses:
+        def estimate(
+            span: Span, table: PieceTable, sources: Sequence[Source], waits: Waits, stream: Stream,
+            config: DurabilityConfig = self.config,
+        ) -> Losses:  # fmt: skip
             raise_if_requested()
             if method == "biasing":
-                return biased_losses(table, sources, waits, span, self.config, stream)
-            losses, left_out = counted_losses(table, sources, waits, span, self.config.precision, stream)
+                return biased_losses(table, sources, waits, span, config, stream)
+            losses, left_out = counted_losses(table, sources, waits, span, config.precision, stream)
             omitted.update(dict.fromkeys(left_out.split(", ")))
             return losses
 
@@ -354,7 +359,8 @@ class Assessment:
                 stream = self._stream.child(f"{method} {span.first}")
                 total += estimate(span, table, self.faults.sources, self._unblocked_waits, stream)
             if self._displacing:
-                before, whole = total.incidents.value, partial(estimate, Span(self.horizon_s))
+                coarse = self.config.model_copy(update={"precision": max(self.config.precision, _STATE_PRECISION)})
+                before, whole = total.incidents.value, partial(estimate, Span(self.horizon_s), config=coarse)
                 total = displaced_losses(
                     self.table, self.faults.sources, self.waits, self.horizon_s, self._without, total, whole,
                     self._stream.child("displaced"),
