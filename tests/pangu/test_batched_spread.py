@@ -53,10 +53,8 @@ def test_a_disk_is_rebuilt_within_its_host_and_one_source_needs_no_network():
         assert (most_in(disks), most_in(runs.layout.server_of[disks])) == (1, 2)
     # Of the five pieces that are left, one is on the host and four are read.
     assert 3 * pieces * CHUNK <= outcome.cross_rack_bytes < outcome.read_bytes == 4 * pieces * CHUNK
-    assert (
-        build(scenario).run().tables.last("hardware.traffic", "size_bytes", link_class="nic")
-        == 2 * outcome.cross_rack_bytes
-    )
+    traffic = build(scenario).run().tables.columns("hardware.traffic")
+    assert traffic["bytes"][traffic["link_class"] == "nic"][-1] == 2 * outcome.cross_rack_bytes
 
 
 def test_two_silent_hosts_make_every_stripe_unavailable_and_one_none():

@@ -394,7 +394,7 @@ def _copies(
     network, machines = datacenter.network, datacenter.machines
     disks = [disk for machine in machines for disk in machine.disks]
     pairs = network.topology.pairs
-    maximum = np.array([view.by_disks(limits.per_server) for limits in (config, *moves)])
+    maximum = np.array([view.by_disks(each) for each in (config.per_server, *(limits.per_server for limits in moves))])
     # Every copy takes a slot of its target.
     slots, rows = int(maximum.sum()), BATCH + 64
     counts = np.zeros(a.COPY_COUNTS, dtype=np.int64)
