@@ -3,7 +3,7 @@ name: three-zones
 question: Over three zones, which redundancy is the most durable, and what does its repair cost between the zones?
 description: >-
   `feitian durability scenarios/pangu/three-zones.yaml`. Disks and machines fail, and very rarely a whole zone is
-  destroyed. Every scheme survives that, but not a second zone before the first is rebuilt, and rs-6-3 not one more disk.
+  destroyed. Every scheme survives that, but rs-6-3 then not one more disk, and only replicas survive a second zone.
   A lost replica is copied once from another zone; a lost piece of a code is computed from several, most of them remote.
 seed: 42
 duration: 1year

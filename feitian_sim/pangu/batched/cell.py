@@ -66,7 +66,7 @@ class BatchedCell:
             Limits(limits.per_server, limits.per_cluster, limits.bandwidth) for limits in (config.drain, rebalancer)
         )
         rule = layout.policy.rule
-        moves = drain, balance, drain if rule is not None else Limits(0, 0, config.drain.bandwidth)
+        moves = drain, balance, drain if rule is not None else Limits(1, 0, 0)
         self.scheduler = Scheduler(sim, datacenter, config.repair, moves, table, view, targets, on_log, merges)
         self.drains = Drains(sim, datacenter.machines, config.drain, table, view, layout.policy, targets, self.scheduler)
         self._balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)

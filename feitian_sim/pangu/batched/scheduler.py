@@ -455,7 +455,8 @@ def _links(disk: Disk) -> tuple[int, int, int]:
 
 def _is_network_ample(copies: Copies) -> bool:
     """Whether NICs, uplinks and zone links can carry all copy slots at full rate, and the network core is unlimited."""
-    maximum = (copies.maximum * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
+    in_use = copies.lanes[:, a.LIMIT] > 0
+    maximum = (copies.maximum * copies.lanes[:, [a.RATE_BPS]])[in_use].sum(axis=0) / 8
     by_rack = np.bincount(copies.rack, weights=maximum, minlength=len(copies.rack_links))
     fit = [maximum <= copies.capacity[copies.nic_links[:, 0]], by_rack <= copies.capacity[copies.rack_links[:, 0, 0]]]
     if copies.zone_links[0, 0] >= 0:
