@@ -3,7 +3,7 @@ name: three-zones
 question: Over three zones, which redundancy is the most durable, and what does its repair cost between the zones?
 description: >-
   `feitian durability scenarios/pangu/three-zones.yaml`. Disks and machines fail, and very rarely a whole zone is
-  destroyed. Every scheme survives that, but not a second zone before the first is rebuilt, and rs-6-3 not one more disk.
+  destroyed. Every scheme survives that, but rs-6-3 then not one more disk, and only replicas survive a second zone.
   A lost replica is copied once from another zone; a lost piece of a code is computed from several, most of them remote.
 seed: 42
 duration: 1year
@@ -21,6 +21,8 @@ pangu:
   chunk_size: 16GiB
   # The disks are 59 % full with replicas, which leaves room to rebuild a zone, and 30 to 39 % with the codes.
   dataset: {bytes: 170TB, file_size: 96GiB}
+
+durability: {precision: 0.05}
 
 faults:
   # Schroeder and Gibson, FAST 2007: 2 to 4 % are common.

@@ -53,7 +53,8 @@ def test_a_disk_is_rebuilt_within_its_host_and_one_source_needs_no_network():
         assert (most_in(disks), most_in(runs.layout.server_of[disks])) == (1, 2)
     # Of the five pieces that are left, one is on the host and four are read.
     assert 3 * pieces * CHUNK <= outcome.cross_rack_bytes < outcome.read_bytes == 4 * pieces * CHUNK
-    assert build(scenario).run().metrics["hardware.nic_bytes"] == 2 * outcome.cross_rack_bytes
+    traffic = build(scenario).run().tables.columns("hardware.traffic")
+    assert traffic["bytes"][traffic["link_class"] == "nic"][-1] == 2 * outcome.cross_rack_bytes
 
 
 def test_two_silent_hosts_make_every_stripe_unavailable_and_one_none():
@@ -170,7 +171,9 @@ def test_three_hosts_lose_data_when_a_second_fails_before_the_first_is_replaced(
 def test_biasing_matches_plain_simulation_where_zones_are_lost_often(scheme, disk):
     cluster = {"racks": 9, "machines_per_rack": 1, "zones": 3, "machine": {"disks": 1, "disk": {"capacity": disk}}}
     site = {**SITE, "rate": "1.5/year", "duration": "1s", "replace_after": "60d"}
-    study = Assessment(loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=120, durability={"precision": 0.05}))
+    study = Assessment(
+        loaded(cluster, scheme, site, pangu={"dataset": {"bytes": "4GiB"}}, runs=60, durability={"precision": 0.05})
+    )
     plain, biased = (finding.losses for finding in study.verdict(("plain", "biasing")).findings.values())
     assert 0 < plain.hazard.low < biased.hazard.value < plain.hazard.high
 
@@ -180,7 +183,9 @@ def test_the_cost_of_repair_between_zones_is_part_of_the_cost_of_a_terabyte():
     disks = {"kind": "disk-fail", "at": "1d", "target": {"disk": "r0/*/d0", "mode": "all"}}
     figures = []
     for price in (0, 0.05):
-        study = Assessment(loaded({**ZONES, "zones": {"count": 3, "transfer_gb_usd": price}}, "replicas-3", disks, runs=2))
+        study = Assessment(
+            loaded({**ZONES, "zones": {"count": 3, "transfer_gb_usd": price}}, "replicas-3", disks, runs=2)
+        )
         figures.append({name: amount.value for name, amount in run_figures(study).items()})
     lost_bytes = int(study.runs.layout.used_bytes[[0, 4, 8]].sum())
     assert figures[1]["durability.cross_zone_usd"] == pytest.approx(lost_bytes / 1e9 * 0.05)

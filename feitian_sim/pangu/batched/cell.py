@@ -65,7 +65,7 @@ class BatchedCell:
         drain = Limits(*config.drain.limits(view.disks))
         balance = Limits(rebalancer.per_server, rebalancer.per_cluster, rebalancer.bandwidth)
         rule = layout.policy.rule
-        moves = drain, balance, drain if rule is not None else Limits(0, 0, config.drain.bandwidth)
+        moves = drain, balance, drain if rule is not None else Limits(1, 0, 0)
         self.scheduler = Scheduler(sim, datacenter, config.repair, moves, table, view, targets, on_log, merges)
         self.drains = Drains(sim, datacenter.machines, config.drain, table, view, layout.policy, targets, self.scheduler)
         self._balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)
@@ -189,9 +189,9 @@ class BatchedCell:
         if self.scheduler.open_count or self._has_gained:
             self._balancing.wake()
         has_gained, self._has_gained = self._has_gained, False
+        self.scheduler.resume(has_gained=has_gained)
         if has_gained and self.respreading:
             self.respreading.wake()
-        self.scheduler.resume(has_gained=has_gained)
 
     def _settle_servers(self, servers: list[int]) -> None:
         serving = self._are_serving(servers)
