@@ -446,3 +446,26 @@ def test_what_has_no_effect_is_said():
     assert "the loads" in text
     assert "clock-skew" in text
     assert "pangu.master" in text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("placement", ["rack-spread", "crush"])
+def test_through_a_storm_pieces_that_share_servers_stay_on_distinct_disks_and_are_counted(placement):
+    cluster = {**SMALL, "machines_per_rack": 1, "zones": 3, "machine": {"disks": 4, "disk": {"capacity": "5GB"}}}
+    pangu = {"redundancy": "rs-6-3", "placement": placement, "dataset": {"bytes": "20GB"}, "repair": {"rate": "2MB/s"}}
+    faults = [fault for fault in STORM if "at" not in fault]
+    platform = build(loaded(pangu, cluster=cluster, faults=faults, duration="8d", sample_every="2h"))
+    cell, table = platform.pangu, platform.pangu.table
+
+    def count() -> None:
+        disks, states, bits = table.arrays.disks, table.arrays.disk_states, np.arange(9)
+        ordered = np.sort(disks, axis=1)
+        assert not ((ordered[:, 1:] == ordered[:, :-1]) & (ordered[:, 1:] < len(cell.disks))).any()
+        gone, away = (((states[disks] >= state) << bits).sum(axis=1) for state in (arrays.GONE, arrays.SILENT))
+        assert table.count(arrays.UNAVAILABLE_GROUPS) == (table.scheme.fatal(away) & ~table.scheme.fatal(gone)).sum()
+
+    platform.sim.probes.append(count)
+    metrics = platform.run().metrics
+    assert metrics["pangu.misplaced_chunks_max_count"] > 0
+    for name in ("groups_unaccounted_count", "unaccounted_bytes", "replicas_unaccounted_count"):
+        assert metrics[f"pangu.{name}"] == 0, name
