@@ -231,7 +231,7 @@ BATCHED_KEYS = (
     "heartbeat.every heartbeat.timeout heartbeat.scan repair.order repair.per_server repair.per_cluster "
     "repair.per_cluster_share repair.rate repair.dispatch_cost repair.delay repair.lazy_below repair.source "
     "repair.target repair.spread repair.retry_after drain.bandwidth drain.per_server drain.per_cluster "
-    "drain.retry_after drain.linger"
+    "drain.retry_after drain.linger spread.zone spread.power_domain spread.rack spread.machine"
 )
 #: Fields that no code reads by their literal name, with the reason.
 READ_INDIRECTLY = {

@@ -148,7 +148,7 @@ ZERO_IS_SAFE = {
     "an instant, an offset or a bound": "age at clock_error jitter length margin normal_runtime offset ramp skew start "
     "stop until warm warmup window_start guard_inline time_limit for_ metric_window window batch",
     "a cost of work that also sends a message": "accept_cpu apply_cpu block boot_cpu check_cpu commit_cpu "
-    "compile convert cpu_per_message decision decision_cost dispatch_cost evaluate_cpu kill local message nic "
+    "compile convert cpu_per_message decision decision_cost dispatch_cost evaluate_cpu kill latency local message nic "
     "offer process_start propose_cpu rack read read_cost read_cpu replay_cpu request_cpu scan seek send_cpu "
     "service sign_cpu socket statement_cpu sync_latency thread_start time times verify_cpu write write_cost write_cpu",
     "a wait that an event starts, and that does not start itself again": "after announce_after response_delay avoid "

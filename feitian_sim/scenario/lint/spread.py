@@ -73,7 +73,7 @@ def rule_survives_a_domain(draft: PartialScenario) -> Iterator[Problem]:
             yield draft.problem(("pangu", "placement"), message)
     elif pangu.spread is not None:
         for level, limit in rule.limits.items():
-            if limit > spare and level in pangu.spread.model_fields_set:
+            if limit > spare and getattr(pangu.spread, level) is not None:
                 remedy = f"write {level}: {spare}, or use more redundancy" if spare else "use more redundancy"
                 message = (
                     f"the loss of one {_word(level)} can lose data: it may hold {limit} of {_named(scheme)}, "
