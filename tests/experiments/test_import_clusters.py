@@ -351,3 +351,12 @@ def test_real_dumps(tmp_path: Path, name: str, zones: int, machines: int, capaci
     assert (len(cluster.zone_names), cluster.server_count, pangu.redundancy) == (zones, machines, scheme)
     assert cluster.capacity_bytes == pytest.approx(capacity_tb * 1e12, rel=1e-3)
     assert pangu.dataset.bytes / pangu.scheme.data_share_ratio / cluster.capacity_bytes == pytest.approx(fill, abs=1e-3)
+
+
+@pytest.mark.parametrize(("used_tb", "factor"), [(100, 1), (1000, 4)])
+def test_larger_chunks_keep_the_fixed_cost_of_repair_per_byte(imported: Import, used_tb: int, factor: int):
+    """100 TB are 0.75 million blocks of 128 MiB. 1,000 TB are 7.5 million, or 1.9 million of four times the size."""
+    nodes = [datanode(f"10.0.0.{n}", capacity=used_tb * 10**12) for n in range(4)]
+    scenario = imported("hdfs", dfsadmin(Live=nodes))
+    assert (scenario.pangu.chunk_size, scenario.pangu.repair.dispatch_cost) == (factor << 27, factor * 1_900_000_000)
+    assert scenario.question.endswith(f"loss of machine {scenario.faults[0].target.machine[0]}?")

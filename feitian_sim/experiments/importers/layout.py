@@ -11,12 +11,13 @@ from typing import Any
 
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.hardware.machine_list import RESERVED
-from feitian_sim.kernel.units import format_size
+from feitian_sim.kernel.units import format_duration, format_size
+from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.redundancy import Redundancy, Replication
 
 _MIB = 1 << 20
 #: The chunk size is doubled until the dataset has at most this many pieces, or this many on each disk if that is more.
-_PIECES, _PIECES_PER_DISK = 200_000, 200
+_PIECES, _PIECES_PER_DISK = 2_000_000, 200
 #: Pangu's preloaded data needs some free space on every machine.
 _MAX_FILL = 0.98
 
@@ -131,10 +132,17 @@ def storage_scenario(
     chunk = chunk_size
     while used / chunk > max(_PIECES, _PIECES_PER_DISK * disks):
         chunk *= 2
-    if chunk > chunk_size:
+    repair = {}
+    if (factor := chunk // chunk_size) > 1:
+        repair = {"repair": {"dispatch_cost": format_duration(factor * RepairConfig().dispatch_cost)}}
+        result.comments["pangu.repair"] = (
+            f"{factor} times the default, since a chunk stands for {factor} of {format_size(chunk_size)}. Change it in "
+            "proportion to chunk_size."
+        )
         result.assumed.append(
-            f"Chunks have {format_size(chunk)}, not {format_size(chunk_size)}, to keep runs short. The bytes to repair "
-            "are the same, but there are fewer chunks to lose, and fewer fixed costs of repair."
+            f"Chunks have {format_size(chunk)}, not {format_size(chunk_size)}, to keep runs short. The fixed cost of "
+            "repairing one is scaled alike, so the repair rate is the same, and so are the expected bytes lost. "
+            f"P(any loss) is up to {factor} times too low, unless each placement group or copyset still has many chunks."
         )
     dataset = {"file_size": format_size(chunk * scheme.data_count)}
     if used < _MIB * scheme.width:
@@ -142,20 +150,22 @@ def storage_scenario(
         for row in result.machines:
             del row["fill"]
         result.assumed.append("The cluster is almost empty, so the dataset has 1MiB. Set pangu.dataset.bytes.")
-    fullest = result.machines[max(range(len(hosts)), key=lambda index: hosts[index].used)]["name"]
+    # The fullest in the dump, which need not be the fullest under the placement policy.
+    lost = result.machines[max(range(len(hosts)), key=lambda index: hosts[index].used)]["name"]
     # Long enough to refill the replacement at 30 MB/s, less than one stream of repair.
     days = 7 * math.ceil((2 + max(host.used for host in hosts) / 30e6 / 86400) / 7)
     result.scenario = {
         "name": name,
-        "question": "How long does repair take after the loss of the machine with the most data?",
+        "question": f"How long does repair take after the loss of machine {lost}?",
         "seed": 1,
         "duration": f"{days}d",
         "cluster": {},
         "pangu": {"model": "batched", "redundancy": scheme.name, "placement": placement}
         | ({"spread": spread} if spread else {})
-        | {"chunk_size": format_size(chunk), "dataset": dataset},
+        | {"chunk_size": format_size(chunk), "dataset": dataset}
+        | repair,
         "faults": [
-            {"kind": "machine-loss", "at": "1h", "replace_after": "1d", "target": {"machine": fullest}},
+            {"kind": "machine-loss", "at": "1h", "replace_after": "1d", "target": {"machine": lost}},
             {
                 "kind": "disk-fail",
                 "rate": "2%/year",
