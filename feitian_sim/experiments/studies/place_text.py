@@ -81,6 +81,12 @@ def _survives(survey: Survey) -> str:
 
 def _holds(survey: Survey) -> list[str]:
     reserve = _reserve_name(survey)
+    if survey.reserve_level and survey.levels[survey.reserve_level].rebuild == "no legal place":
+        reserve += " that can be rebuilt"
+    per_server = (
+        f"The limit is for whole servers (the fullest is {_percent(survey.servers.maximum)} full); single disks "
+        "can reach it earlier."
+    )
     stuck = [
         f"{'some' if level.usable_tb else 'a'} {name}{'s' * bool(level.usable_tb)}"
         for name, level in distinct_levels(survey).items()
@@ -92,6 +98,7 @@ def _holds(survey: Survey) -> list[str]:
         *([f"Cannot rebuild {' or '.join(stuck)}: the others have no legal place for the pieces."] * bool(stuck)),
         f"The raw {_tb(survey.raw_tb)} TB are {_percent(survey.fill_ratio)} full. Disk {survey.first_full_disk} fills "
         f"first; it is {_percent(survey.first_full_disk_fill_ratio)} full.",
+        *([per_server] * (survey.levels["disk"].domains > survey.levels["machine"].domains)),
     ]
 
 
@@ -145,6 +152,7 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
     """Return the table of layouts as text: a row per measure, with its name and a cell per variant."""
     surveys, failures = list({variant.label: variant.survey for variant in found}.values()), deciding_burst(found)
     first = surveys[0]
+    leave = "1 server leaves" if first.shrunk.servers == -1 else f"{-first.shrunk.servers} servers leave"
 
     def row(name: str, cell: Callable[[Survey], str] = lambda _: "") -> tuple[str, ...]:
         return (name, *map(cell, surveys))
@@ -190,7 +198,8 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
         row("at any fill"),
         row("  chunks or stripes on distinct racks", lambda survey: format_quantity(survey.rack_apart_ratio, "ratio")),
         row(f"  moved if {first.grown.servers} servers join (optimum)", lambda survey: _moved(survey.grown)),
-        row(f"  moved if {-first.shrunk.servers} servers leave (optimum)", lambda survey: _moved(survey.shrunk)),
+        *[row(f"  moved if {leave} (optimum)", lambda survey: _moved(survey.shrunk))]
+        * (first.levels["machine"].domains > 1),
         row("  spare racks", lambda survey: str(survey.spare_racks)),
     ]
 

@@ -162,7 +162,7 @@ METRICS: tuple[Metric, ...] = (
     _surveyed(
         "pangu.usable_with_reserve_bytes",
         "B",
-        "User data that leaves room, within pangu.survey.fill_limit, to rebuild the largest failure domain whose loss "
+        "User data that leaves room, within pangu.survey.fill_limit, to rebuild any one failure domain whose loss "
         "destroys no data and whose pieces have legal places; 0 if there is none." + _FOR_FULL_DISKS,
         _of_layout("with_reserve_bytes"),
         label="usable with room to rebuild",

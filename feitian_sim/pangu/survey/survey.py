@@ -50,7 +50,8 @@ class Survey:
 
     ``levels`` says what the layout survives, by level. ``usable_at_limit_tb`` is the user data at which the fullest
     server reaches ``fill_limit_ratio``. ``usable_with_reserve_tb`` also leaves room to rebuild one domain of
-    ``reserve_level``: the largest level at which a loss destroys no data and has legal places. Both are None without one.
+    any level, if its loss destroys no data and its pieces have legal places; ``reserve_level`` is the level that needs
+    the most room. Both are None without such a domain.
     ``first_full_disk`` is the disk that fills first as the dataset grows.
 
     The other capacities and the price are for full disks (:class:`.capacity.Capacity`). All else is for the dataset, at
@@ -146,6 +147,7 @@ def survey(
     service = service or Service(policy, layout.replicas, {})
     levels = levels_of(layout, disks, policy, service, full_tb=full_tb, fill_limit=limit)
     rebuilt = {name: level.usable_tb for name, level in levels.items() if level.usable_tb}
+    with_reserve_tb = min(rebuilt.values(), default=0.0)
     fills = layout.bytes_on(disks.rows, len(disks.server)) / disks.capacity_bytes
     headroom = (1 - fills) / np.maximum(full.pace[disks.server], 1e-9)
     first_full = int(np.argmin(np.where(np.isin(disks.server, layout.servers), headroom, np.inf)))
@@ -156,8 +158,8 @@ def survey(
         raw_tb=raw_tb,
         fill_limit_ratio=limit,
         usable_at_limit_tb=full_tb * limit,
-        reserve_level=next(iter(rebuilt), None),
-        usable_with_reserve_tb=min(rebuilt.values(), default=None),
+        reserve_level=next((name for name, tb in rebuilt.items() if tb <= with_reserve_tb * (1 + 1e-4)), None),
+        usable_with_reserve_tb=with_reserve_tb or None,
         first_full_disk=disks.name(layout.view, first_full),
         first_full_disk_fill_ratio=float(fills[first_full]),
         chunks=layout.chunks,
@@ -234,12 +236,18 @@ def _grown(
 
 
 def _shrunk(layout: Layout, policy: PlacementPolicy, config: PanguConfig) -> Movement:
-    """Data movement when the first rack is removed."""
+    """Data movement when the first rack is removed, or the first server if there is only one rack."""
     view = layout.view
     gone = np.flatnonzero(view.rack == view.rack[layout.servers[0]])
+    if np.isin(layout.servers, gone).all():
+        gone = layout.servers[:1]
     smaller = view.copy()
     smaller.alive[gone] = False
     optimum = removal_optimum(layout, gone)
+    width = layout.replicas
+    if policy.rule is not None and policy.rule.room(smaller, smaller.alive * width, width) < width:
+        # No legal place is left. The policy would misplace every chunk of the sample, one by one.
+        return Movement(-len(gone), optimum, optimum)
     try:
         moved = max(optimum, _recomputed(policy, view, smaller, config))
     except PlacementImpossible:

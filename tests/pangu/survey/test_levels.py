@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 from collections import Counter
 from itertools import combinations
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import pytest
@@ -14,6 +16,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.studies.place import survey_of
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.spread import _UnderRule
 from feitian_sim.pangu.redundancy import Redundancy, mask_of, redundancy_from
 from feitian_sim.pangu.survey import bursts
 from feitian_sim.pangu.survey.domain_losses import domain_losses
@@ -154,3 +157,37 @@ def test_the_disk_of_the_smallest_rack_fills_first(tmp_path: Path) -> None:
     found = _survey(f"machine_list: {{file: {tmp_path / 'hosts.csv'}}}", "dataset: {bytes: 1TB}")
     assert (found.first_full_disk, found.first_full_disk_fill_ratio) == ("B/h2/d0", pytest.approx(0.25))
     assert found.usable_tb == pytest.approx(4, rel=0.01)
+
+
+@pytest.mark.slow
+def test_the_reserve_is_named_after_the_level_that_needs_it(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """The lone host of rack C has a replica of everything, and cannot be rebuilt. 3 of its 4 TB remain without a disk."""
+    hosts = "".join(f"h{n},{rack},4,1TB\n" for n, rack in enumerate("AABBC"))
+    (tmp_path / "hosts.csv").write_text(f"name,rack,disks,disk_capacity\n{hosts}")
+    file = tmp_path / "lone.yaml"
+    file.write_text(
+        "{name: lone, duration: 1m, cluster: {machine_list: {file: hosts.csv}}, pangu: {dataset: {bytes: 9GB}}}"
+    )
+    assert invoke(["place", str(file)]) == 0
+    out = capsys.readouterr().out
+    assert "2.55 TB with room to rebuild a disk." in out
+    assert "The limit is for whole servers" in out
+
+
+@pytest.mark.slow
+def test_a_server_leaves_where_there_is_only_one_rack() -> None:
+    found = _survey("racks: 1, machines_per_rack: 4, machine: {disks: 6}", "redundancy: rs-8-3, dataset: {bytes: 80GB}")
+    assert (found.shrunk.servers, found.shrunk.moved_ratio) == (-1, pytest.approx(1 / 4, abs=0.02))
+
+
+@pytest.mark.slow
+def test_no_chunk_is_placed_singly_when_a_needed_rack_leaves(monkeypatch: pytest.MonkeyPatch) -> None:
+    place, calls = _UnderRule.place, itertools.count()
+
+    def limited(*args: Any, **options: Any) -> tuple[int, ...]:
+        assert next(calls) < 1000
+        return place(*args, **options)
+
+    monkeypatch.setattr(_UnderRule, "place", limited)
+    found = _survey("racks: 3, machines_per_rack: 2", "placement: crush, spread: {rack: 1}, dataset: {bytes: 10GB}")
+    assert found.shrunk.moved_ratio == pytest.approx(1 / 3)
