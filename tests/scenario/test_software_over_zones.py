@@ -156,3 +156,14 @@ def test_a_zone_stays_out_only_within_the_budget(overrides: list[str], stays_out
     }
     assert len({(kind, zone) for kind, is_permanent, zone in drawn if not is_permanent}) == 6
     assert any(is_permanent and zone == "z0" for _, is_permanent, zone in drawn) == stays_out
+
+
+@pytest.mark.slow
+def test_a_write_enters_each_other_zone_once():
+    """In the order of the replicas, two thirds of the writes would leave the client's zone first: 2.67 crossings."""
+    body = "pangu: {spread: {zone: 1}}\nload: [{kind: write, file_size: 64MiB, clients: 3, think: 2s}]"
+    platform = build(_loaded(body, duration="30s"))
+    platform.run()
+    traffic = platform.datacenter.network.traffic()
+    # A crossing uses the links of two zones.
+    assert traffic["zone"] / 2 == pytest.approx(2 * traffic["disk-write"] / 3, rel=0.03)

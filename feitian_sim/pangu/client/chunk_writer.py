@@ -2,6 +2,9 @@
 
 The flow is one pipeline client -> primary -> secondaries and into a disk of each, so every hop and every disk moves the
 bytes at the same pace, that of the slowest. Bytes are acknowledged only by the answer to the commit.
+
+With zones, the pipeline starts in the client's zone and enters every other zone once, wherever the primary is. Source:
+GFS separates the flow of data from that of control, and forwards to the closest replica (SOSP 2003, sec. 3.2).
 """
 
 from __future__ import annotations
@@ -64,6 +67,8 @@ class WritePath:
         """Stream the data through all replicas. The returned event yields None, or the failure reason."""
         answer = CallEvent(self._sim)
         machines = [self._datacenter.machines[server] for server in target.servers]
+        zones = [self._endpoint.machine.zone, *(machine.zone for machine in machines)]
+        machines.sort(key=lambda machine: zones.index(machine.zone))
         into = tuple(link for disk in opened.disks for link in self._datacenter.disk(disk).write_links)
         self._datacenter.network.transfer(
             self._endpoint.machine,
