@@ -67,7 +67,7 @@ def print_footer(done: Experiment) -> None:
     runs = "1 run" if done.summary.runs == 1 else f"{done.summary.runs} runs"
     warmup_s = max((record.warmup_s for record in done.records), default=0.0)
     warmup = f" (warm-up {quantity(warmup_s, 's')})" if warmup_s else ""
-    fill = f", disks {quantity(done.answer.fill_ratio, 'ratio')} full" if done.answer.fill_ratio else ""
+    fill = f", disks {quantity(done.answer.fill_ratio, 'ratio')} full at the end" if done.answer.fill_ratio else ""
     click.echo(
         f"Run      seed {done.summary.seed}, {runs} of {quantity(done.duration_s, 's')}{warmup}{fill}, "
         f"digest {done.summary.digest[:12]}"

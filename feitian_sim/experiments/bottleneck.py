@@ -15,6 +15,8 @@ from feitian_sim.pangu.repair_limits import LIMITS
 _MAX_WIDTH = 80
 #: Below this utilisation a resource does not count as limiting: an M/M/1 queue then waits less than it is served.
 _BUSY = 0.5
+#: A Paxos group that is leaderless for longer has no majority. Assumption: an election takes well under a second.
+MAX_ELECTION_S = 10.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,10 +53,16 @@ def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
 
 
 def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """Return failure detection as the bottleneck if it is over half of the time with reduced redundancy."""
+    """Return failure detection as the bottleneck if it is over half of the time with reduced redundancy.
+
+    Nothing is detected without a master, so the bottleneck is a lost majority if that explains most of the wait.
+    """
     at_risk_s, detection_s = values.get("pangu.time_at_risk_s", 0.0), values.get("pangu.detection_s.max", 0.0)
     if not at_risk_s or detection_s <= at_risk_s / 2:
         return None
+    leaderless_s = min(detection_s, values.get("replog.leaderless_s.max", 0.0))
+    if leaderless_s > max(MAX_ELECTION_S, detection_s / 2):
+        return Bottleneck("lost majority", min(1.0, leaderless_s / at_risk_s), "nuwa.servers, pangu.masters")
     return Bottleneck("detection", min(1.0, detection_s / at_risk_s), "pangu.heartbeat.timeout")
 
 

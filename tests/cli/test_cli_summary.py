@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -196,3 +197,35 @@ def test_a_former_metric_id_runs_with_a_warning(incident: Path, capsys: pytest.C
 def test_a_share_above_one_is_rejected(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _run(incident, "--set", "expect=[pangu.fill_ratio < 50]") == ExitCode.REJECTED
     assert "write 50% or 0.5" in capsys.readouterr().err
+
+
+def _zone_loss(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str, fault: str) -> str:
+    """Run 2+2 replicas in two zones, of which z0 has the majorities, and return the summary."""
+    file = tmp_path / "sites.yaml"
+    file.write_text(
+        "name: sites\nduration: 5m\ncluster: {zones: 2, racks: 4, machines_per_rack: 2}\n"
+        f"pangu: {{model: {model}, redundancy: replicas-4, spread: {{zone: 2}}, "
+        "heartbeat: {timeout: 30s}, dataset: {bytes: 640MiB, file_size: 64MiB}}\n"
+        f"faults: [{{at: 10s, {fault}}}]\n"
+    )
+    assert invoke(["run", str(file), "--no-figures", "-o", str(tmp_path)]) == 0
+    return capsys.readouterr().out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", ["explicit", "batched"])
+def test_misplaced_chunks_are_in_the_timeline(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str) -> None:
+    out = _zone_loss(tmp_path, capsys, model, "kind: zone-loss, target: {zone: z1}")
+    assert re.search("chunks misplaced .* unfinished +10 still break the spread rule", out)
+    assert "full redundancy" not in out
+    assert "% full at the end" in out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["zone-loss", "rack-power-loss, by: zone, duration: 2m"])
+def test_a_lost_majority_is_named_as_the_cause(tmp_path: Path, capsys: pytest.CaptureFixture[str], kind: str) -> None:
+    out = _zone_loss(tmp_path, capsys, "explicit", f"kind: {kind}, target: {{zone: z0}}")
+    assert "Nuwa and the masters lost the majority" in out
+    assert "no majority to elect one" in out
+    assert "time at risk: detection" not in out
+    assert "time at risk: lost majority" in out or kind != "zone-loss"

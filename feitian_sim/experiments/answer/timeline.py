@@ -13,8 +13,9 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
+from feitian_sim.experiments.bottleneck import MAX_ELECTION_S
 from feitian_sim.experiments.results.rollout_history import rollouts_of
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.metric import Floats, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.runtime.incident import Incident, Span, counted, first_time, last_time, overall_span, waves
 from feitian_sim.runtime.load_requests import LoadRequests
@@ -27,6 +28,7 @@ _SLOW = 2.0
 _MIN_LAYERS = 4
 _MAX_TARGETS = 3
 _MONITORING, _USERS = "Shennong", "users"
+_MISPLACED = "chunks misplaced"
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +76,8 @@ def incident_window(run: Tables, links: Sequence[Link]) -> tuple[float, float] |
         return None
     trigger, faults = links[0], fault_windows(run, run.duration_s)
     recovery = [link for link in links[1:] if link.layer not in (_MONITORING, _USERS)]
+    # Misplaced chunks that wait for the hardware to return are no activity.
+    recovery = [link for link in recovery if link.what != _MISPLACED or link.end_s is not None]
     first_waves = {link.what: link for link in reversed(links) if link.layer == _USERS}
     ends = [link.end_s for link in (*recovery, *first_waves.values())]
     if not recovery or trigger.layer != "hardware":
@@ -135,10 +139,21 @@ def _operation(run: Tables) -> Link | None:
 # Layers
 
 
+def _leaderless(incident: Incident, group: str) -> list[tuple[float, float | None, bool]]:
+    """Return the periods in which a Paxos group had no leader: start, end, and whether it outlasted any election."""
+    ended = incident.after("replog.leader_absent", group=group)
+    still = incident.after("run.unfinished", ends_as="replog.leader_absent", what=group)
+    return [
+        (start_s, end_s if found is ended else None, end_s - start_s > MAX_ELECTION_S)
+        for found in (ended, still)
+        if found
+        for start_s, end_s in zip(found["start_s"].tolist(), found["time_s"].tolist(), strict=True)
+    ]
+
+
 def _nuwa(incident: Incident) -> Iterator[Span]:
-    found = incident.after("replog.leader_absent", group="nuwa")
-    if found:
-        yield "no leader", first_time(found, "start_s"), first_time(found), "until a new leader is elected"
+    for start_s, end_s, is_stuck in _leaderless(incident, "nuwa")[:1]:
+        yield "no leader", start_s, end_s, "no majority to elect one" if is_stuck else "until a new leader is elected"
 
 
 def _no_master(incident: Incident, subsystem: str) -> Iterator[Span]:
@@ -147,7 +162,15 @@ def _no_master(incident: Incident, subsystem: str) -> Iterator[Span]:
         ready_s = incident.run.column(f"{subsystem}.master_ready", "time_s")
         later_s = ready_s[ready_s >= first_time(stopped)]
         end_s = float(later_s.min()) if len(later_s) else None
-        yield "no master", first_time(stopped), end_s, "failover waits for its Nuwa session to end"
+        start_s = first_time(stopped)
+        stuck = [
+            name
+            for name, group in (("Nuwa", "nuwa"), ("the masters", f"{subsystem}.masters"))
+            for since_s, until_s, is_stuck in _leaderless(incident, group)
+            if is_stuck and since_s < (end_s or np.inf) and (until_s or np.inf) > start_s
+        ]
+        lost = f"{' and '.join(dict.fromkeys(stuck))} lost the majority"
+        yield "no master", start_s, end_s, lost if stuck else "failover waits for its Nuwa session to end"
 
 
 def _pangu(incident: Incident) -> Iterator[Span]:
@@ -160,11 +183,15 @@ def _pangu(incident: Incident) -> Iterator[Span]:
             first_time(dead),
             f"{counted(len(dead['time_s']), 'chunk server')} declared dead",
         )
-    since_s, at_risk = (incident.run.column("pangu.at_risk", name) for name in ("since_s", "at_risk"))
-    until_s = np.append(since_s[1:], np.inf)
-    exposed = (at_risk > 0) & (until_s > incident.start_s) if len(since_s) else np.zeros(0, dtype=bool)
-    if exposed.any():
-        yield overall_span("chunks at risk", since_s[exposed], until_s[exposed], "until full redundancy")
+    since_s, until_s, misplaced = _while_positive(incident, "pangu.misplaced", "time_s", "chunks")
+    if len(misplaced):
+        left, most = int(incident.run.column("pangu.misplaced", "chunks")[-1]), int(misplaced.max())
+        cause = f"{left:,} still break the spread rule" if left else f"up to {most:,} broke the spread rule"
+        yield overall_span(_MISPLACED, since_s, until_s, cause)
+    since_s, until_s, at_risk = _while_positive(incident, "pangu.at_risk", "since_s", "at_risk")
+    if len(at_risk):
+        cause = "until all replicas exist, even if misplaced" if len(misplaced) else "until full redundancy"
+        yield overall_span("chunks at risk", since_s, until_s, cause)
     repairs = incident.after("pangu.repair")
     if repairs and (started := repairs["started_s"] >= incident.start_s).any():
         cause = f"{counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
@@ -172,6 +199,14 @@ def _pangu(incident: Incident) -> Iterator[Span]:
             cause += f", {missing:,} left when the fault ended"
         end_s = None if incident.run.last("pangu.at_risk", "at_risk") else last_time(repairs)
         yield "re-replication", float(repairs["started_s"][started].min()), end_s, cause
+
+
+def _while_positive(incident: Incident, kind: str, since: str, count: str) -> tuple[Floats, Floats, Floats]:
+    """Return the start, end and value of each step of a count that is above zero during the incident."""
+    since_s, values = (incident.run.column(kind, name).astype(np.float64) for name in (since, count))
+    until_s = np.append(since_s, np.inf)[1:]
+    chosen = (values > 0) & (until_s > incident.start_s)
+    return since_s[chosen], until_s[chosen], values[chosen]
 
 
 def _under_replicated_at_end(incident: Incident) -> int:
