@@ -266,8 +266,9 @@ def test_every_pangu_key_is_either_read_or_reported_by_the_batched_model():
     ignored = tuple(f"{key}." for key in IGNORED_KEYS)
     unreported = {key for key in _leaves(PanguConfig, "") if not f"pangu.{key}.".startswith(ignored)}
     assert unreported == set(BATCHED_KEYS.split())
-    # These are read on the model's behalf: by the wiring, the roles, and PanguConfig.scheme.
+    # These are read on the model's behalf: by the wiring, the roles, the spread rule and methods of the configuration.
     indirect = {"model", "masters", "replicas", "redundancy", "placement", "rebalance"}
+    indirect |= {"power_domain", "per_cluster_share"}
     assert {key.rpartition(".")[2] for key in unreported} - indirect <= _names_read(PACKAGE / "pangu" / "batched")
 
 
