@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Sequence
-from typing import ClassVar, Literal
+from typing import Literal
 
 import numpy as np
 from pydantic import Field, PrivateAttr
@@ -25,8 +25,6 @@ class CopysetPlacement(FixedGroupsPlacement):
     servers. Like the paper, the policy assumes equal servers: a copyset with a full member gets no more chunks, so small
     servers limit the large servers in their copysets.
     """
-
-    shares_racks: ClassVar[bool] = True
 
     kind: Literal["copyset"] = "copyset"
     scatter_width: int = Field(default=4, ge=1, description="Servers that share chunks with a server (count).")

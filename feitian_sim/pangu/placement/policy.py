@@ -60,8 +60,6 @@ class PlacementPolicy(StrictModel):
     computes: ClassVar[bool] = False
     #: The levels over which a built-in policy spreads most evenly if there are zones or too few racks (:mod:`.spread`).
     spreads_over: ClassVar[tuple[str, ...]] = ()
-    #: Whether its own rule lets replicas share a rack if there are too few.
-    shares_racks: ClassVar[bool] = False
     #: Why the policy's design cannot keep a spread rule, and the remedy; empty if it can.
     keeps_no_rule: ClassVar[str] = ""
 

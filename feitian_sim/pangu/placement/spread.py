@@ -71,7 +71,7 @@ def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, sc
     # A user's subclass of a built-in policy may have changed its rule.
     own = policy.spreads_over if type(policy).__module__.startswith(f"{__package__}.") else ()
     zoned = len(np.unique(view.zone[has_disks])) > 1
-    too_small = ("rack" in own and not policy.shares_racks and len(np.unique(view.rack[has_disks])) < width) or (
+    too_small = ("rack" in own and len(np.unique(view.rack[has_disks])) < width) or (
         scheme.is_code and has_disks.sum() < width
     )
     if not too_small and not (zoned and "zone" in own and not policy.keeps_no_rule):
