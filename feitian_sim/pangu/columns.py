@@ -7,6 +7,7 @@ first write materializes it. Other columns have the narrowest type that holds th
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import Any
 
 import numpy as np
@@ -15,13 +16,17 @@ import numpy.typing as npt
 Column = npt.NDArray[Any]
 #: Minimum number of spare rows that a growing column allocates.
 _SPARE_ROWS = 1024
+#: Rows that are counted at once.
+_COUNTED_ROWS = 1 << 15
 
 
 def constant(value: int, rows: int, kind: npt.DTypeLike) -> Column:
     """A column with the same value in every row; read-only."""
-    return np.broadcast_to(np.array(value, dtype=kind), rows)
+    # Several times faster than np.broadcast_to; the bytes make it read-only.
+    return np.ndarray((rows,), kind, np.array(value, dtype=kind).tobytes(), strides=(0,))
 
 
+@lru_cache(256)
 def narrowest(minimum: int, maximum: int) -> np.dtype[Any]:
     """The narrowest signed type for integers from ``minimum`` to ``maximum``."""
     return np.promote_types(np.min_scalar_type(min(minimum, -1)), np.min_scalar_type(-1 - maximum))
@@ -31,7 +36,7 @@ def compact(values: Column) -> Column:
     """The same non-negative integers, stored in as few bytes as possible."""
     if not len(values):
         return values.astype(np.int8)
-    minimum, maximum = int(values.min()), int(values.max())
+    minimum, maximum = (values.item(0),) * 2 if values.strides == (0,) else (int(values.min()), int(values.max()))
     kind = narrowest(minimum, maximum)
     return constant(minimum, len(values), kind) if minimum == maximum else values.astype(kind)
 
@@ -42,6 +47,25 @@ def picked(column: Column, rows: Column) -> Column:
         chosen = int(np.count_nonzero(rows)) if rows.dtype == np.bool_ else len(rows)
         return np.broadcast_to(column[0], chosen)
     return column[rows]
+
+
+def counted(values: Column, limit: int) -> npt.NDArray[np.int64]:
+    """How often each of 0 to ``limit - 1`` occurs in a column or table that holds no other values."""
+    counts = np.zeros(limit, dtype=np.int64)
+    # np.bincount copies its input to 64 bits; a block's copy stays in the processor's cache.
+    for first in range(0, len(values), _COUNTED_ROWS):
+        counts += np.bincount(values[first : first + _COUNTED_ROWS].ravel(), minlength=limit)
+    return counts
+
+
+def summed(values: Column, groups: Column, count: int = 0) -> list[int]:
+    """The sum of ``values`` for each of at least ``count`` groups; ``groups`` has the group of each row, from 0."""
+    if values.strides == (0,) and len(values):
+        sums = np.bincount(groups, minlength=count) * values.item(0)
+    else:
+        sums = np.bincount(groups, values, count).astype(np.int64)
+    found: list[int] = sums.tolist()
+    return found
 
 
 def written(column: Column, row: int, value: int) -> Column:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import dataclass
+from itertools import pairwise
 
 import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
-from feitian_sim.pangu.columns import Column, compact, narrowest
+from feitian_sim.pangu.columns import Column, compact, counted, narrowest
 from feitian_sim.pangu.config import DatasetConfig, PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.initial_fill import follows_fill, match_fill
@@ -17,7 +18,7 @@ from feitian_sim.pangu.placement.policy import PlacementPolicy, Servers, chosen_
 from feitian_sim.pangu.redundancy import Redundancy
 
 Ints = npt.NDArray[np.int64]
-#: Chunks that are sorted by their servers at once.
+#: Chunks that are sorted by their servers at once; a power of two.
 _BLOCK_ROWS = 1 << 19
 
 
@@ -97,19 +98,25 @@ def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme:
 def by_server(placed: Servers, server_count: int) -> deque[Column]:
     """Invert ``placed``, a row of servers per chunk, into a sorted array of chunks per server.
 
-    Uses a counting sort in blocks, since sorting all replicas at once would take three times the memory of the tables.
+    Sorts in blocks, since sorting all replicas at once would take three times the memory of the tables.
     """
-    width, firsts = placed.shape[1], range(0, len(placed), _BLOCK_ROWS)
-    counts = [np.bincount(placed[first : first + _BLOCK_ROWS].ravel(), minlength=server_count) for first in firsts]
-    held = deque(np.empty(count, np.int32) for count in np.sum(counts, axis=0).tolist())
-    filled = np.zeros(server_count, dtype=np.int64)
-    for first, count in zip(firsts, counts, strict=True):
-        # Numbers of 16 bits are sorted in one pass (radix sort), several times faster than longer ones.
-        servers = placed[first : first + _BLOCK_ROWS].ravel().astype(np.min_scalar_type(server_count))
-        chunks = first + np.argsort(servers, kind="stable") // width
-        for into, at, part in zip(held, filled.tolist(), np.split(chunks, np.cumsum(count)[:-1]), strict=True):
-            into[at : at + len(part)] = part
-        filled += count
+    held = deque(np.empty(count, np.int32) for count in counted(placed, server_count).tolist())
+    filled = [0] * server_count
+    # A key is a server and a row of the block. Sorting keys is several times faster than a stable argsort of servers.
+    kind = np.promote_types(np.uint32, np.min_scalar_type(server_count * _BLOCK_ROWS))
+    first_keys = np.arange(server_count + 1, dtype=kind) * _BLOCK_ROWS
+    for first in range(0, len(placed), _BLOCK_ROWS):
+        keys = placed[first : first + _BLOCK_ROWS].T.astype(kind, order="C")
+        keys *= _BLOCK_ROWS
+        keys += np.arange(keys.shape[1], dtype=kind)
+        keys = keys.ravel()
+        keys.sort()
+        bounds = np.searchsorted(keys, first_keys).tolist()
+        keys &= _BLOCK_ROWS - 1
+        keys += first
+        for server, (into, (start, end)) in enumerate(zip(held, pairwise(bounds), strict=True)):
+            into[filled[server] : filled[server] + end - start] = keys[start:end]
+            filled[server] += end - start
     return held
 
 

@@ -19,7 +19,7 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT, CHUNK_SERVER_ROLE, ChunkServer
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
-from feitian_sim.pangu.columns import Column, picked
+from feitian_sim.pangu.columns import Column, constant, counted, picked
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, dataset_extents
 from feitian_sim.pangu.master.master import Master
@@ -240,12 +240,16 @@ class PanguCell:
             stripes = datasets.by_chunk(numbers, self._dataset.chunk_count, table.code)[:, 0].astype(np.int64)
             for replicas in self.local_replicas.values():
                 replicas.preloaded_stripe = table.preloaded_members
+        # Looking lengths up misses the processor's cache for each replica, so servers with only full chunks do not.
+        full = int(chunk_lengths.max())
+        has_short = counted(placed[chunk_lengths != full], len(held)).tolist()
         try:
             for server, replicas in enumerate(self.local_replicas.values()):
                 # Taken out, so that all chunks are never in memory twice.
                 chunks = held.popleft()
                 ranks = None if group_ranks is None else group_ranks[chunks][placed[chunks] == server].astype(np.int64)
-                replicas.fill(chunks, picked(chunk_lengths, chunks), ranks, None if stripes is None else stripes[chunks])
+                lengths = picked(chunk_lengths, chunks) if has_short[server] else constant(full, len(chunks), np.int64)
+                replicas.fill(chunks, lengths, ranks, None if stripes is None else stripes[chunks])
         except SimulatedError as error:
             raise ScenarioError(f"the dataset cannot be placed: {error}") from error
 

@@ -132,9 +132,7 @@ def test_the_compiled_choice_is_the_plain_one(monkeypatch: pytest.MonkeyPatch):
     view = cluster([3, 1, 5, 4, 2])
     policy = prepared({"kind": "available-space", "tolerance": 0.01}, view)
     compiled = placed(policy, view, 300, size=MIB)
-    for name in ("_skipping", "_bar", "_fill"):
-        function = getattr(in_turn, name)
-        monkeypatch.setattr(in_turn, name, getattr(function, "py_func", function))
+    monkeypatch.setattr(in_turn, "_fill", getattr(in_turn._fill, "py_func", in_turn._fill))
     assert (placed(policy, view, 300, size=MIB) == compiled).all()
 
 

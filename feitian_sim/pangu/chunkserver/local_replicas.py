@@ -17,6 +17,7 @@ from feitian_sim.kernel import noop
 from feitian_sim.pangu.blocks import BlockTable
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
+from feitian_sim.pangu.columns import constant, summed
 from feitian_sim.pangu.content import Extent, checksum, overwritten, unwritten
 from feitian_sim.pangu.placement.disks import disks_by_rank
 
@@ -276,13 +277,6 @@ class LocalReplicas:
             for chunk in chunks.tolist():
                 self._quarantined.pop(chunk, None)
 
-    def add_rows(self, chunks: Ints, versions: Ints, lengths: Ints, disks: Ints) -> None:
-        """Bulk-add replicas of the preloaded dataset, and allocate their disk space."""
-        self.store.add_rows(chunks, versions, lengths, disks)
-        by_disk = np.bincount(disks, weights=lengths).astype(np.int64)
-        for disk in np.flatnonzero(by_disk).tolist():
-            self.machine.disks[disk].allocate(int(by_disk[disk]))
-
     def fill(self, chunks: Ints, lengths: Ints, group_ranks: Ints | None = None, stripes: Ints | None = None) -> None:
         """Add a dataset's replicas by the rule of :mod:`..placement.disks`. Raises :class:`DiskFull`.
 
@@ -293,12 +287,12 @@ class LocalReplicas:
         if group_ranks is not None:
             ranks = np.where(group_ranks < 0, ranks, group_ranks)
         disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks], stripes)
-        by_disk = np.bincount(disks, weights=lengths, minlength=len(self.machine.disks))
-        fits = np.ones(len(chunks), dtype=np.bool_)
-        for disk, taken in zip(self.machine.disks, by_disk, strict=False):
-            if taken > disk.free_bytes:
+        by_disk = summed(lengths, disks, len(self.machine.disks))
+        overfull = [disk for disk, taken in zip(self.machine.disks, by_disk, strict=False) if taken > disk.free_bytes]
+        if overfull:
+            fits = np.ones(len(chunks), dtype=np.bool_)
+            for disk in overfull:
                 fits[disks == disk.index] = np.cumsum(lengths[disks == disk.index]) <= disk.free_bytes
-        if not fits.all():
             taken_bytes = np.bincount(disks[fits], weights=lengths[fits], minlength=len(by_disk)).astype(np.int64)
             if (others := self.disks_for(lengths[~fits], taken_bytes, _barred(stripes, disks, fits))) is not None:
                 disks[~fits] = others
@@ -306,7 +300,11 @@ class LocalReplicas:
                 disks = repacked
             else:
                 raise DiskFull(f"{int(lengths.sum())} bytes in {len(lengths)} replicas do not fit on {self.machine.name}")
-        self.add_rows(chunks, np.ones(len(chunks), dtype=np.int64), lengths, disks)
+            by_disk = summed(lengths, disks)
+        self.store.add_rows(chunks, constant(1, len(chunks), np.int8), lengths, disks)
+        for index, taken in enumerate(by_disk):
+            if taken:
+                self.machine.disks[index].allocate(taken)
 
     # Disks
 

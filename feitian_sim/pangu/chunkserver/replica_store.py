@@ -107,7 +107,10 @@ class ReplicaStore:
     # Rows
 
     def add_rows(self, chunks: Ints, versions: Ints, lengths: Ints, disks: Ints) -> None:
-        """Bulk-add preloaded dataset replicas in compact array form. None of the chunks may be stored already."""
+        """Bulk-add preloaded dataset replicas in compact array form. None of the chunks may be stored already.
+
+        The store may keep the arrays, so the caller must not change them.
+        """
         self.on_change()
         self.rows_revision += 1
         self._new_rows.append(_row(chunks, versions, lengths, disks))
@@ -317,7 +320,7 @@ class ReplicaStore:
 def _row(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Row:
     # Replicas move between disks one by one, so that column is never constant.
     on = disks.astype(narrowest(0, int(disks.max(initial=0))), copy=False)
-    return chunks.astype(_NUMBER), compact(versions), compact(lengths), on
+    return chunks.astype(_NUMBER, copy=False), compact(versions), compact(lengths), on
 
 
 # Cached: the same replica is read repeatedly from several servers, and a replica never changes.

@@ -15,7 +15,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import record
-from feitian_sim.pangu.columns import Column, constant, grown, narrowest, written
+from feitian_sim.pangu.columns import Column, constant, counted, grown, narrowest, written
 from feitian_sim.pangu.dataset import with_parities
 from feitian_sim.pangu.master.stripe_table import StripeTable
 from feitian_sim.pangu.redundancy import Redundancy
@@ -343,8 +343,7 @@ class Locations:
             self._servers = np.pad(self._servers, ((0, 0), (0, self._width - servers.shape[1])), constant_values=_NOWHERE)
         self._live = np.full(len(servers), servers.shape[1], dtype=np.int8)
         self._absent = np.zeros(len(servers), dtype=np.int8)
-        held = [np.bincount(column, minlength=int(servers.max()) + 1) for column in servers.T]
-        self._held = dict(enumerate(np.sum(held, axis=0).tolist()))
+        self._held = dict(enumerate(counted(servers, int(servers.max()) + 1).tolist()))
 
     def _note(self, chunks: Collection[int], server: int, more: int) -> None:
         """Change the replica count of ``server`` by ``more``, and mark these chunks as changed."""

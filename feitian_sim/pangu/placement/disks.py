@@ -16,6 +16,7 @@ it on the neighboring disk, so that few pairs of disks would share stripes.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cache, lru_cache
 from typing import Any
 
 import numpy as np
@@ -23,6 +24,8 @@ import numpy.typing as npt
 
 #: Attempts of :func:`other_rank`, after which a piece takes the first disk that its stripe does not use.
 ATTEMPTS = 64
+#: Servers whose passes are computed together, which shares the cost of the numpy calls.
+_SERVERS_AT_ONCE = 16
 
 
 def position(server: Any, rank: Any, disks: Any) -> Any:
@@ -56,6 +59,19 @@ def boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:
     return ends
 
 
+@lru_cache(8)
+def _first_disks(batch: int, disks: int, rounds: int) -> npt.NDArray[np.int64]:
+    """The disk at which each pass starts, int64[servers, rounds], for a batch of servers with equal disks."""
+    servers = batch * _SERVERS_AT_ONCE + np.arange(_SERVERS_AT_ONCE)[:, np.newaxis]
+    return np.asarray(position(servers, np.arange(rounds) * disks, disks) * disks, dtype=np.int64)
+
+
+@cache
+def _passes(disks: int) -> npt.NDArray[np.int64]:
+    """The order of the disks in a pass, int64[disks, disks], by the disk at which it starts."""
+    return np.add.outer(np.arange(disks), np.arange(disks)) % disks
+
+
 def disks_by_rank(
     server: int,
     ranks: npt.NDArray[np.integer],
@@ -66,7 +82,13 @@ def disks_by_rank(
 
     ``stripes`` gives the stripe of each piece, if several of one may be on the server; these get distinct disks.
     """
-    count, ends, ranks = max(1, len(capacities)), boundaries(capacities), ranks.astype(np.int64)
+    count, ranks = max(1, len(capacities)), ranks.astype(np.int64, copy=False)
+    rounds = int(ranks.max(initial=0)) // count + 1
+    if stripes is None and rounds < len(ranks) and min(capacities, default=0) == max(capacities, default=0) > 0:
+        # Equal disks take their turns in order, so only the first disk of each pass has to be computed.
+        firsts = _first_disks(server // _SERVERS_AT_ONCE, count, -(-rounds // 64) * 64)[server % _SERVERS_AT_ONCE]
+        return _passes(count).take(firsts, axis=0).take(ranks)
+    ends = boundaries(capacities)
     disks = np.asarray(np.searchsorted(ends, position(server, ranks, count), side="right"), dtype=np.int64)
     if stripes is None:
         return disks

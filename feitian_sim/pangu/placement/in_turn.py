@@ -16,6 +16,7 @@ from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy, Servers
 
 #: Chunks whose draws are made at once.
 _BLOCK_ROWS = 1 << 16
+_LOWER_BITS = 0xFFFFFFFF
 
 Floats = npt.NDArray[np.float64]
 
@@ -72,7 +73,7 @@ def place_in_turn(
     return rows
 
 
-@njit(cache=True)
+@njit(cache=True, error_model="numpy")
 def _fill(
     rows: Servers,
     sizes: Ints,
@@ -86,50 +87,51 @@ def _fill(
     preference: float,
     tolerance: float,
 ) -> int:
-    """Place chunks, one per row, until racks or disk space run out; return how many were placed."""
-    replicas = rows.shape[1]
-    taken = np.empty(replicas, np.int64)
+    """Place chunks, one per row, until racks or disk space run out; return how many were placed.
+
+    Servers are known by their index in ``by_rack``. No branch depends on a draw, because the processor would mispredict
+    half of them, and indices are unsigned, because numba checks the sign of others.
+    """
+    replicas, takes_emptiest = rows.shape[1], preference >= 1.0 and tolerance == 0.0
+    ratios = np.empty(len(by_rack), np.float64)
+    # The rack of each server: the index of its first server in the upper 32 bits, its number of servers in the lower.
+    spans = np.empty(len(by_rack), np.int64)
+    for index, server in enumerate(by_rack):
+        ratios[index] = used[server] / capacity[server]
+        spans[index] = starts[rack[server]] << 32 | starts[rack[server] + 1] - starts[rack[server]]
+    # The chunk's servers so far, and the spans of their racks in ascending order.
+    chosen, taken = np.empty(replicas, np.uint64), np.empty(replicas, np.int64)
     for row in range(len(rows)):
-        others = by_rack.shape[0]
+        others, size = len(by_rack), sizes[row]
         for place in range(replicas):
             if others <= 0:
                 return row
-            best = by_rack[_skipping(int(draws[row, place, 0] * others), taken, place, starts)]
-            for choice in range(1, choices):
-                other = by_rack[_skipping(int(draws[row, place, choice] * others), taken, place, starts)]
-                gap = used[best] / capacity[best] - used[other] / capacity[other]
-                if gap == 0.0 or abs(gap) < tolerance:
-                    continue
-                # The last draw of a replica decides whether the emptier is kept.
-                emptier = preference >= 1.0 or draws[row, place, choices] < preference
-                if (gap > 0.0) == emptier:
-                    best = other
-            if capacity[best] - used[best] < sizes[row]:
+            # The last draw of a replica decides whether the emptier is kept.
+            emptier = preference >= 1.0 or draws[row, place, choices] < preference
+            best, lowest = 0, np.inf
+            for choice in range(choices):
+                other = int(draws[row, place, choice] * others)
+                for before in range(place):
+                    other += taken[before] & _LOWER_BITS & -int(other >= taken[before] >> 32)
+                ratio = ratios[np.uint64(other)]
+                if takes_emptiest:
+                    wins, lowest = ratio < lowest, min(ratio, lowest)
+                else:
+                    gap = ratios[np.uint64(best)] - ratio
+                    wins = (choice == 0) | (gap != 0.0) & (abs(gap) >= tolerance) & ((gap > 0.0) == emptier)
+                best ^= (best ^ other) & -int(wins)
+            chosen[place] = best
+            server = by_rack[chosen[place]]
+            if capacity[np.uint64(server)] - used[np.uint64(server)] < size:
                 return row
-            rows[row, place] = best
-            others -= _bar(rack[best], taken, place, starts)
+            rows[row, place] = server
+            span = spans[chosen[place]]
+            others -= span & _LOWER_BITS
+            for before in range(place):
+                taken[before], span = min(taken[before], span), max(taken[before], span)
+            taken[place] = span
         for place in range(replicas):
-            used[rows[row, place]] += sizes[row]
+            filled = np.uint64(rows[row, place])
+            used[filled] += size
+            ratios[chosen[place]] = used[filled] / capacity[filled]
     return len(rows)
-
-
-@njit(cache=True)
-def _skipping(number: int, taken: Ints, count: int, starts: Ints) -> int:
-    """Convert ``number``, an index that skips the ``taken`` racks, to an index into all servers sorted by rack."""
-    for position in range(count):
-        start = starts[taken[position]]
-        if number < start:
-            break
-        number += starts[taken[position] + 1] - start
-    return number
-
-
-@njit(cache=True)
-def _bar(rack: int, taken: Ints, count: int, starts: Ints) -> int:
-    """Insert ``rack`` into the sorted array ``taken``; return the number of servers in that rack."""
-    position = count
-    while position > 0 and taken[position - 1] > rack:
-        taken[position] = taken[position - 1]
-        position -= 1
-    taken[position] = rack
-    return int(starts[rack + 1] - starts[rack])

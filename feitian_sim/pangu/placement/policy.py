@@ -331,17 +331,17 @@ def chosen_many(
     rows = policy.place_many(view, count, replicas, stream, sizes)
     if rows.shape != (count, replicas):
         raise _invalid_result(policy, f"gave servers of the shape {rows.shape} where {(count, replicas)} was requested")
-    outside = (rows < 0) | (rows >= view.count)
-    if outside.any():
-        raise _invalid_result(
-            policy, f"gave {rows[outside][0]}, which is no server: there are {view.count}, counted from 0"
-        )
+    if rows.size and (rows.min() < 0 or rows.max() >= view.count):
+        outside = rows[(rows < 0) | (rows >= view.count)]
+        raise _invalid_result(policy, f"gave {outside[0]}, which is no server: there are {view.count}, counted from 0")
     for place in range(1, 1 if _shares_machines(policy) else replicas):
-        twice = (rows[:, :place] == rows[:, [place]]).any(axis=1)
+        # Column by column: numpy is slow along short rows.
+        twice = rows[:, 0] == rows[:, place]
+        for before in range(1, place):
+            twice |= rows[:, before] == rows[:, place]
         if twice.any():
             raise _invalid_result(policy, f"gave a server twice for one chunk: {rows[twice][0].tolist()}")
-    dead = ~view.alive[rows]
-    if dead.any():
+    if not view.alive.all() and (dead := ~view.alive[rows]).any():
         name = view.names[int(rows[dead][0])]
         raise _invalid_result(policy, f"gave {name}, which is dead or has no disks: choose from view.candidates()")
     return rows
