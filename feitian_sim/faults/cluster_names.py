@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
-from functools import lru_cache
+from functools import cache, lru_cache
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.links import Links
@@ -75,6 +75,11 @@ def process_name(role: str, machine: str) -> str:
     return f"{role}@{machine}"
 
 
+@cache
+def _disk_suffixes(count: int) -> tuple[str, ...]:
+    return tuple(f"/d{disk}" for disk in range(count))
+
+
 def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places:
     """Return the names of all parts of ``cluster``; ``roles`` maps a role to the machines that run it."""
     racks, zones = cluster.rack_names, cluster.zone_names
@@ -92,7 +97,7 @@ def places(cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]) -> Places
         racks=(*racks, CLIENT_RACK),
         power_domains=tuple(f"p{domain}" for domain in range(cluster.power_domain_count)),
         machines=machines,
-        disks=tuple(f"{name}/d{disk}" for name, kind in kinds.items() for disk in range(kind.machine.disk_count)),
+        disks=tuple([name + end for name, kind in kinds.items() for end in _disk_suffixes(kind.machine.disk_count)]),
         kind_of={name: kind.name for name, kind in kinds.items() if kind.name},
         switches=switches,
         links=links,

@@ -137,25 +137,25 @@ class Disk:
         self._link_rates = self._add_links()
 
     def _add_links(self) -> dict[int, float]:
-        read = bytes_per_s(self.config.read_bandwidth)
-        write = bytes_per_s(self.config.write_bandwidth)
-        add = self.network.add_link
-        self.read_link = add(f"{self.name}/read", read, READ_LINK)
-        self.write_link = add(f"{self.name}/write", write, WRITE_LINK)
+        config, network, name = self.config, self.network, self.name
+        read, write = bytes_per_s(config.read_bandwidth), bytes_per_s(config.write_bandwidth)
+        add = network.links.add
+        self.read_link = read_link = add(f"{name}/read", read, READ_LINK)
+        self.write_link = write_link = add(f"{name}/write", write, WRITE_LINK)
+        network.disks[read_link] = network.disks[write_link] = self
+        rates = {read_link: read, write_link: write}
+        shared: tuple[int, ...] = ()
+        if config.half_duplex:
+            faster = read if read >= write else write
+            shared = (add(f"{name}/head", faster, HEAD_LINK),)
+            rates[shared[0]] = faster
         #: The links that a flow from this disk crosses.
-        self.read_links: tuple[int, ...] = (self.read_link,)
+        self.read_links: tuple[int, ...] = (read_link, *shared)
         #: The links that a flow to this disk crosses.
-        self.write_links: tuple[int, ...] = (self.write_link,)
-        self.network.disks[self.read_link] = self.network.disks[self.write_link] = self
-        rates = {self.read_link: read, self.write_link: write}
-        if self.config.half_duplex:
-            head = add(f"{self.name}/head", max(read, write), HEAD_LINK)
-            self.read_links += (head,)
-            self.write_links += (head,)
-            rates[head] = max(read, write)
-        if self.network.sharing is not None:
-            for link in (self.read_links[-1], self.write_links[-1]):
-                self.network.links.piece_bytes[link] = self.network.sharing.disk_quantum
+        self.write_links: tuple[int, ...] = (write_link, *shared)
+        if network.sharing is not None:
+            pieces = network.links.piece_bytes
+            pieces[self.read_links[-1]] = pieces[self.write_links[-1]] = network.sharing.disk_quantum
         return rates
 
     # Space

@@ -35,6 +35,11 @@ _FEMTOJOULES = 10**15
 _ON_DISKS = (READ_LINK, WRITE_LINK)
 
 
+def _price(watts: float, rate_bytes_per_s: float) -> int:
+    """The femtojoules that a byte takes at this power and rate."""
+    return round(_FEMTOJOULES * watts / rate_bytes_per_s)
+
+
 class EnergyAccount:
     """The energy that a data centre has used, by hardware type and by purpose (such as an application)."""
 
@@ -63,22 +68,23 @@ class EnergyAccount:
     def _measure(self, machine: Machine) -> None:
         power = machine.config.power
         machine.cpu.measure(PowerDraw(self._machines, power.curve, machine.cpu.cores, power.off_watts))
+        prices, config = self._network.links.byte_femtojoules, None
         for disk in machine.disks:
-            idle, full = disk.config.watts
-            disk.measure(PowerDraw(self._disks, disk.config.watts))
-            self._price(disk.read_link, full - idle, bytes_per_s(disk.config.read_bandwidth))
-            self._price(disk.write_link, full - idle, bytes_per_s(disk.config.write_bandwidth))
+            if disk.config is not config:
+                config = disk.config
+                idle, full = watts = config.watts
+                read = _price(full - idle, bytes_per_s(config.read_bandwidth))
+                write = _price(full - idle, bytes_per_s(config.write_bandwidth))
+            disk.measure(PowerDraw(self._disks, watts))
+            prices[disk.read_link] += read
+            prices[disk.write_link] += write
 
     def _measure_switch(self, name: str, links: Sequence[int], watts: tuple[float, ...]) -> None:
         idle, full = watts
         self._draws[name], self._off[name] = PowerDraw(self._switches, watts), 0
         capacity = plain_sum(self._network.links.nominal_bytes_per_s(link) for link in links)
         for link in links:
-            self._price(link, full - idle, capacity)
-
-    def _price(self, link: int, watts: float, bytes_per_s: float) -> None:
-        """Increase a link's energy per byte by ``watts`` divided by ``bytes_per_s``."""
-        self._network.links.byte_femtojoules[link] += round(_FEMTOJOULES * watts / bytes_per_s)
+            self._network.links.byte_femtojoules[link] += _price(full - idle, capacity)
 
     def price_bundle(self, bundle: int, links: Sequence[int]) -> None:
         """Set the energy per byte of the aggregate link ``bundle`` to the weighted average of ``links``."""

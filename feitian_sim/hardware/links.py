@@ -29,7 +29,6 @@ class Links:
         self.between_ns: dict[tuple[int, int], int] = {}
         self.names: list[str] = []
         self.classes: list[str] = []
-        self.by_name: dict[str, int] = {}
         #: The energy that a byte takes on a link, in the disk or the switches at its ends.
         self.byte_femtojoules: list[int] = []
         #: The piece of a bulk transfer that nothing interrupts, where small requests share the link; 0 elsewhere.
@@ -50,11 +49,16 @@ class Links:
         #: Whether any link is down, slow, lossy, late or clogged.
         self.any_degraded = False
 
+    @property
+    def by_name(self) -> dict[str, int]:
+        """The id of each link by its name; built on each call, since no run needs it."""
+        links = {name: link for link, name in enumerate(self.names)}
+        assert len(links) == len(self.names), "two links have the same name"
+        return links
+
     def add(self, name: str, capacity: float, link_class: str) -> int:
         """Add a link and return its id."""
-        assert name not in self.by_name, f"two links are called {name}"
         link = len(self.names)
-        self.by_name[name] = link
         self.names.append(name)
         self.classes.append(link_class)
         self.byte_femtojoules.append(0)

@@ -150,7 +150,10 @@ class Machine:
     def release_of(self, owner: Owner) -> Release:
         """Return the software release run by the process to which ``owner`` belongs."""
         whole = owner.whole or owner
-        return next((daemon.running for daemon in self._daemons if daemon.is_current_incarnation(whole)), ORIGINAL)
+        for daemon in self._daemons:
+            if daemon.is_current_incarnation(whole):
+                return daemon.running
+        return ORIGINAL
 
     def use(self, more_bytes: int) -> None:
         """Add ``more_bytes`` to :attr:`used_bytes`, the space allocated on its disks."""

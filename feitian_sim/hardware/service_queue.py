@@ -43,6 +43,10 @@ class Job:
         return self.owner.name, self.callback, self.args
 
 
+#: Stands for the waiting jobs until there is one: an empty deque takes 760 bytes, and most disks never have a queue.
+_NEVER_WAITED: deque[Job] = deque(maxlen=0)
+
+
 class QueueAccount(Protocol):
     """Usage counters of a queue, notified when a job enters or leaves service."""
 
@@ -72,7 +76,7 @@ class ServiceQueue:
         self._held = False
         # Jobs whose time ended while the servers were held.
         self._stuck: list[Job] = []
-        self._waiting: deque[Job] = deque()
+        self._waiting = _NEVER_WAITED
         self._served: dict[Job, None] = {}
         # Owners with a registered death callback; one registration serves all jobs of an owner.
         self._owners: dict[Owner, Callable[[], None]] = {}
@@ -110,6 +114,8 @@ class ServiceQueue:
         else:
             job.since_ns = self._sim.now
             job.callback = self._sim.queued(callback)
+            if self._waiting is _NEVER_WAITED:
+                self._waiting = deque()
             self._waiting.append(job)
         return job
 

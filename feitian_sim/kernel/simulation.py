@@ -52,6 +52,8 @@ class TimeStoodStill(Fact):
 #: New objects between two collections, and collections between those of older objects. Measured: of 800,000 new objects
 #: 1,900 were in cycles.
 _GC_THRESHOLDS = (1_000_000, 20, 20)
+#: New objects from which a scan by the garbage collector is worth avoiding: some hundred machines have as many.
+_MANY_OBJECTS = 100_000
 _new = object.__new__
 
 
@@ -478,6 +480,10 @@ def no_collection() -> Iterator[None]:
         yield
     finally:
         if was_enabled:
+            if gc.get_count()[0] > _MANY_OBJECTS:
+                # Moves them to the oldest generation. Otherwise the next allocation starts a scan of all of them.
+                gc.freeze()
+                gc.unfreeze()
             gc.enable()
 
 
