@@ -15,7 +15,7 @@ Nor are elided heartbeats: they are not sent.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -84,7 +84,7 @@ class DiskAccount:
     def started(self, job: Job) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
         self.busy.change(1)
-        if not hasattr(job, "since_ns"):
+        if job.since_ns < 0:
             job.since_ns = self._sim.now
 
     def ended(self, job: Job, *, done: bool) -> None:
@@ -100,7 +100,7 @@ class _Transfer:
 
     __slots__ = ("booked_bytes", "comes", "disks", "heads", "process", "sends")
 
-    def __init__(self, flow: Flow, machine: Machine, nic: Sequence[int]) -> None:
+    def __init__(self, flow: Flow, disks: Mapping[int, Disk], nic: Sequence[int]) -> None:
         path = flow.path
         self.sends = nic[0] in path
         self.comes = nic[1] in path
@@ -108,10 +108,14 @@ class _Transfer:
         self.heads: list[tuple[Disk, int]] = []
         #: The disks from which or to which it goes.
         self.disks: list[Disk] = []
-        for disk in machine.disks:
-            self.disks += [disk for link in (disk.read_link, disk.write_link) if link in path]
-            heads = dict.fromkeys((disk.read_links[-1], disk.write_links[-1]))
-            self.heads += [(disk, head) for head in heads if head in path]
+        for link in dict.fromkeys(path):
+            disk = disks.get(link)
+            if disk is None:
+                continue
+            if link in (disk.read_link, disk.write_link):
+                self.disks.append(disk)
+            if link in (disk.read_links[-1], disk.write_links[-1]):
+                self.heads.append((disk, link))
         self.process: ProcessAccount
         self.booked_bytes = 0
 
@@ -120,6 +124,7 @@ class MachineAccount:
     """Resource usage counters of one machine and its processes."""
 
     __slots__ = (
+        "_disks",
         "_machine",
         "_nic",
         "_owners",
@@ -152,6 +157,8 @@ class MachineAccount:
         self.received_bytes = 0
         # The links of the NIC: out and in.
         self._nic = network.topology.pairs[f"{machine.name}/nic"]
+        # The machine's disks, by each of their links.
+        self._disks = {link: disk for disk in machine.disks for link in disk.read_links + disk.write_links}
         #: The bulk transfers in flight that cross the machine.
         self.flows: dict[Flow, _Transfer] = {}
         self._settled_ns = -1
@@ -194,7 +201,7 @@ class MachineAccount:
         job.account = account = self.of(job.owner)
         account.cpu.change(ONE)
         self.jobs += 1
-        if hasattr(job, "since_ns"):
+        if job.since_ns >= 0:
             self.waited_ns += self._sim.now - job.since_ns
 
     def ended(self, job: Job, *, done: bool) -> None:
@@ -214,7 +221,7 @@ class MachineAccount:
 
     def start(self, flow: Flow) -> None:
         """Start tracking a bulk transfer if it uses this machine's NIC or disks."""
-        transfer = _Transfer(flow, self._machine, self._nic)
+        transfer = _Transfer(flow, self._disks, self._nic)
         if not (transfer.sends or transfer.comes or transfer.heads):
             return
         if transfer.disks:

@@ -66,15 +66,16 @@ class PowerDraw:
 
         Above full load, power does not rise.
         """
+        meter = self._meter
+        now_ns = meter.sim.now
         self._busy = busy = self._busy + thousandths
-        self._busy_shift -= thousandths * self._meter.sim.now
+        self._busy_shift -= thousandths * now_ns
         microwatts = self._by_load[busy]
         more = microwatts - self.microwatts
         if more:
             # TimeIntegral.change() inline: every job of a core or disk comes here twice.
-            meter = self._meter
             meter.level += more
-            meter.shift -= more * meter.sim.now
+            meter.shift -= more * now_ns
             self.microwatts = microwatts
 
     def add_busy(self, duration_ns: int) -> None:

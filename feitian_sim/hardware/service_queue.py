@@ -31,10 +31,10 @@ class Job:
     dropped: bool = False
     #: Whether its end concerns the hardware only, so that it is not deferred while the process is paused.
     at_once: bool = False
+    #: When it started to wait; -1 if it did not.
+    since_ns: int = -1
     #: The account of its process, set where accounts are kept.
     account: Any = field(init=False)
-    #: When it started to wait; set only if it is queued.
-    since_ns: int = field(init=False)
     #: Its place among waiting jobs, set by a queue that orders them.
     rank: float = field(init=False)
 

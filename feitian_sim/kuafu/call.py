@@ -116,7 +116,7 @@ class Request:
 
     ``end``: the sending connection end. ``account``: the flow-control account charged for the request. ``sequence``: its
     position in the stream, assigned on first transmission if per-message faults are injected. ``arrived_ns``: arrival
-    time at the server, set only if usage accounting is on.
+    time at the server if usage accounting is on, otherwise -1.
     """
 
     __slots__ = (
@@ -158,7 +158,7 @@ class Request:
         self.capability = capability
         self.once = once
         self.account: Credits
-        self.arrived_ns: int
+        self.arrived_ns = -1
         self.sequence: int
         self.tries = 0
 

@@ -53,7 +53,7 @@ class MeasuredEndpoint(Endpoint):
 
     def receive(self, request: Request) -> None:
         """See :class:`Endpoint`."""
-        if not hasattr(request, "arrived_ns"):
+        if request.arrived_ns < 0:
             # A paused process receives the request again when it resumes.
             request.arrived_ns = self.now_ns
         super().receive(request)
