@@ -19,7 +19,7 @@ from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any
 
@@ -143,14 +143,12 @@ class _Pair:
     inlet: _Inlet
     out_bytes_per_s: float
     in_bytes_per_s: float
-    out_link: int = field(init=False)
-    in_link: int = field(init=False)
+    #: The first and the last link of the path; -1 within a machine.
+    out_link: int
+    in_link: int
     #: Whether no fault was between the two at the network change with the number ``checked``.
     is_healthy: bool = False
     checked: int = -1
-
-    def __post_init__(self) -> None:
-        self.out_link, self.in_link = (self.path[0], self.path[-1]) if self.path else (-1, -1)
 
 
 class Messenger:
@@ -477,17 +475,19 @@ class Messenger:
         return stream.uniform() >= survival
 
     def _add_pair(self, source: Station, target: Station) -> _Pair:
-        path = self._network.topology.route(source.index, target.index)
-        nominal, way_ns = self._network.links.nominal_bytes_per_s, self._network.links.way_ns(path)
+        links, path = self._network.links, self._network.topology.route(source.index, target.index)
+        way_ns = links.way_ns(path)
         pair = self._pairs[source][target] = _Pair(
             source,
             target,
             path,
-            way_ns=self._ways.setdefault(way_ns, way_ns),
-            jitter=self._sim.private_stream("network", f"{source.name}>{target.name}", "jitter", _FIRST_JITTERS),
-            outlet=self._outlets[source.index],
-            inlet=self._inlets[target.index],
-            out_bytes_per_s=nominal(path[0]) if path else 0.0,
-            in_bytes_per_s=nominal(path[-1]) if path else 0.0,
+            self._ways.setdefault(way_ns, way_ns),
+            self._sim.private_stream("network", f"{source.name}>{target.name}", "jitter", _FIRST_JITTERS),
+            self._outlets[source.index],
+            self._inlets[target.index],
+            links.nominal_bytes_per_s(path[0]) if path else 0.0,
+            links.nominal_bytes_per_s(path[-1]) if path else 0.0,
+            path[0] if path else -1,
+            path[-1] if path else -1,
         )
         return pair
