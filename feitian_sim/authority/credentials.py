@@ -8,7 +8,7 @@ default a user of the cell has full access to the cell's files, services and tab
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
-from functools import cached_property, partial
+from functools import cached_property, lru_cache, partial
 from typing import Any
 
 from feitian_sim.authority.config import ZhongkuiConfig
@@ -35,6 +35,12 @@ USER_PERMISSIONS = ("create", "delegate", "delete", "list", "read", "write")
 #: Modules may also call each other.
 MODULE_RESOURCES = ("fuxi://cell/**", "nuwa://cell/**", "pangu://cell/**", "replog://cell/**", "zhongkui://cell/**")
 MODULE_PERMISSIONS = ("call", "create", "delegate", "delete", "list", "read", "write")
+
+
+@lru_cache(64)
+def _initial_grant(resources: tuple[str, ...], permissions: tuple[str, ...], lifetime_ns: int) -> Grant:
+    """The grant that thousands of processes share."""
+    return Grant.of(resources, permissions, 0, lifetime_ns)
 
 
 class Credential:
@@ -201,7 +207,7 @@ class CredentialIssuer:
         credential = self._credentials.get(subject)
         if credential is None:
             self._policies[subject] = (resources, permissions)
-            grant = Grant.of(resources, permissions, 0, self._config.lifetime)
+            grant = _initial_grant(resources, permissions, self._config.lifetime)
             make = partial(self._held_at_first, self._next_serial(), subject, grant)
             credential = self._credentials[subject] = Credential(subject, grant.expires_ns, make)
         return credential
