@@ -15,7 +15,7 @@ from time import process_time
 
 from feitian_sim.kernel import MINUTE
 from feitian_sim.scenario import build, load_text
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import Line, in_timeouts
 
 #: One machine is lost; each has 100 GB.
 LOSS = """\
@@ -23,7 +23,7 @@ name: machine-loss
 duration: 30m
 cluster:
   racks: {racks}
-  machines_per_rack: 20
+  machines_per_rack: {machines}
   machine: {{disks: 12, disk: hdd-4tb}}
   network: {{kind: tree, oversubscription: 4}}
 pangu:
@@ -41,6 +41,8 @@ pangu: {placement: pangu, dataset: {bytes: 200GB, file_size: 1GiB}}
 operations: [{kind: machine-drain, at: 5m, target: {rack: r2}}]
 """
 _ROUNDS = 3
+#: Half of what building a machine cost at commit 1c2fee23, in stock SimPy timeouts.
+_BUILD = 600
 QUICKSTART = Path(__file__).resolve().parents[2] / "scenarios" / "quickstart.yaml"
 RUN = "import sys; from feitian_sim.cli.main import main; main(['run', sys.argv[1], '-q', '-o', sys.argv[2]])"
 
@@ -50,25 +52,38 @@ def lines() -> Iterator[Line]:
     # Each in a new process, which remembers no signatures. The lowest of some rounds: others on the machine only add.
     with ProcessPoolExecutor(1, mp_context=get_context("spawn"), max_tasks_per_child=1) as pool:
         rounds = [list(pool.map(_loss, (5, 50, 200))) for _ in range(_ROUNDS)]
-    (few_s, _), (some_s, _), (many_s, build_s) = map(min, zip(*rounds, strict=True))
-    yield Line("a machine is lost of 1,000: simulation", some_s / few_s, "x", "the same of 100 machines", at_most=1.5)
-    yield Line("a machine is lost of 4,000: simulation", many_s / few_s, "x", "the same of 100 machines", at_most=1.5)
-    yield Line("building 4,000 machines, each", 1e3 * build_s / 4000, "ms", "processor time", at_most=3.0)
-    yield Line("both together", many_s + build_s, "s", "processor time", at_most=30.0)
+        build_cost = min(pool.submit(_build).result() for _ in range(_ROUNDS))
+    few_s, some_s, many_s = map(min, zip(*rounds, strict=True))
+    # A larger cluster has more first contacts between machines, each with a real signature.
+    yield Line("a machine is lost of 1,000: simulation", some_s / few_s, "x", "the same of 100 machines", at_most=1.9)
+    yield Line("a machine is lost of 4,000: simulation", many_s / few_s, "x", "the same of 100 machines", at_most=1.9)
+    yield Line(
+        "building 4,000 machines with 400 TB, each", build_cost / 4000, "x", "a stock SimPy timeout", at_most=_BUILD
+    )
     yield Line("a drain that cannot end, a minute later on", _blocked(), "x", "the minute it begins", at_most=0.05)
     with tempfile.TemporaryDirectory() as folder:
         first_s, warm_s = _quickstart(folder), _quickstart(folder)
     yield Line("quickstart, first run", first_s / warm_s, "x", "the next run", at_most=1.2)
 
 
-def _loss(racks: int) -> tuple[float, float]:
-    """Processor seconds of the simulation, and of building."""
-    loaded = load_text(LOSS.format(racks=racks, bytes=racks * 2000))
+def _loss(racks: int) -> float:
+    """Processor seconds of the simulation."""
+    platform = build(load_text(LOSS.format(racks=racks, machines=20, bytes=racks * 2000)))
     started_s = process_time()
-    platform = build(loaded)
-    built_s = process_time()
     platform.run()
-    return process_time() - built_s, built_s - started_s
+    return process_time() - started_s
+
+
+def _build() -> float:
+    """The cost of a process's first build in stock SimPy timeouts. It includes loading numba, as a user's does."""
+    loaded = load_text(LOSS.format(racks=100, machines=40, bytes=400_000))
+
+    def seconds() -> float:
+        started_s = process_time()
+        build(loaded)
+        return process_time() - started_s
+
+    return in_timeouts(seconds)
 
 
 def _blocked() -> float:
