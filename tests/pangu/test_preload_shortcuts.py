@@ -9,7 +9,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.columns import constant, counted, summed
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries, disks_by_rank, position
-from feitian_sim.pangu.placement.in_turn import place_in_turn
+from feitian_sim.pangu.placement.in_turn import _derived, place_in_turn
 from feitian_sim.pangu.placement.pangu import PanguPlacement
 
 RACKS = np.repeat(np.arange(5), [3, 1, 5, 4, 2])
@@ -53,3 +53,23 @@ def test_the_loop_without_branches_follows_its_description(choices: int, prefere
             chosen.append(best)
         assert row == chosen
         view.used_bytes[chosen] += size
+
+
+@pytest.mark.slow
+def test_derived_draws_are_splitmix64() -> None:
+    """The outputs of the reference implementation, splitmix64.c by S. Vigna, for the seed 1234567."""
+    published = [6457827717110365317, 3203168211198807973, 9817491932198370423]
+    with np.errstate(over="ignore"):
+        draws = _derived(np.array([1234567 * 2.0**-53]), 3)
+    assert draws[0].tolist() == [(word >> 33) / 2**31 for word in published]
+
+
+@pytest.mark.slow
+def test_derived_draws_give_one_layout_in_one_call_and_in_two() -> None:
+    """The explicit model places a dataset at once, the batched model in blocks."""
+    view, sizes, stream = cluster(), np.full(300, 1000), Stream(7)
+    whole = place_in_turn(PanguPlacement(), view, 3, Stream(7), sizes, 4, hashed=True)
+    for part in (slice(0, 101), slice(101, 300)):
+        rows = place_in_turn(PanguPlacement(), view, 3, stream, sizes[part], 4, hashed=True)
+        assert rows.tolist() == whole[part].tolist()
+        view.used_bytes += 1000 * np.bincount(rows.ravel(), minlength=15)

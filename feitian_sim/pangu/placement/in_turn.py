@@ -31,6 +31,8 @@ def place_in_turn(
     preference: float = 1.0,
     tolerance: float = 0.0,
     domain: Servers | None = None,
+    *,
+    hashed: bool = False,
 ) -> Servers:
     """Place chunks of ``sizes`` bytes one at a time on distinct racks; return a row of servers per chunk.
 
@@ -38,7 +40,8 @@ def place_in_turn(
     with replacement, from the servers with room on unused racks. Each candidate is compared with the best so far: the
     less full one wins with probability ``preference``, but the earlier one is kept if their utilizations differ by less
     than ``tolerance``. If there are too few racks, this falls back to ``policy.place``, which may raise
-    :class:`PlacementImpossible`. ``domain`` maps each server to a failure domain to use instead of its rack.
+    :class:`PlacementImpossible`. ``domain`` maps each server to a failure domain to use instead of its rack. With
+    ``hashed``, a chunk takes one draw from ``stream`` and derives its others from it, which is several times faster.
     """
     filling = view.copy()
     rack = view.rack if domain is None else domain
@@ -46,7 +49,13 @@ def place_in_turn(
     width = choices + (preference < 1.0)
     for first in range(0, len(sizes), _BLOCK_ROWS):
         last = min(first + _BLOCK_ROWS, len(sizes))
-        draws = stream.uniforms((last - first) * replicas * width).reshape(last - first, replicas, width)
+        if hashed:
+            # Uncompiled, the hash would warn about its intended overflows.
+            with np.errstate(over="ignore"):
+                draws = _derived(stream.uniforms(last - first), replicas * width)
+        else:
+            draws = stream.uniforms((last - first) * replicas * width)
+        draws = draws.reshape(last - first, replicas, width)
         row = first
         while row < last:
             free = filling.candidates((), int(sizes[row:last].max()))
@@ -71,6 +80,24 @@ def place_in_turn(
                 filling.used_bytes[rows[row]] += sizes[row]
                 row += 1
     return rows
+
+
+@njit(cache=True)
+def _derived(seeds: Floats, count: int) -> Floats:
+    """Derive ``count`` uniform draws from each of the draws ``seeds``: float64[seeds, count].
+
+    They are the outputs of SplitMix64 (Steele et al., OOPSLA 2014) seeded with the draw's 53 bits, without its last step,
+    which changes only bits that are not used.
+    """
+    draws = np.empty((len(seeds), count), np.float64)
+    for row in range(len(seeds)):
+        state = np.uint64(seeds[row] * 2.0**53)
+        for column in range(count):
+            state += np.uint64(0x9E3779B97F4A7C15)
+            word = (state ^ state >> np.uint64(30)) * np.uint64(0xBF58476D1CE4E5B9)
+            word = (word ^ word >> np.uint64(27)) * np.uint64(0x94D049BB133111EB)
+            draws[row, column] = np.int32(word >> np.uint64(33)) * 2.0**-31
+    return draws
 
 
 @njit(cache=True, error_model="numpy")

@@ -79,7 +79,7 @@ class PanguPlacement(PlacementPolicy):
             from feitian_sim.pangu.placement.in_turn import place_in_turn
 
             # Racks do not span power domains, so distinct domains are distinct racks.
-            return place_in_turn(self, view, replicas, stream, sizes, self.sample, domain=view.power_domain)
+            return place_in_turn(self, view, replicas, stream, sizes, self.sample, domain=view.power_domain, hashed=True)
         # The longer the block, the more rows go to the few servers that were emptiest at its start.
         block_rows = max(64, 4 * view.count // replicas)
         column = self._wide_column if replicas > WIDE else self._column
