@@ -87,7 +87,7 @@ def disks_by_rank(
     if stripes is None and rounds < len(ranks) and min(capacities, default=0) == max(capacities, default=0) > 0:
         # Equal disks take their turns in order, so only the first disk of each pass has to be computed.
         firsts = _first_disks(server // _SERVERS_AT_ONCE, count, -(-rounds // 64) * 64)[server % _SERVERS_AT_ONCE]
-        return _passes(count).take(firsts, axis=0).take(ranks)
+        return np.asarray(_passes(count).take(firsts, axis=0).take(ranks), dtype=np.int64)
     ends = boundaries(capacities)
     disks = np.asarray(np.searchsorted(ends, position(server, ranks, count), side="right"), dtype=np.int64)
     if stripes is None:
