@@ -1,10 +1,19 @@
-"""One line of the table of benchmarks."""
+"""One line of the table of benchmarks, and the yardstick that turns processor time into a ratio."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import gc
+import math
+from collections.abc import Callable, Generator
 from dataclasses import dataclass
-from statistics import median
+from statistics import mean, median
+from time import process_time
+
+import simpy
+
+#: The ``yardstick`` of a line whose value comes from :func:`in_timeouts`.
+TIMEOUT = "a stock SimPy timeout"
+_SLEEPERS, _NAPS = 1_000, 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,3 +47,44 @@ class Line:
 def ratio(yardstick: Callable[[], float], ours: Callable[[], float], rounds: int = 5) -> float:
     """How many times as fast as the yardstick: the median over paired rounds of seconds."""
     return median(yardstick() / ours() for _ in range(rounds))
+
+
+def timeout_s(rounds: int = 3) -> float:
+    """Processor seconds of one stock SimPy timeout, the common yardstick: the lowest of some rounds of 0.1 to 0.2 s.
+
+    A thousand processes each yield ``env.timeout`` in a loop. The garbage collector is off meanwhile, so that the
+    yardstick does not depend on what else the process holds. Call it next to the measurement that it scales: the speed
+    of a shared machine changes by the second.
+    """
+
+    def sleeper(environment: simpy.Environment, delay: int) -> Generator[simpy.Event, None, None]:
+        for _ in range(_NAPS):
+            yield environment.timeout(delay)
+
+    best_s, collects = math.inf, gc.isenabled()
+    gc.disable()
+    try:
+        for _ in range(rounds):
+            environment = simpy.Environment()
+            for number in range(_SLEEPERS):
+                environment.process(sleeper(environment, 1000 + number * 7919 % 1000))
+            started_s = process_time()
+            environment.run()
+            best_s = min(best_s, process_time() - started_s)
+    finally:
+        if collects:
+            gc.enable()
+    return best_s / (_SLEEPERS * _NAPS)
+
+
+def in_timeouts(seconds: Callable[[], float], rounds: int = 1) -> float:
+    """The processor time that ``seconds`` returns, in stock SimPy timeouts: the median over paired rounds.
+
+    The yardstick is measured before and after each round. Load compiled code first, by a small run.
+    """
+    yardsticks_s, costs = [timeout_s()], []
+    for _ in range(rounds):
+        spent_s = seconds()
+        yardsticks_s.append(timeout_s())
+        costs.append(spent_s / mean(yardsticks_s[-2:]))
+    return median(costs)
