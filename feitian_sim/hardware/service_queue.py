@@ -31,16 +31,20 @@ class Job:
     dropped: bool = False
     #: Whether its end concerns the hardware only, so that it is not deferred while the process is paused.
     at_once: bool = False
+    #: When it started to wait; -1 if it did not.
+    since_ns: int = -1
     #: The account of its process, set where accounts are kept.
     account: Any = field(init=False)
-    #: When it started to wait; set only if it is queued.
-    since_ns: int = field(init=False)
     #: Its place among waiting jobs, set by a queue that orders them.
     rank: float = field(init=False)
 
     def event_carried(self) -> tuple[str, Callable[..., object], tuple[Any, ...]]:
         """Return the owner's name and the completion callback with its arguments, for event traces."""
         return self.owner.name, self.callback, self.args
+
+
+#: Stands for the waiting jobs until there is one: an empty deque takes 760 bytes, and most disks never have a queue.
+_NEVER_WAITED: deque[Job] = deque(maxlen=0)
 
 
 class QueueAccount(Protocol):
@@ -72,7 +76,7 @@ class ServiceQueue:
         self._held = False
         # Jobs whose time ended while the servers were held.
         self._stuck: list[Job] = []
-        self._waiting: deque[Job] = deque()
+        self._waiting = _NEVER_WAITED
         self._served: dict[Job, None] = {}
         # Owners with a registered death callback; one registration serves all jobs of an owner.
         self._owners: dict[Owner, Callable[[], None]] = {}
@@ -110,6 +114,8 @@ class ServiceQueue:
         else:
             job.since_ns = self._sim.now
             job.callback = self._sim.queued(callback)
+            if self._waiting is _NEVER_WAITED:
+                self._waiting = deque()
             self._waiting.append(job)
         return job
 
