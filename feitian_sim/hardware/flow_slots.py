@@ -11,25 +11,22 @@ from feitian_sim.hardware.flow_arrays import (
     BEFORE,
     BOUND,
     CAP,
-    FINISH_NS,
     FIRST,
-    FLOW,
     GROWING,
     HEAD,
     IS_FREE,
-    IS_MEMBER,
     LENGTH,
-    LINK,
     NEVER,
     NONE,
-    PREVIOUS,
     RATE,
     REMAINING,
+    ROOM,
     SINCE_NS,
     TAIL,
     WAITS_AT,
     WEIGHT,
     Floats,
+    Indices,
     Ints,
     Net,
 )
@@ -49,10 +46,13 @@ class Slots:
     """
 
     def __init__(self) -> None:
-        self._ints: Ints = np.zeros((FINISH_NS + 1, 0), dtype=np.int64)
+        self._ints: Ints = np.zeros((SINCE_NS + 1, 0), dtype=np.int64)
         self._floats: Floats = np.zeros((BEFORE + 1, 0))
         self._links: Ints = np.zeros((GROWING + 1, 0), dtype=np.int64)
         self._maximum: Floats = np.zeros(0)
+        self._finish_row: Ints = np.zeros(0, dtype=np.int64)
+        self._paths: Indices = np.zeros(0, dtype=np.uint32)
+        self._lists: Indices = np.zeros(0, dtype=np.uint32)
         #: Rate limit of each flow when nothing blocks it, bytes per second.
         self.own_cap: list[float] = []
         self._stride = _FIRST_STRIDE
@@ -70,17 +70,19 @@ class Slots:
             more = len(capacity) - self._links.shape[1]
             self._links = _longer(self._links, more, NONE)
             self._maximum = np.concatenate([self._maximum, np.zeros(more)])
-            crossings = 2 * self._crossings.shape[1] + len(self.own_cap)
+            # Three times all paths suffice to move any list after a compaction; the rest makes compactions rare.
+            self._lists = np.pad(self._lists, (0, 4 * (len(self._paths) + len(capacity)) - len(self._lists)))
+            crossings = 2 * len(self._paths) + len(self.own_cap)
             self._net = Net(
-                *(self._ints, self._floats, self._crossings, self._links, capacity, self._maximum),
+                *(self._ints, self._floats, self._finish_row, self._paths, self._lists),
+                *(self._links, capacity, self._maximum),
                 link_floats=np.zeros((WAITS_AT + 1, len(capacity)), order="F"),
                 heap_share=np.zeros(crossings),
                 heap_entry=np.zeros(crossings, dtype=np.int64),
             )
             self.must_relist |= more > 0
         if self.must_relist:
-            self._links[HEAD] = self._links[TAIL] = NONE
-            self._links[IS_FREE] = 0
+            self._links[HEAD] = self._links[TAIL] = self._links[ROOM] = self._links[IS_FREE] = self._lists[0] = 0
             self._maximum.fill(0.0)
         return self._net
 
@@ -92,7 +94,8 @@ class Slots:
         self._write_path(slot, path)
         ints, floats = self._int_rows, self._float_rows
         ints[BOUND][slot] = NONE
-        ints[IS_MEMBER][slot], ints[SINCE_NS][slot], ints[FINISH_NS][slot] = 0, now_ns, NEVER
+        ints[SINCE_NS][slot] = now_ns
+        self.finish_ns[slot] = NEVER
         floats[RATE][slot], floats[REMAINING][slot], floats[WEIGHT][slot] = 0.0, size_bytes, weight
         floats[CAP][slot] = self.own_cap[slot] = cap
         return slot
@@ -160,9 +163,10 @@ class Slots:
 
     def _write_path(self, slot: int, path: tuple[int, ...]) -> None:
         if len(path) > self._stride:
-            self._widen(2 * len(path))
+            self._lay_out(2 * len(path))
+            self.must_relist = True
         self._int_rows[LENGTH][slot] = len(path)
-        links = self._crossed_links
+        links = self._path_links
         for step, link in enumerate(path, slot * self._stride):
             links[step] = link
 
@@ -170,8 +174,7 @@ class Slots:
         old = self._ints.shape[1]
         new = max(_FIRST_SLOTS, 2 * old)
         self._ints = _longer(self._ints, new - old, 0)
-        self._finish_row = self._ints[FINISH_NS]
-        self._finish_row[old:] = NEVER
+        self._finish_row = np.concatenate([self._finish_row, np.full(new - old, NEVER, dtype=np.int64)])
         self._floats = _longer(self._floats, new - old, 0)
         # Single numbers are read and written through memory views, at a third of numpy's cost.
         self._int_rows: list[Any] = [row.data for row in self._ints]
@@ -179,30 +182,18 @@ class Slots:
         #: Present rate of each flow, bytes per second.
         self.rates = self._float_rows[RATE]
         #: Finish time of each flow at that rate.
-        self.finish_ns = self._int_rows[FINISH_NS]
+        self.finish_ns: Any = self._finish_row.data
         self.own_cap += [0.0] * (new - old)
         self._free.extend(range(new - 1, old - 1, -1))
-        crossings = self._crossings if old else None
-        self._lay_out()
-        if crossings is not None:
-            kept = crossings.shape[1]
-            self._crossings[LINK : PREVIOUS + 1, :kept] = crossings[LINK : PREVIOUS + 1]
+        self._lay_out(self._stride)
 
-    def _widen(self, stride: int) -> None:
-        """Increase the maximum path length to ``stride`` links, which moves all paths within the array."""
-        flows = self._ints.shape[1]
-        old = self._crossings[LINK].reshape(flows, -1)
+    def _lay_out(self, stride: int) -> None:
+        """Give every slot room for a path of ``stride`` links."""
+        flows, old = self._ints.shape[1], self._paths.reshape(-1, self._stride)
+        self._paths = np.pad(old, ((0, flows - len(old)), (0, stride - self._stride))).ravel()
+        self._path_links: Any = self._paths.data
         self._stride = stride
-        self._lay_out()
-        self._crossings[LINK].reshape(flows, -1)[:, : old.shape[1]] = old
-        self.must_relist = True
-
-    def _lay_out(self) -> None:
-        flows, stride = self._ints.shape[1], self._stride
         self._ints[FIRST] = np.arange(flows) * stride
-        self._crossings: Ints = np.full((FLOW + 1, flows * stride), NONE, dtype=np.int64, order="F")
-        self._crossings[FLOW] = np.repeat(np.arange(flows), stride)
-        self._crossed_links = self._crossings[LINK].data
         self._net = None
 
 

@@ -27,9 +27,7 @@ from feitian_sim.hardware.flow_arrays import (
     CAP,
     DEMAND,
     FALLEN,
-    FINISH_NS,
     FIRST,
-    FLOW,
     GROWING,
     HAS_ROOM,
     HEAD,
@@ -37,14 +35,12 @@ from feitian_sim.hardware.flow_arrays import (
     IS_MEMBER,
     LEFT,
     LENGTH,
-    LINK,
     MAXIMUM,
     NEVER,
-    NEXT,
     NONE,
-    PREVIOUS,
     RATE,
     REMAINING,
+    ROOM,
     SEEN_AT,
     SINCE_NS,
     STATE,
@@ -69,16 +65,17 @@ _FEW_FLOWS = 16
 
 
 def update(
-    net: Net, flows: int, order: Ints, started: Ints, ended: Ints, whole: bool, relist: bool, now_ns: int
+    net: Net, flows: int, slots: Ints, starts: int, ends: int, whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """Update rates and finish times; ``flows`` is the number of flows.
 
-    ``order``: the flows in start order, read only if :func:`needs_order`. ``started``, ``ended``: the flows that started
-    and ended since the last update. ``whole``: recompute all flows. ``relist``: rebuild the per-link flow lists, because
-    paths have moved. Returns (number of recomputed flows that are stalled, number recomputed).
+    ``slots``: the ``starts`` flows that started since the last update, then the ``ends`` flows that ended, and then, if
+    :func:`needs_order`, all flows in start order. ``whole``: recompute all flows. ``relist``: rebuild the per-link flow
+    lists, because paths have moved. Returns (number of recomputed flows that are stalled, number recomputed).
     """
+    started, ended, order = slots[:starts], slots[starts : starts + ends], slots[starts + ends :]
     # The first solve of few flows is a whole one, which removes the rounding of regions.
-    alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(started) + len(ended))
+    alone = not (whole or relist or flows < _FEW_FLOWS <= flows - starts + ends)
     if relist:
         _relist(net, order)
     else:
@@ -87,7 +84,7 @@ def update(
         for flow in started:
             alone &= _enter_lists(net, flow)
     whole = needs_order(flows, whole, relist)
-    region = ints(len(started) if alone else flows)
+    region = ints(starts if alone else flows)
     size = 0
     if alone:
         _classify_links(net, ended)
@@ -97,7 +94,7 @@ def update(
             region[size] = flow
             size += 1
     elif not whole:
-        size = _solve_region(net, started, ended, region)
+        size = _solve_region(net, started, ended, region, ints(flows + 1))
     else:
         _classify_links(net, started)
         _classify_links(net, ended)
@@ -118,8 +115,7 @@ def _run_alone(net: Net, flow: int) -> None:
     """Give a new uncontended flow the rate of its slowest link or its cap, rounded as the solver would."""
     first, weight = net.flow_ints[FIRST, flow], net.flow_floats[WEIGHT, flow]
     bound, minimum = NONE, inf
-    for step in range(first, first + net.flow_ints[LENGTH, flow]):
-        link = net.crossings[LINK, step]
+    for link in net.paths[first : first + net.flow_ints[LENGTH, flow]]:
         if not net.link_ints[IS_FREE, link] and net.capacity[link] / weight < minimum:
             bound, minimum = link, net.capacity[link] / weight
     cap = net.flow_floats[CAP, flow]
@@ -129,16 +125,18 @@ def _run_alone(net: Net, flow: int) -> None:
     net.flow_ints[BOUND, flow] = NONE if is_capped else bound
 
 
-def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints) -> int:
-    """Recompute the rates of the flows that an event affects; store them in ``region``, return their count."""
-    flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
+def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints, some: Ints) -> int:
+    """Recompute the rates of the flows that an event affects; store them in ``region``, return their count.
+
+    ``some``: working space for one flow more than ``region``.
+    """
+    flow_ints, flow_floats, paths = net.flow_ints, net.flow_floats, net.paths
     link_ints, link_floats = net.link_ints, net.link_floats
     size = waiting = 0
-    some = ints(len(region))
     # By the state before the event: flows that a link limited then must be solved again, however free it is now.
     for flow in ended:
         for crossed in range(flow_ints[FIRST, flow], flow_ints[FIRST, flow] + flow_ints[LENGTH, flow]):
-            size = _list_bound(net, crossings[LINK, crossed], region, size)
+            size = _list_bound(net, paths[crossed], region, size)
     _classify_links(net, started)
     _classify_links(net, ended)
     for flow in started:
@@ -175,10 +173,7 @@ def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints) -> int:
             waiting = _wait(net, some[: _growing_on(net, entry, some, True)], waiting)
             continue
         before = size
-        step = link_ints[HEAD, entry]
-        while step != NONE:
-            flow = crossings[FLOW, step]
-            step = crossings[NEXT, step]
+        for flow in net.lists[link_ints[HEAD, entry] : link_ints[TAIL, entry]]:
             if not flow_ints[IS_MEMBER, flow]:
                 own = flow_floats[RATE, flow] / flow_floats[WEIGHT, flow]
                 if own > share * (1.0 + _SAME) or (flow_ints[BOUND, flow] == entry and own < share * (1.0 - _SAME)):
@@ -193,7 +188,7 @@ def _solve_region(net: Net, started: Ints, ended: Ints, region: Ints) -> int:
     for flow in region[:size]:
         flow_ints[IS_MEMBER, flow] = 0
         for step in range(flow_ints[FIRST, flow], flow_ints[FIRST, flow] + flow_ints[LENGTH, flow]):
-            link_ints[STATE, crossings[LINK, step]] = UNUSED
+            link_ints[STATE, paths[step]] = UNUSED
     return size
 
 
@@ -202,16 +197,13 @@ def _growing_on(net: Net, link: int, flows: Ints, waiting: bool) -> int:
 
     With ``waiting``, only flows whose bottleneck is this link are included.
     """
-    flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
-    count = 0
-    step = net.link_ints[HEAD, link]
-    while step != NONE:
-        flow = crossings[FLOW, step]
-        step = crossings[NEXT, step]
-        is_new = count == 0 or flows[count - 1] != flow
-        if flow_floats[RATE, flow] < 0.0 and is_new and (not waiting or flow_ints[BOUND, flow] == link):
-            flows[count] = flow
-            count += 1
+    flow_ints, flow_floats = net.flow_ints, net.flow_floats
+    count, last = 0, NONE
+    for flow in net.lists[net.link_ints[HEAD, link] : net.link_ints[TAIL, link]]:
+        # Without a branch, which the processor could not predict. A flow that crosses the link twice is listed once.
+        flows[count] = flow
+        count += (flow_floats[RATE, flow] < 0.0) & (flow != last) & ((flow_ints[BOUND, flow] == link) | (not waiting))
+        last = flow
     return count
 
 
@@ -219,12 +211,9 @@ def _list_bound(net: Net, link: int, region: Ints, size: int) -> int:
     """Add the flows bottlenecked on ``link`` to ``region``, the flows to recompute; return its new size."""
     if net.link_ints[IS_FREE, link]:
         return size
-    flow_ints, crossings = net.flow_ints, net.crossings
-    step = net.link_ints[HEAD, link]
-    while step != NONE:
-        flow = crossings[FLOW, step]
-        step = crossings[NEXT, step]
-        if flow_ints[BOUND, flow] == link and not flow_ints[IS_MEMBER, flow]:
+    flow_ints = net.flow_ints
+    for flow in net.lists[net.link_ints[HEAD, link] : net.link_ints[TAIL, link]]:
+        if (flow_ints[BOUND, flow] == link) & (flow_ints[IS_MEMBER, flow] == 0):
             flow_ints[IS_MEMBER, flow] = 1
             region[size] = flow
             size += 1
@@ -233,21 +222,18 @@ def _list_bound(net: Net, link: int, region: Ints, size: int) -> int:
 
 def _grow(net: Net, flows: Ints) -> None:
     """Prepare flows for recomputation: free their bandwidth and add their weights to each link's demand."""
-    flow_floats, crossings, link_ints, link_floats = net.flow_floats, net.crossings, net.link_ints, net.link_floats
+    flow_floats, paths, link_ints, link_floats = net.flow_floats, net.paths, net.link_ints, net.link_floats
     flow_ints, capacity = net.flow_ints, net.capacity
     for flow in flows:
         rate, weight = flow_floats[RATE, flow], flow_floats[WEIGHT, flow]
         first, length = flow_ints[FIRST, flow], flow_ints[LENGTH, flow]
-        for crossed in range(first, first + length):
-            link = crossings[LINK, crossed]
+        for link in paths[first : first + length]:
             if link_ints[IS_FREE, link]:
                 continue
             if link_ints[STATE, link] == UNUSED:
                 left = capacity[link]
-                step = link_ints[HEAD, link]
-                while step != NONE:
-                    left -= flow_floats[RATE, crossings[FLOW, step]]
-                    step = crossings[NEXT, step]
+                for other in net.lists[link_ints[HEAD, link] : link_ints[TAIL, link]]:
+                    left -= flow_floats[RATE, other]
                 link_ints[STATE, link], link_ints[GROWING, link] = USED, 0
                 link_floats[LEFT, link], link_floats[DEMAND, link], link_floats[WAITS_AT, link] = left, 0.0, inf
                 link_floats[SEEN_AT, link] = inf
@@ -264,13 +250,12 @@ def _wait(net: Net, flows: Ints, waiting: int) -> int:
     That link has the smallest fair share on the flow's path. The other links cannot saturate before it, unless their
     shares fall when more flows join. A link whose share has fallen stays in the heap.
     """
-    flow_ints, crossings, link_ints, link_floats = net.flow_ints, net.crossings, net.link_ints, net.link_floats
+    flow_ints, paths, link_ints, link_floats = net.flow_ints, net.paths, net.link_ints, net.link_floats
     heap_share, heap_entry = net.heap_share, net.heap_entry
     for flow in flows:
         first, length = flow_ints[FIRST, flow], flow_ints[LENGTH, flow]
         minimum, min_share = NONE, inf
-        for crossed in range(first, first + length):
-            link = crossings[LINK, crossed]
+        for link in paths[first : first + length]:
             if link_ints[IS_FREE, link]:
                 continue
             share = max(link_floats[LEFT, link], 0.0) / link_floats[DEMAND, link]
@@ -296,7 +281,7 @@ def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size:
     Flows limited by a link that gains spare capacity join ``region``. ``bound``: the link that is saturated at ``share``,
     or NONE for flows that have reached their caps.
     """
-    flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
+    flow_ints, flow_floats, paths = net.flow_ints, net.flow_floats, net.paths
     link_ints, link_floats = net.link_ints, net.link_floats
     for flow in flows:
         weight = flow_floats[WEIGHT, flow]
@@ -305,8 +290,7 @@ def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size:
         flow_ints[BOUND, flow] = bound
         has_less = rate < flow_floats[BEFORE, flow] * (1.0 - _SAME)
         first = flow_ints[FIRST, flow]
-        for step in range(first, first + flow_ints[LENGTH, flow]):
-            link = crossings[LINK, step]
+        for link in paths[first : first + flow_ints[LENGTH, flow]]:
             if link_ints[IS_FREE, link]:
                 continue
             link_floats[LEFT, link] -= rate
@@ -327,57 +311,82 @@ def _relist(net: Net, flows: Ints) -> None:
 
 def _classify_links(net: Net, flows: Ints) -> None:
     """Mark the links of these flows that cannot saturate, even with all flows at their maximum rates."""
-    crossings, link_ints, maximum, capacity = net.crossings, net.link_ints, net.maximum, net.capacity
+    paths, link_ints, maximum, capacity = net.paths, net.link_ints, net.maximum, net.capacity
     for flow in flows:
         first = net.flow_ints[FIRST, flow]
-        for step in range(first, first + net.flow_ints[LENGTH, flow]):
-            link = crossings[LINK, step]
+        for link in paths[first : first + net.flow_ints[LENGTH, flow]]:
             link_ints[IS_FREE, link] = maximum[link] < _FREE_BELOW * capacity[link]
 
 
 def _enter_lists(net: Net, flow: int) -> bool:
     """Append a flow to the flow list of each link on its path; return whether it competes with no other flow."""
-    crossings, link_ints, max_on, capacity = net.crossings, net.link_ints, net.maximum, net.capacity
+    paths, link_ints, max_on, capacity = net.paths, net.link_ints, net.maximum, net.capacity
     first, end = net.flow_ints[FIRST, flow], net.flow_ints[FIRST, flow] + net.flow_ints[LENGTH, flow]
     maximum = net.flow_floats[CAP, flow]
     for step in range(first, end):
-        maximum = min(maximum, capacity[crossings[LINK, step]])
+        maximum = min(maximum, capacity[paths[step]])
     net.flow_floats[MAXIMUM, flow] = maximum
     alone = True
-    for step in range(first, end):
-        link = crossings[LINK, step]
+    for link in paths[first : end]:
         max_on[link] += maximum
-        last = link_ints[TAIL, link]
-        crossings[NEXT, step] = NONE
-        crossings[PREVIOUS, step] = last
-        if last == NONE:
-            link_ints[HEAD, link] = step
-        else:
-            crossings[NEXT, last] = step
+        if link_ints[TAIL, link] > link_ints[HEAD, link]:
             alone &= max_on[link] < _FREE_BELOW * capacity[link]
-        link_ints[TAIL, link] = step
+        if link_ints[TAIL, link] == link_ints[ROOM, link]:
+            _make_room(net, link)
+        net.lists[link_ints[TAIL, link]] = flow
+        link_ints[TAIL, link] += 1
     return alone
+
+
+def _make_room(net: Net, link: int) -> None:
+    """Move a link's flow list to unused space, with room for as many flows again."""
+    lists, link_ints = net.lists, net.link_ints
+    count = link_ints[TAIL, link] - link_ints[HEAD, link]
+    room = 2 * count + 2
+    if lists[0] + room >= len(lists):
+        _compact(net)
+    old, new = link_ints[HEAD, link], lists[0] + 1
+    for step in range(count):
+        lists[new + step] = lists[old + step]
+    link_ints[HEAD, link], link_ints[TAIL, link], link_ints[ROOM, link] = new, new + count, new + room
+    lists[0] += room
+
+
+def _compact(net: Net) -> None:
+    """Close the gaps between the flow lists of all links, by way of the heap, which is empty between solves."""
+    lists, link_ints, kept = net.lists, net.link_ints, net.heap_entry
+    used = 0
+    for link in range(len(net.capacity)):
+        head = used + 1
+        for flow in lists[link_ints[HEAD, link] : link_ints[TAIL, link]]:
+            kept[used] = flow
+            used += 1
+        link_ints[HEAD, link] = head
+        link_ints[TAIL, link] = link_ints[ROOM, link] = used + 1
+    for step in range(used):
+        lists[step + 1] = kept[step]
+    lists[0] = used
 
 
 def _leave_lists(net: Net, flow: int) -> bool:
     """Remove a flow from the flow list of each link on its path; return whether it competed with no other flow."""
-    crossings, link_ints = net.crossings, net.link_ints
+    lists, link_ints = net.lists, net.link_ints
     first, maximum = net.flow_ints[FIRST, flow], net.flow_floats[MAXIMUM, flow]
     alone = True
-    for step in range(first, first + net.flow_ints[LENGTH, flow]):
-        link = crossings[LINK, step]
+    for link in net.paths[first : first + net.flow_ints[LENGTH, flow]]:
         net.maximum[link] -= maximum
-        before, after = crossings[PREVIOUS, step], crossings[NEXT, step]
-        if (before != NONE or after != NONE) and not link_ints[IS_FREE, link]:
+        head, last = link_ints[HEAD, link], link_ints[TAIL, link] - 1
+        if head < last and not link_ints[IS_FREE, link]:
             alone = False
-        if before == NONE:
-            link_ints[HEAD, link] = after
-        else:
-            crossings[NEXT, before] = after
-        if after == NONE:
-            link_ints[TAIL, link] = before
-        else:
-            crossings[PREVIOUS, after] = before
+        if lists[last] == flow:
+            link_ints[TAIL, link] = last
+            continue
+        # The older flows move up by one. They are usually few, since old flows tend to end first.
+        link_ints[HEAD, link] = head + 1
+        moved = lists[head]
+        while moved != flow:
+            head += 1
+            lists[head], moved = moved, lists[head]
     return alone
 
 
@@ -387,22 +396,22 @@ def _settle(net: Net, region: Ints, now_ns: int) -> int:
     A flow whose rate did not change keeps its finish time, so that nothing is rounded twice. Finish times are whole
     nanoseconds, rounded up.
     """
-    flow_ints, flow_floats = net.flow_ints, net.flow_floats
+    flow_ints, flow_floats, finish_ns = net.flow_ints, net.flow_floats, net.finish_ns
     still = 0
     for flow in region:
         rate, before = flow_floats[RATE, flow], flow_floats[BEFORE, flow]
-        if rate == before and flow_ints[FINISH_NS, flow] != NEVER:
+        if rate == before and finish_ns[flow] != NEVER:
             continue
         # A flow without a limit ends at the instant in which it started: infinity times zero is not a number.
         if now_ns > flow_ints[SINCE_NS, flow]:
             flow_floats[REMAINING, flow] -= before * ((now_ns - flow_ints[SINCE_NS, flow]) / 1e9)
             flow_ints[SINCE_NS, flow] = now_ns
         if rate <= 0.0:
-            flow_ints[FINISH_NS, flow] = NEVER
+            finish_ns[flow] = NEVER
             still += 1
         elif flow_floats[REMAINING, flow] <= 0.0 or rate == inf:
-            flow_ints[FINISH_NS, flow] = now_ns
+            finish_ns[flow] = now_ns
         else:
             left_ns = flow_floats[REMAINING, flow] / rate * 1e9
-            flow_ints[FINISH_NS, flow] = now_ns + ceil(left_ns) if left_ns < FAR else NEVER
+            finish_ns[flow] = now_ns + ceil(left_ns) if left_ns < FAR else NEVER
     return still

@@ -19,15 +19,13 @@ from feitian_sim.hardware.flow_arrays import (
     BOUND,
     CAP,
     FIRST,
-    FLOW,
     HEAD,
     IS_FREE,
     LENGTH,
-    LINK,
     LOCAL,
-    NEXT,
     NONE,
     RATE,
+    TAIL,
     WEIGHT,
     Floats,
     Ints,
@@ -43,7 +41,7 @@ def solve(net: Net, members: Ints) -> None:
     ``members``: int64[n], all flows, in tie-breaking order. Links that cannot saturate are skipped, since they limit no
     flow. A flow with an empty path and no cap gets inf.
     """
-    flow_ints, flow_floats, crossings = net.flow_ints, net.flow_floats, net.crossings
+    flow_ints, flow_floats = net.flow_ints, net.flow_floats
     links, demand, growing = _used_links(net, members)
     left = floats(len(links))
     level, by_level, capped = _cap_levels(net, members)
@@ -68,15 +66,12 @@ def solve(net: Net, members: Ints) -> None:
             continue
         link = heap_link[0]
         size = _pop(heap_share, heap_link, size)
-        step = net.link_ints[HEAD, links[link]]
-        while step != NONE:
-            flow = crossings[FLOW, step]
+        for flow in net.lists[net.link_ints[HEAD, links[link]] : net.link_ints[TAIL, links[link]]]:
             if flow_floats[RATE, flow] < 0.0:
                 flow_floats[RATE, flow] = flow_floats[WEIGHT, flow] * share
                 flow_ints[BOUND, flow] = links[link]
                 _leave(net, flow, left, demand, growing)
                 frozen += 1
-            step = crossings[NEXT, step]
     for link in links:
         net.link_ints[LOCAL, link] = NONE
 
@@ -92,11 +87,10 @@ def _used_links(net: Net, members: Ints) -> tuple[Ints, Floats, Ints]:
     maximum = min(crossings, len(net.capacity))
     links, demand, growing = ints(maximum), floats(maximum), ints(maximum)
     used = 0
-    crossed, link_ints = net.crossings, net.link_ints
+    paths, link_ints = net.paths, net.link_ints
     for flow in members:
         first, weight = net.flow_ints[FIRST, flow], net.flow_floats[WEIGHT, flow]
-        for step in range(first, first + net.flow_ints[LENGTH, flow]):
-            link = crossed[LINK, step]
+        for link in paths[first : first + net.flow_ints[LENGTH, flow]]:
             if link_ints[IS_FREE, link]:
                 continue
             number = link_ints[LOCAL, link]
@@ -144,10 +138,10 @@ def _correct(heap_share: Floats, heap_link: Ints, size: int, left: Floats, deman
 
 def _leave(net: Net, flow: int, left: Floats, demand: Floats, growing: Ints) -> None:
     """Subtract a flow whose rate is final from its links' remaining capacity, weight and flow count."""
-    crossings, link_ints = net.crossings, net.link_ints
+    paths, link_ints = net.paths, net.link_ints
     first, rate, weight = net.flow_ints[FIRST, flow], net.flow_floats[RATE, flow], net.flow_floats[WEIGHT, flow]
     for step in range(first, first + net.flow_ints[LENGTH, flow]):
-        number = link_ints[LOCAL, crossings[LINK, step]]
+        number = link_ints[LOCAL, paths[step]]
         if number != NONE:
             left[number] -= rate
             demand[number] -= weight

@@ -17,22 +17,25 @@ import numpy as np
 
 from feitian_sim.hardware import flow_arrays, incremental_rates, max_min
 from feitian_sim.hardware.flow_arrays import Ints, Net
+from feitian_sim.hardware.incremental_rates import needs_order
 
 #: The flows in all plain solves of a process before it compiles, or loads what was compiled, at about 20 microseconds
 #: each.
 _BEFORE_COMPILING, _BEFORE_LOADING = 250_000, 30_000
 #: The parts of the solver that make arrays. The others are compiled without counting references, which would take a
 #: sixth of the time of a large solve.
-_ALLOCATING = ("_solve_region", "solve", "_used_links", "_cap_levels")
+_ALLOCATING = ("solve", "_used_links", "_cap_levels")
+#: The parts that a large solve calls thousands of times. A call would copy the descriptors of all arrays.
+_INLINED = ("_push", "_pop", "_list_bound", "_growing_on", "_freeze", "_wait")
 
-Update = Callable[[Net, int, Ints, Ints, Ints, bool, bool, int], tuple[int, int]]
+Update = Callable[[Net, int, Ints, int, int, bool, bool, int], tuple[int, int]]
 _spent = 0
 # The network that was solved last in the plain form, and its memory views.
 _viewed: tuple[Net, Net] | None = None
 
 
 def update(
-    net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+    net: Net, order: Collection[int], started: Collection[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """Update rates and finish times, as :func:`feitian_sim.hardware.incremental_rates.update` says."""
     global _spent  # What was compiled serves the whole process, too.
@@ -66,7 +69,7 @@ def _is_compiled() -> bool:
 
 
 def plain(
-    net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+    net: Net, order: Collection[int], started: Collection[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """The pure-Python version of :func:`update`.
 
@@ -76,24 +79,25 @@ def plain(
     view: Any = memoryview
     if _viewed is None or _viewed[0] is not net:
         _viewed = net, Net(*map(view, net))
-    return incremental_rates.update(_viewed[1], len(order), order, started, ended, whole, relist, now_ns)  # type: ignore[arg-type]
+    flows = len(order)
+    slots: Any = [*started, *ended, *order] if needs_order(flows, whole, relist) else [*started, *ended]
+    return incremental_rates.update(_viewed[1], flows, slots, len(started), len(ended), whole, relist, now_ns)
 
 
 def fast(
-    net: Net, order: Collection[int], started: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+    net: Net, order: Collection[int], started: Collection[int], ended: list[int], whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
     """The numba-compiled version of :func:`update`."""
     flows = len(order)
-    listed = np.fromiter(order, np.int64, flows if incremental_rates.needs_order(flows, whole, relist) else 0)
-    changes = np.array(started, dtype=np.int64), np.array(ended, dtype=np.int64)
-    return compiled()(net, flows, listed, *changes, whole, relist, now_ns)
+    slots = [*started, *ended, *order] if needs_order(flows, whole, relist) else [*started, *ended]
+    return compiled()(net, flows, np.array(slots, np.int64), len(started), len(ended), whole, relist, now_ns)
 
 
 @cache
 def compiled() -> Update:
     """Return the solver compiled by numba, without fast-math, so that the results stay bit-identical."""
     _is_compiled()  # It deletes what is stale, also when :func:`compile_now` requests the compiled form.
-    from numba import njit
+    from numba import config, njit, types
     from numba.extending import overload, register_jitable
 
     overload(flow_arrays.ints)(lambda count: lambda count: np.zeros(count, np.int64))
@@ -101,5 +105,13 @@ def compiled() -> Update:
     for module in (max_min, incremental_rates):
         for part in vars(module).values():
             if getattr(part, "__module__", "") == module.__name__ and part is not incremental_rates.update:
-                register_jitable(_nrt=part.__name__ in _ALLOCATING)(part)
-    return cast(Update, njit(cache=True)(incremental_rates.update))
+                register_jitable(_nrt=part.__name__ in _ALLOCATING, forceinline=part.__name__ in _INLINED)(part)
+    if config.DISABLE_JIT:
+        return incremental_rates.update
+    whole, flag = types.int64, types.boolean
+    ints, floats, indices = whole[::1], types.float64[::1], types.uint32[::1]
+    int_rows, float_rows = whole[::1, :], types.float64[::1, :]
+    arrays = int_rows, float_rows, ints, indices, indices, int_rows, floats, floats, float_rows, floats, ints
+    signature = types.NamedTuple(arrays, Net), whole, ints, whole, whole, flag, flag, whole
+    # The function for these types, not numba's dispatcher: finding the type of a Net takes longer than a small solve.
+    return cast(Update, njit(cache=True)(incremental_rates.update).compile(signature))
