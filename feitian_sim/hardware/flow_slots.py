@@ -134,7 +134,8 @@ class Slots:
         if len(moving) <= _FEW:
             finish_ns = self.finish_ns
             return [slot for slot in moving if finish_ns[slot] <= now_ns]
-        return sorted((self._finish_row <= now_ns).nonzero()[0].tolist(), key=moving.__getitem__)
+        slots: list[int] = (self._finish_row <= now_ns).nonzero()[0].tolist()
+        return sorted(slots, key=moving.__getitem__) if len(slots) > 1 else slots
 
     def next_finish_ns(self, moving: Collection[int]) -> int:
         """The earliest finish time of all flows that have a rate."""

@@ -178,6 +178,8 @@ class FlowEngine:
         self._stalled: dict[int, Flow] = {}
         # Bytes that flows have carried until they ended, and their energy, by class of link.
         self._carried: _Sums = defaultdict(lambda: [0, 0])
+        # The bytes that are not yet in these sums, by link.
+        self._sent: defaultdict[int, int] = defaultdict(int)
         #: Notified of the start and end of every flow, where accounts are kept.
         self.accounting: Accounting | None = None
         #: The same for background flows only.
@@ -222,11 +224,12 @@ class FlowEngine:
         """
         flow = Flow(self, self._next_number, path, machines, size_bytes, owner, on_done, on_fail)
         self._next_number += 1
+        sim, links = self.sim, self._links
         # Suppressed while a dying process is closed, which sends nothing any more.
-        if self.sim.is_suppressed or (owner is not None and not owner.alive):
+        if sim.is_suppressed or (owner is not None and not owner.alive):
             return flow
         weight *= self.weights[traffic_class]
-        flow.slot = self._slots.take(path, float(size_bytes), weight, cap_bytes_per_s, self.sim.now)
+        flow.slot = self._slots.take(path, float(size_bytes), weight, cap_bytes_per_s, sim.now)
         self._flows[flow.slot] = flow
         flow.traffic_class = traffic_class
         if self.accounting is not None:
@@ -237,11 +240,13 @@ class FlowEngine:
             self._slots.limit(flow.slot, 0.0)
         if owner is not None:
             owner.on_death(flow.owner_died)
-        way_ns = self._links.way_ns(path) + self._links.added_ns(path)
+        way_ns = links.way_ns(path)
+        if links.delay_ns:
+            way_ns += links.added_ns(path)
         if holds:
-            flow.holds, flow.ready_ns = holds, self.sim.now + way_ns
+            flow.holds, flow.ready_ns = holds, sim.now + way_ns
         elif way_ns:
-            self._await(flow, self.sim.now + way_ns)
+            self._await(flow, sim.now + way_ns)
         else:
             self._line_up(flow)
             self._flows_changed()
@@ -286,15 +291,16 @@ class FlowEngine:
 
     def solve_soon(self) -> None:
         """Schedule a rate computation at the end of the current timestamp, unless one is already scheduled."""
-        if (self._flows or self._ended) and not self._solving and not self.sim.is_suppressed:
+        if not self._solving and (self._flows or self._ended) and not self.sim.is_suppressed:
             self._solving = True
             self.sim.call_with_priority(LATE, 0, self._solve)
 
     def drop(self, flow: Flow) -> None:
-        """Remove a flow that was cancelled or has ended."""
-        sent = self.carried_by(flow)
-        self._count(self._carried, flow, sent)
-        self._add_busy(self.busy_s, flow, sent)
+        """Remove a flow that was cancelled or has failed."""
+        self._remove(flow, self.carried_by(flow))
+
+    def _remove(self, flow: Flow, sent: int) -> None:
+        self._count(self._sent, self.busy_s, flow, sent)
         if flow.traffic_class == "background" and self.background is not None:
             self.background.ended(flow)
         if self.accounting is not None:
@@ -316,7 +322,8 @@ class FlowEngine:
         else:
             # The solver must see which rate is freed before another flow may have its slot.
             self._ended.append(slot)
-        self._fault_free(flow, slot)
+        if flow.stall is not None:
+            self._fault_free(flow, slot)
         self._flows_changed()
 
     def _flows_changed(self) -> None:
@@ -328,23 +335,38 @@ class FlowEngine:
 
     def carried(self) -> dict[str, Carried]:
         """Bytes carried so far by each class of link, and their energy; reading changes nothing."""
+        self._add_by_class(self._carried, self._sent)
+        self._sent.clear()
         carried: _Sums = defaultdict(lambda: [0, 0], {name: list(sums) for name, sums in self._carried.items()})
-        for flow in self._flows.values():
-            self._count(carried, flow, self.carried_by(flow))
+        self._add_by_class(carried, self._count_in_flight(defaultdict(float)))
         return {name: (sent, used) for name, (sent, used) in carried.items()}
 
     def busy_now_s(self) -> defaultdict[int, float]:
         """A copy of :attr:`busy_s` that includes the flows in flight."""
         busy_s = self.busy_s.copy()
-        for flow in self._flows.values():
-            self._add_busy(busy_s, flow, self.carried_by(flow))
+        self._count_in_flight(busy_s)
         return busy_s
 
-    def _add_busy(self, busy_s: defaultdict[int, float], flow: Flow, sent: int) -> None:
-        capacity_of = self._links.capacity.item
+    def _count_in_flight(self, busy_s: defaultdict[int, float]) -> dict[int, int]:
+        """Add the time that active flows have taken of each link to ``busy_s``; return their bytes by link."""
+        by_link: defaultdict[int, int] = defaultdict(int)
+        for flow in self._flows.values():
+            self._count(by_link, busy_s, flow, self.carried_by(flow))
+        return by_link
+
+    def _count(self, by_link: defaultdict[int, int], busy_s: defaultdict[int, float], flow: Flow, sent: int) -> None:
+        capacities = self._links.capacities
         for link in flow.path:
-            if capacity := capacity_of(link) or self._links.nominal_bytes_per_s(link):
+            by_link[link] += sent
+            if capacity := capacities[link] or self._links.nominal_bytes_per_s(link):
                 busy_s[link] += sent / capacity
+
+    def _add_by_class(self, carried: _Sums, by_link: dict[int, int]) -> None:
+        classes, energy = self._links.classes, self._links.byte_femtojoules
+        for link, sent in by_link.items():
+            sums = carried[classes[link]]
+            sums[0] += sent
+            sums[1] += sent * energy[link]
 
     def cap_of(self, slot: int) -> float:
         """Rate limit of the flow in a slot, bytes per second."""
@@ -365,7 +387,7 @@ class FlowEngine:
 
     def load_of(self, link: int, slots: Iterable[int]) -> tuple[float, float]:
         """Return the total rate of the flows in ``slots`` and the capacity of ``link``, in bytes per second."""
-        return plain_sum(map(self._slots.rates.__getitem__, slots)), self._links.capacity.item(link)
+        return plain_sum(map(self._slots.rates.__getitem__, slots)), self._links.capacities[link]
 
     def last_finish_ns(self, link: int, slots: Collection[int]) -> int:
         """Estimate when the last flow on a link ends, assuming that remaining flows reuse the freed bandwidth.
@@ -386,29 +408,9 @@ class FlowEngine:
         for slot in slots:
             self._slots.set_back(slot, duration_ns)
 
-    def _share(self, flow: Flow) -> None:
-        """Register the flow on the links that it shares with small requests."""
-        if self._sharing is None:
-            return
-        pieces, now_ns = self._links.piece_bytes, self.sim.now
-        for link in flow.path:
-            if pieces[link]:
-                shared = self.shared.get(link)
-                if shared is None:
-                    shared = self.shared[link] = SharedLink(self, link, pieces[link], self._sharing)
-                shared.enter(flow.slot, flow.traffic_class, flow.size_bytes, now_ns)
-                flow.shared.append(shared)
-
     def carried_by(self, flow: Flow) -> int:
         """Bytes that an active flow has carried until now; reading changes nothing."""
         return self._slots.delivered(flow.slot, flow.size_bytes, self.sim.now)
-
-    def _count(self, carried: _Sums, flow: Flow, sent: int) -> None:
-        classes, energy = self._links.classes, self._links.byte_femtojoules
-        for link in flow.path:
-            sums = carried[classes[link]]
-            sums[0] += sent
-            sums[1] += sent * energy[link]
 
     def _await(self, flow: Flow, through_ns: int) -> None:
         """Schedule a flow to start moving at ``through_ns``, in the same event that computes the rates."""
@@ -420,7 +422,7 @@ class FlowEngine:
 
     def _let_in(self) -> None:
         for flow in self._coming.pop(self.sim.now):
-            if flow.active:
+            if flow.slot >= 0:
                 self._line_up(flow)
         if self._started and self._delay_ns:
             self._flows_changed()
@@ -428,24 +430,36 @@ class FlowEngine:
             self._solve()
 
     def _line_up(self, flow: Flow) -> None:
-        self._share(flow)
-        self._moving[flow.slot] = self._turns
+        """Hand a flow to the next solve, and register it on the links that it shares with small requests."""
+        slot = flow.slot
+        self._moving[slot] = self._turns
         self._turns += 1
-        self._started[flow.slot] = None
+        self._started[slot] = None
+        if self._sharing is None:
+            return
+        pieces, now_ns = self._links.piece_bytes, self.sim.now
+        for link in flow.path:
+            if pieces[link]:
+                shared = self.shared.get(link)
+                if shared is None:
+                    shared = self.shared[link] = SharedLink(self, link, pieces[link], self._sharing)
+                shared.enter(slot, flow.traffic_class, flow.size_bytes, now_ns)
+                flow.shared.append(shared)
 
     def _solve(self) -> None:
         self._solving = False
         self.solves += 1
-        for timer in (self._timer, self._later):
-            if timer is not None:
-                timer.cancel()
+        if self._timer is not None:
+            self._timer.cancel()
+        if self._later is not None:
+            self._later.cancel()
         self._timer = self._later = None
         self._soon_ns = -1
         slots = self._slots
         still, _ = rates.update(
             slots.net(self._links.capacity),
             self._moving,
-            list(self._started),
+            self._started,
             self._ended,
             self._whole,
             slots.must_relist,
@@ -464,10 +478,11 @@ class FlowEngine:
 
     def _end_due(self) -> None:
         self._timer = None
-        for flow in [self._flows[slot] for slot in self._due()]:
-            if flow.active:
+        due = self._due_with_delay() if self._delay_ns else self._slots.due(self._moving, self.sim.now)
+        for flow in [self._flows[slot] for slot in due]:
+            if flow.slot >= 0:
                 self._slots.finish_exactly(flow.slot)
-                self.drop(flow)
+                self._remove(flow, flow.size_bytes)
                 if self.on_delivered is not None:
                     self.on_delivered(flow)
                 flow.notify_done()
@@ -479,15 +494,13 @@ class FlowEngine:
             if next_ns != NEVER:
                 self._timer = self.sim.timer(next_ns - self.sim.now, self._end_due)
 
-    def _due(self) -> list[int]:
+    def _due_with_delay(self) -> list[int]:
         """Return the slots of the flows that have finished by now, in start order.
 
         With ``rate_delay``, many flows end between two rate computations; only the first of them triggers a scan of all
         flows.
         """
         slots, now_ns = self._slots, self.sim.now
-        if not self._delay_ns:
-            return slots.due(self._moving, now_ns)
         if now_ns > self._soon_ns:
             self._soon_ns = now_ns + self._delay_ns
             self._soon = slots.due(self._moving, self._soon_ns)

@@ -36,6 +36,8 @@ class Links:
         self.piece_bytes: list[int] = []
         #: Present capacity for flows, bytes per second; 0 when the link is down. Longer than ``names``.
         self.capacity: npt.NDArray[np.float64] = np.zeros(_FIRST)
+        #: The same as Python numbers, which are faster to read one by one.
+        self.capacities: list[float] = []
         self._nominal: list[float] = []
         self._factor: list[float] = []
         self._up: list[bool] = []
@@ -67,6 +69,7 @@ class Links:
         if link == len(self.capacity):
             self.capacity = np.concatenate([self.capacity, np.zeros(link)])
         self.capacity[link] = capacity
+        self.capacities.append(float(capacity))
         return link
 
     def set_nominal(self, link: int, capacity: float) -> None:
@@ -139,6 +142,7 @@ class Links:
 
     def _settle(self, link: int) -> None:
         self.capacity[link] = self._nominal[link] * self._factor[link] if self.is_up(link) else 0.0
+        self.capacities[link] = self.capacity.item(link)
         is_lossy_or_late = link in self.loss or link in self.delay_ns or link in self._clogged
         if not self.is_up(link) or self._factor[link] != 1.0 or is_lossy_or_late:
             self._degraded[link] = None

@@ -151,24 +151,28 @@ class Network:
         assert weight > 0.0, weight
         assert cap_bps is None or cap_bps > 0, cap_bps
         stops = (source, *via, target)
-        cap = bytes_per_s(cap_bps) if cap_bps is not None else float("inf")
-        links = [*disks_read, *disks_write]
-        # A disk that does not serve its queue is only a link without capacity, on which the transfer stalls.
-        served = [(disk, link) for link in links if (disk := self.disks.get(link)) and disk.is_serving and size_bytes]
-        if size_bytes <= self.disk_piece_bytes:
-            for disk, link in served:
-                # The request's time in the queue includes its bytes.
-                cap = min(cap, disk.bytes_per_s(link))
-                for own in disk.links_with(link):
-                    links.remove(own)
-        path = (*self._way(stops, self._flows.count), *links)
+        cap = bytes_per_s(cap_bps) if cap_bps is not None else math.inf
+        number = self._flows.count
+        path = self._way(stops, number) if via else self.topology.route(source.index, target.index, number)
+        served = []
+        if disks_read or disks_write:
+            links = [*disks_read, *disks_write]
+            # A disk that does not serve its queue is only a link without capacity, on which the transfer stalls.
+            served = [(disk, link) for link in links if (disk := self.disks.get(link)) and disk.is_serving and size_bytes]
+            if size_bytes <= self.disk_piece_bytes:
+                for disk, link in served:
+                    # The request's time in the queue includes its bytes.
+                    cap = min(cap, disk.bytes_per_s(link))
+                    for own in disk.links_with(link):
+                        links.remove(own)
+            path = (*path, *links)
         blocked = not self._all_connected(stops)
         flow = self._flows.start(
             path, stops, size_bytes, cap, weight, owner, on_done, on_fail,
             blocked=blocked, traffic_class=traffic_class, holds=len(served),
         )  # fmt: skip
         flow.place = place
-        if flow.active:
+        if served and flow.active:
             for disk, link in served:
                 disk.serve(flow, link)
         return flow

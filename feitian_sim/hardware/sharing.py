@@ -158,7 +158,8 @@ class SharedLink:
     def leave(self, slot: int) -> None:
         """Remove a bulk transfer that has ended."""
         self.flows.pop(slot, None)
-        self._short.pop(slot, None)
+        if self._short:
+            self._short.pop(slot, None)
 
     def bulk_ns(self, at_ns: int) -> int:
         """Return the link time available to bulk transfers up to ``at_ns``, for use in :meth:`wait_ns`."""
