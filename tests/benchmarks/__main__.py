@@ -5,7 +5,8 @@ from __future__ import annotations
 import sys
 from importlib import import_module
 
-from tests.benchmarks.line import Line
+from feitian_sim.hardware import rates
+from tests.benchmarks.line import Line, number
 
 PARTS = (
     "kernel", "messages", "calls", "flows", "datasets", "studies", "pangu", "histories", "scheduling",
@@ -15,16 +16,19 @@ PARTS = (
 
 def main(names: list[str]) -> None:
     """Measure one part after the other; a line is printed as soon as it is known, the table in the end."""
+    # Otherwise the first part with many flows would pay for loading the compiled solver.
+    rates.compile_now()
+    rates.compiled()
     lines: list[Line] = []
     for part in names or PARTS:
         for line in import_module(f"tests.benchmarks.{part}").lines():
-            print(f"{part}: {line.what}: {line.value:.3g} {line.unit} {line.verdict}", file=sys.stderr, flush=True)
+            print(f"{part}: {line.what}: {number(line.value)} {line.unit} {line.verdict}", file=sys.stderr, flush=True)
             lines.append(line)
     width = max(len(line.what) for line in lines)
-    print(f"{'what':<{width}}  {'measured':>14}  {'aim':>9}  {'':<8} yardstick")
+    print(f"{'what':<{width}}  {'measured':>14}  {'aim':>14}  {'':<8} yardstick")
     for line in lines:
-        measured = f"{line.value:.3g} {line.unit}"
-        print(f"{line.what:<{width}}  {measured:>14}  {line.aim:>9}  {line.verdict:<8} {line.yardstick}")
+        measured = f"{number(line.value)} {line.unit}"
+        print(f"{line.what:<{width}}  {measured:>14}  {line.aim:>14}  {line.verdict:<8} {line.yardstick}")
     met = sum(line.verdict == "met" for line in lines)
     print(f"{met} aims met, {sum(line.verdict == 'NOT MET' for line in lines)} not")
 

@@ -1,4 +1,4 @@
-"""Calls and coordination: what a call with a deadline costs from end to end, and how many reads of Nuwa a second are."""
+"""Calls and coordination: what a call with a deadline costs from end to end, and what a read of Nuwa costs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, Simulation, less_collection
 from feitian_sim.kuafu import Kuafu, Need
 from feitian_sim.scenario import build, load_text
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts
 
 CALLS = 200_000
 READS = """\
@@ -32,10 +32,10 @@ class Ask:
 
 
 def lines() -> Iterator[Line]:
-    """Processor time of one call, checked by the real judge, and reads a second."""
-    each_s = min(calls(CALLS) for _ in range(3)) / CALLS
-    yield Line("a call with a deadline, checked", each_s * 1e6, "us", "processor time from end to end", at_most=12.0)
-    yield Line("reads of Nuwa", reads(), "1/s", "simulated reads per second of processor time", at_least=50_000)
+    """Processor time of one call, checked by the real judge, and of one read."""
+    each = in_timeouts(lambda: calls(CALLS) / CALLS, 3)
+    yield Line("a call with a deadline, checked", each, "x", TIMEOUT, at_most=6.86)
+    yield Line("a read of Nuwa", in_timeouts(read_s), "x", TIMEOUT, at_most=11.4)
 
 
 def calls(count: int) -> float:
@@ -72,8 +72,8 @@ def calls(count: int) -> float:
     return took * count / before
 
 
-def reads() -> float:
-    """Reads per second of processor time in the steady state."""
+def read_s() -> float:
+    """Processor seconds of a read in the steady state."""
     platform = build(load_text(READS))
     done: list[Any] = []
     platform.sim.facts.subscribe("nuwa.operation", lambda _, operation: done.append(operation.zxid))
@@ -83,7 +83,7 @@ def reads() -> float:
         started = process_time()
         platform.sim.run_until(SECOND)
         took = process_time() - started
-    return len(done) / took
+    return took / len(done)
 
 
 def _echo(call: Any) -> None:

@@ -2,7 +2,9 @@
 
 A million requests would take long to simulate. So the run has few, and its table is filled up with requests of random
 times, clients and files, which compress worse than those of a real run. Times are processor times that the browser
-measures. The step is measured with every fact in the list, the machines coloured by a sampled quantity, and the story
+measures, over a yardstick from this process.
+
+The step is measured with every fact in the list, the machines coloured by a sampled quantity, and the story
 of a machine open. It jumps far each time, so that most of the page changes.
 """
 
@@ -20,7 +22,7 @@ import feitian_sim
 from feitian_sim.kernel.tables import read_columns, write_columns
 from feitian_sim.report.console.page import write_page
 from feitian_sim.report.stored_run import StoredRun
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, timeout_s
 from tests.report.browser import chromium, chromium_path, show, tab
 
 SCENARIO = """\
@@ -88,16 +90,17 @@ def measured(directory: Path) -> Iterator[Line]:
         for step in range(1, _STEPS + 1):
             steps_ms.append(page.evaluate(_STEP, step * 0.382 % 1))
             spent.append(_metrics(session))
-    clock = f"by the clock {opened_ms / 1000:.2f} s"
-    yield Line("console: opening, processor time of the page", spent[0]["ProcessTime"], "s", clock, at_most=5)
+    yardstick_s, opened_s = timeout_s(), spent[0]["ProcessTime"]
+    clock = f"{TIMEOUT}; {opened_s:.2f} s, by the clock {opened_ms / 1000:.2f} s"
+    yield Line("console: opening, processor time of the page", opened_s / yardstick_s, "x", clock, at_most=2_860_000)
     script_ms, whole_ms = (1000 * np.diff([one[name] for one in spent]) for name in ("ScriptDuration", "TaskDuration"))
     yield Line(
         f"console: the longest script of {_STEPS} steps of the slider",
-        float(script_ms.max()),
-        "ms",
-        f"medians: {np.median(script_ms):.1f} ms, by the clock {np.median(steps_ms):.1f} ms, with layout and paint "
-        f"{np.median(whole_ms):.1f} ms",
-        at_most=33,
+        float(script_ms.max()) / 1000 / yardstick_s,
+        "x",
+        f"{TIMEOUT}; medians: {np.median(script_ms):.1f} ms, by the clock {np.median(steps_ms):.1f} ms, with layout and "
+        f"paint {np.median(whole_ms):.1f} ms",
+        at_most=18_900,
     )
 
 

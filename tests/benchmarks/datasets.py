@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 from collections.abc import Iterator
+from functools import partial
 from time import process_time
 
 import numpy as np
@@ -13,7 +14,7 @@ from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.pangu.master.chunk_table import Locations
 from feitian_sim.pangu.placement import POLICIES, placement_from
 from feitian_sim.testing.placement import cluster
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts
 
 CHUNKS, FEW = 10_000_000, 2_000
 
@@ -38,26 +39,33 @@ print(*(line.split()[1] for line in Path("/proc/self/status").read_text().splitl
 
 
 def lines() -> Iterator[Line]:
-    """Seconds for each policy, how much faster that is than one by one, and memory."""
+    """Processor time for each policy, how much faster that is than one by one, and memory."""
     for kind in POLICIES:
-        view = cluster([40] * 25)
-        view.capacity_bytes[:] = 24 * 10**12
-        policy, draws = placement_from(kind), Simulation(seed=1).stream("bench")
-        policy.prepare(view, 3, draws.child("prepare"))
-        started = process_time()
-        policy.place_many(view, CHUNKS, 3, draws, np.full(CHUNKS, 64 * MIB, dtype=np.int64))
-        spent_s = process_time() - started
-        yield Line(f"10^7 chunks on 1,000 servers, {kind}", spent_s, "s", "processor time", at_most=20.0)
-        started = process_time()
-        for _ in range(FEW):
-            policy.place(view, 3, draws, size_bytes=64 * MIB)
-        one_by_one_s = (process_time() - started) / FEW * CHUNKS
-        yield Line(f"placing all at once, {kind}", one_by_one_s / spent_s, "x", "chunk by chunk")
+        placing_s(kind, FEW)  # Loads compiled code.
+        each = in_timeouts(partial(placing_s, kind, CHUNKS))
+        yield Line(f"a chunk of 10^7 on 1,000 servers, {kind}", each, "x", TIMEOUT, at_most=1.14)
+        one_by_one = in_timeouts(partial(placing_s, kind, FEW, at_once=False))
+        yield Line(f"placing all at once, {kind}", one_by_one / each, "x", "chunk by chunk")
     yield Line("an hour of repairs forgotten", forgetting(), "x", "time of noting them", at_most=10.0)
     (_, tenth_kib), (peak_kib, kib) = held_kib(CHUNKS // 10), held_kib(CHUNKS)
     yield Line("10^7 chunks held, whole process", peak_kib / 1024, "MiB", "peak resident memory", at_most=1024.0)
     each_bytes = 1024 * (kib - tenth_kib) / (CHUNKS - CHUNKS // 10)
     yield Line("a chunk in 3 replicas, after a fault", each_bytes, "B", "resident memory", at_most=4 * 2**30 / 1.6e8)
+
+
+def placing_s(kind: str, chunks: int, *, at_once: bool = True) -> float:
+    """Processor seconds for each of so many chunks."""
+    view = cluster([40] * 25)
+    view.capacity_bytes[:] = 24 * 10**12
+    policy, draws = placement_from(kind), Simulation(seed=1).stream("bench")
+    policy.prepare(view, 3, draws.child("prepare"))
+    started = process_time()
+    if at_once:
+        policy.place_many(view, chunks, 3, draws, np.full(chunks, 64 * MIB, dtype=np.int64))
+    else:
+        for _ in range(chunks):
+            policy.place(view, 3, draws, size_bytes=64 * MIB)
+    return (process_time() - started) / chunks
 
 
 def held_kib(chunks: int) -> tuple[int, int]:

@@ -12,14 +12,15 @@ from typing import Any
 from feitian_sim.hardware import ClusterConfig, DataCenter, rates
 from feitian_sim.kernel import Simulation
 from feitian_sim.scenario.load import data_dirs
-from tests.benchmarks.line import Line, ratio
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts, ratio
 
 FOLDER = "flow-oracle"
 CLUSTER = {
     "racks": 25,
     "machines_per_rack": 40,
     "machine": {"disks": 1, "nic": "10Gbit/s"},
-    "network": {"kind": "tree", "uplink": "100Gbit/s"},
+    # The oracle's flows have no latency.
+    "network": {"kind": "tree", "uplink": "100Gbit/s", "latency": {"nic": "0s", "rack": "0s"}},
 }
 
 
@@ -29,21 +30,37 @@ def lines() -> Iterator[Line]:
     if folder is None:
         yield Line("flows: the oracle is absent", 0, "", "set FEITIAN_DATA")
         return
-    replay(folder, "light", maximum=100)  # Compiles.
-    for name, max_s, simgrid_s in (("light", 1.0, 1.04), ("heavy5k", 12.0, 23.9)):
-        spent_s, finished = replay(folder, name)
-        yield Line(f"oracle {name}: processor time", spent_s, "s", f"SimGrid {simgrid_s} on its machine", at_most=max_s)
+    for name, rounds, aim, note in (
+        ("light", 5, 40, "SimGrid in C++ takes 20"),
+        ("heavy5k", 3, 560, "the aim is what commit 5905f42c took"),
+    ):
+        each, finished = cost(folder, name, rounds)
+        yield Line(f"oracle {name}: a flow", each, "x", f"{TIMEOUT}; {note}", at_most=aim)
         worst_s = largest_difference(folder, name, finished)
         yield Line(f"oracle {name}: largest difference", worst_s, "s", "SimGrid, DSLab, brute force", at_most=1e-6)
     for name, rounds in (("light", 3), ("heavy5k", 1)):
         times = ratio(lambda n=name: replay(folder, n, whole=True)[0], lambda n=name: replay(folder, n)[0], rounds)
         yield Line(f"oracle {name}: incremental", times, "x", "a full solve for each event")
-    spent_s, _ = replay(folder, "heavy")
-    yield Line("oracle heavy, 20,000 flows in 1 s", spent_s, "s", "SimGrid: not in 682 s", at_most=120.0)
+    each, _ = cost(folder, "heavy", 1)
+    yield Line("oracle heavy, a flow of 20,000 in 1 s", each, "x", f"{TIMEOUT}; SimGrid did not finish", at_most=3430)
+
+
+def cost(folder: Path, name: str, rounds: int) -> tuple[float, dict[str, float]]:
+    """Stock SimPy timeouts for each flow, and when each flow finished."""
+    finished: dict[str, float] = {}
+
+    def each_s() -> float:
+        nonlocal finished
+        spent_s, finished = replay(folder, name)
+        return spent_s / len(finished)
+
+    return in_timeouts(each_s, rounds), finished
 
 
 def replay(folder: Path, name: str, *, maximum: int | None = None, whole: bool = False) -> tuple[float, dict[str, float]]:
     """Seconds of processor time, and when each flow finished."""
+    rates.compile_now()
+    rates.compiled()
     sim = Simulation(seed=1)
     center = DataCenter(sim, ClusterConfig.model_validate(CLUSTER))
     finished: dict[str, float] = {}

@@ -11,12 +11,13 @@ from feitian_sim.checking.history import History
 from feitian_sim.checking.linearizability import check, check_all
 from feitian_sim.checking.models import Deterministic, Register
 from feitian_sim.nuwa.invariants.histories import TreeNode
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts
 from tests.checking.sample_models import TokenFile
 
 OPERATIONS = 10_000
 CLIENTS = 10
-AIM_S = 3.0
+#: Stock SimPy timeouts for each operation.
+AIM = 171
 
 Choice = Callable[[random.Random, int], tuple[str, object]]
 
@@ -30,29 +31,34 @@ def lines() -> Iterator[Line]:
         ("tree node", TreeNode(), tree_node),
         ("file", TokenFile(), token_file),
     ):
-        yield Line(f"judge a {what}", evaluated(legal(model, choice), model, "legal"), "s", yard, at_most=AIM_S)
+        yield judged(f"judge a {what}", yard, legal(model, choice), model, "legal")
     history = legal(TreeNode(), tree_node, unknown=0.02)
-    yield Line(
-        "the same with unknowns", evaluated(history, TreeNode(), "legal"), "s", "a node, 2 % unknown", at_most=AIM_S
-    )
-    history = stale(legal(Register(), register))
-    yield Line(
-        "the same, illegal", evaluated(history, Register(), "illegal"), "s", "register, a stale read", at_most=AIM_S
-    )
+    yield judged("the same with unknowns", "a node, 2 % unknown", history, TreeNode(), "legal")
+    yield judged("the same, illegal", "register, a stale read", stale(legal(Register(), register)), Register(), "illegal")
     history = legal(Register(), register, keys=100)
-    started = process_time()
-    assert all(verdict.legal for verdict in check_all(history, lambda key: Register()))
-    yield Line(
-        "judge 100 registers", process_time() - started, "s", "10,000 operations, 10 clients in all", at_most=AIM_S
-    )
+
+    def all_keys_s() -> float:
+        started = process_time()
+        assert all(verdict.legal for verdict in check_all(history, lambda key: Register()))
+        return process_time() - started
+
+    yield _line("judge 100 registers", "10,000 operations, 10 clients in all", all_keys_s)
 
 
-def evaluated(history: History, model: Deterministic, expected: str) -> float:
-    """Seconds of processor time."""
-    started = process_time()
-    verdict = check(history.operations, model)
-    assert verdict.verdict == expected, verdict.verdict
-    return process_time() - started
+def judged(what: str, note: str, history: History, model: Deterministic, expected: str) -> Line:
+    """The line for judging one key."""
+
+    def spent_s() -> float:
+        started = process_time()
+        verdict = check(history.operations, model)
+        assert verdict.verdict == expected, verdict.verdict
+        return process_time() - started
+
+    return _line(what, note, spent_s)
+
+
+def _line(what: str, note: str, spent_s: Callable[[], float]) -> Line:
+    return Line(f"{what}, each operation", in_timeouts(spent_s) / OPERATIONS, "x", f"{TIMEOUT}; {note}", at_most=AIM)
 
 
 def legal(model: Deterministic, choice: Choice, unknown: float = 0.0, keys: int = 1) -> History:

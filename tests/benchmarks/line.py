@@ -31,8 +31,8 @@ class Line:
     def aim(self) -> str:
         """The aim in words."""
         if self.at_least is not None:
-            return f">= {self.at_least:g}"
-        return "-" if self.at_most is None else f"<= {self.at_most:g}"
+            return f">= {number(self.at_least)}"
+        return "-" if self.at_most is None else f"<= {number(self.at_most)}"
 
     @property
     def verdict(self) -> str:
@@ -42,6 +42,11 @@ class Line:
         if self.at_most is not None:
             return "met" if self.value <= self.at_most else "NOT MET"
         return ""
+
+
+def number(value: float) -> str:
+    """Three significant digits, and all digits before the point."""
+    return f"{value:,.0f}" if abs(value) >= 100 else f"{value:.3g}"
 
 
 def ratio(yardstick: Callable[[], float], ours: Callable[[], float], rounds: int = 5) -> float:
@@ -66,8 +71,8 @@ def timeout_s(rounds: int = 3) -> float:
     try:
         for _ in range(rounds):
             environment = simpy.Environment()
-            for number in range(_SLEEPERS):
-                environment.process(sleeper(environment, 1000 + number * 7919 % 1000))
+            for index in range(_SLEEPERS):
+                environment.process(sleeper(environment, 1000 + index * 7919 % 1000))
             started_s = process_time()
             environment.run()
             best_s = min(best_s, process_time() - started_s)

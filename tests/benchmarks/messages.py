@@ -10,18 +10,18 @@ import simpy
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import Simulation
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts
 
 MESSAGES = 1_000_000
 MACHINES = 32
 
 
 def lines() -> Iterator[Line]:
-    """Processor time of the million, and the ratio to a SimPy process for each delivery."""
-    ours_s = min(through_the_network(MESSAGES) for _ in range(3))
-    yield Line("10^6 one-hop messages", ours_s, "s", "processor time; SimGrid 7.8, DSLab 0.65", at_most=5.0)
-    tenth_s = by_processes(MESSAGES // 10)
-    yield Line("one-hop messages", 10 * tenth_s / ours_s, "x", "a SimPy process for each, latency alone")
+    """Processor time of a message, and the ratio to a SimPy process for each delivery."""
+    ours = in_timeouts(lambda: through_the_network(MESSAGES), 3) / MESSAGES
+    yield Line("a one-hop message of 10^6", ours, "x", TIMEOUT, at_most=2.86)
+    theirs = in_timeouts(lambda: by_processes(MESSAGES // 10)) / (MESSAGES // 10)
+    yield Line("one-hop messages", theirs / ours, "x", "a SimPy process for each, latency alone")
 
 
 def through_the_network(messages: int) -> float:

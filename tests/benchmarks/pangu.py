@@ -1,31 +1,34 @@
-"""Chunk transfers of a whole cell per second of processor time, and how that grows with the cluster."""
+"""Processor time of a chunk transfer in a whole cell, and how that grows with the cluster."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator
 from pathlib import Path
+from statistics import mean
 from time import process_time
 
 from feitian_sim.kernel import MIB
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import RunResult, build
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, timeout_s
 
 SCENARIOS = Path(__file__).resolve().parents[2] / "scenarios" / "pangu"
 
 
 def lines() -> Iterator[Line]:
     """The rack that loses power, and 100 servers beside 1,000."""
+    simulated("scale-out.yaml", "cluster.racks=20", "duration=20s")  # Loads compiled code.
+    before_s = timeout_s()
     ran, spent_s = simulated("rack-power-loss.yaml")
-    per_s = transfers(ran) / spent_s
-    yield Line("rack-power-loss: chunk transfers per CPU second", per_s, "1/s", "processor time", at_least=10_000)
+    each = spent_s / transfers(ran) / mean((before_s, timeout_s()))
+    yield Line("rack-power-loss: a chunk transfer", each, "x", TIMEOUT, at_most=57.1)
     cost_s = {20: math.inf, 200: math.inf}
     # The lowest of paired rounds: others on the machine only ever add.
     for racks in (20, 200, 20, 200):
         ran, spent_s = simulated("scale-out.yaml", f"cluster.racks={racks}", "duration=20s")
         cost_s[racks] = min(cost_s[racks], spent_s / (transfers(ran) + reads(ran)))
-    yield Line("processor time per chunk transfer, 1,000 servers", 1e3 * cost_s[200], "ms", "processor time")
+    yield Line("a chunk transfer, 1,000 servers", cost_s[200] / timeout_s(), "x", TIMEOUT)
     yield Line("its growth from 100 to 1,000 servers", cost_s[200] / cost_s[20], "x", "100 servers", at_most=1.3)
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from time import process_time
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
@@ -10,7 +11,7 @@ from feitian_sim.kernel import MissingDataError, Simulation
 from feitian_sim.scenario.load import data_dirs
 from feitian_sim.scenario.platform.loads import set_up
 from feitian_sim.services.ecs.loads.packing_config import PackingLoad
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts
 from tests.doubles.plain_context import context_of
 
 CLUSTER = {"racks": 125, "machines_per_rack": 40, "machine": {"cores": 16, "memory": "64GiB", "disks": 0}}
@@ -24,15 +25,18 @@ PODS = {
     "demand": "130%",
     "order": "shuffled",
 }
+_MACHINES, _PODS = 259_159, 11_000
 
 
 def lines() -> Iterator[Line]:
     """All arrivals and departures of a real trace, and the costliest policy on hosts with GPUs."""
-    machines = "259,159 virtual machines of Azure come to 5,000 hosts and go"
+    machines = f"{TIMEOUT}; {_MACHINES:,} virtual machines of Azure come to 5,000 hosts and go"
     try:
         for policy in ("best-fit", "worst-fit", "dot-product"):
-            yield Line(f"placement by {policy}", _replayed(policy, AZURE), "s", machines, at_most=120)
-        yield Line("placement by fragmentation", _replayed("fragmentation", PODS), "s", "11,000 pods, 6,212 GPUs")
+            each = in_timeouts(partial(_replayed, policy, AZURE)) / _MACHINES
+            yield Line(f"a placement by {policy}", each, "x", machines, at_most=265)
+        each = in_timeouts(partial(_replayed, "fragmentation", PODS)) / _PODS
+        yield Line("a placement by fragmentation", each, "x", f"{TIMEOUT}; {_PODS:,} pods, 6,212 GPUs")
     except MissingDataError:
         yield Line("placement: a trace is absent", 0, "", "set FEITIAN_DATA")
 

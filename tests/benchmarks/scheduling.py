@@ -13,10 +13,12 @@ from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
 from feitian_sim.kernel import GIB, MIB, Stream
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts
 
 JOBS = 1000
 DECISIONS = 4000
+#: Stock SimPy timeouts for a decision.
+AIM = 28.6
 #: 96 cores, as Alibaba's machines of 2018 have.
 CAPACITY = (96_000, 512 * GIB, 10**13)
 #: The units of Fuxi's synthetic load, and 300 different ones.
@@ -25,20 +27,24 @@ ONE_SHAPE = ((500, 2 * GIB, 0),)
 
 def lines() -> Iterator[Line]:
     """Medians, and their growth with the cell."""
-    small, large = (median(_freed(machines, ONE_SHAPE)) for machines in (500, 5000))
-    where = "5,000 machines, 1,000 jobs wait"
-    yield Line("a freed unit is granted again", large, "us", f"processor time; {where}", at_most=50)
+    small, large = (_decision(machines, ONE_SHAPE) for machines in (500, 5000))
+    where = f"{TIMEOUT}; 5,000 machines, 1,000 jobs wait"
+    yield Line("a freed unit is granted again", large, "x", where, at_most=AIM)
     yield Line("its growth", large / small, "x", "from 500 to 5,000 machines", at_most=2)
     shapes = _shapes(300)
-    small, large = (median(_freed(machines, shapes)) for machines in (500, 5000))
-    yield Line("the same with 300 shapes", large, "us", f"{where}; several grants a decision", at_most=50)
+    small, large = (_decision(machines, shapes) for machines in (500, 5000))
+    yield Line("the same with 300 shapes", large, "x", f"{where}; several grants a decision", at_most=AIM)
     yield Line("its growth with 300 shapes", large / small, "x", "from 500 to 5,000 machines", at_most=2)
-    yield Line("the same under drf", median(_freed(5000, ONE_SHAPE, "drf")), "us", where, at_most=50)
-    yield Line(
-        "a grant of an arriving demand", _filling(5000), "us", "each on another machine, an empty cell", at_most=50
-    )
+    yield Line("the same under drf", _decision(5000, ONE_SHAPE, "drf"), "x", where, at_most=AIM)
+    grant = in_timeouts(lambda: _filling(5000) / 1e6)
+    yield Line("a grant of an arriving demand", grant, "x", f"{TIMEOUT}; each on another empty machine", at_most=AIM)
     ours, scanned = median(_freed(5000, ONE_SHAPE)), median(_scans(5000))
     yield Line("choice of a machine", scanned / ours, "x", "numpy's masked argmax over 5,000 x 3 for each unit")
+
+
+def _decision(machines: int, shapes: tuple[tuple[int, int, int], ...], fairness: str = "fifo") -> float:
+    """The median decision after a unit's end, in stock SimPy timeouts."""
+    return in_timeouts(lambda: median(_freed(machines, shapes, fairness)) / 1e6)
 
 
 def _shapes(count: int) -> tuple[tuple[int, int, int], ...]:

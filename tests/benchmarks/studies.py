@@ -10,7 +10,7 @@ from time import monotonic, process_time
 from feitian_sim.experiments.studies.place import placed
 from feitian_sim.experiments.studies.sweep import SweepOptions, sweep
 from feitian_sim.pangu.placement import POLICIES
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts, timeout_s
 
 QUEUE = """
 name: queue
@@ -38,10 +38,15 @@ def lines() -> Iterator[Line]:
         started = monotonic()
         swept = sweep(scenario, SweepOptions(axes=axes, runs=RUNS // 2, output=Path(folder) / "out"))
         beside_s = monotonic() - started - sum(record.wall_seconds for _, record in swept.records)
-        yield Line("orchestration and results, per run", 1e3 * beside_s / RUNS, "ms", "wall time", at_most=5.0)
-        scenario.write_text(LARGE, encoding="utf-8")
-        started = process_time()
-        placed(scenario, (), {"pangu.placement": tuple(POLICIES)[:6]}, None, ())
-        yield Line(
-            "feitian place, 10^7 chunks by six policies", process_time() - started, "s", "processor time", at_most=60.0
-        )
+        each = beside_s / RUNS / timeout_s()
+        yield Line("orchestration and results, wall time per run", each, "x", TIMEOUT, at_most=2860)
+        _place_s(scenario, LARGE.replace("640000GiB", "640GiB"))  # Loads compiled code.
+        each = in_timeouts(lambda: _place_s(scenario, LARGE)) / 6e7
+        yield Line("feitian place, a chunk of 10^7 by each of six policies", each, "x", TIMEOUT, at_most=0.571)
+
+
+def _place_s(scenario: Path, text: str) -> float:
+    scenario.write_text(text, encoding="utf-8")
+    started = process_time()
+    placed(scenario, (), {"pangu.placement": tuple(POLICIES)[:6]}, None, ())
+    return process_time() - started

@@ -8,13 +8,14 @@ from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 from pathlib import Path
+from statistics import mean
 from time import process_time
 
 from feitian_sim.scenario import load
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.platform.wiring import build
-from tests.benchmarks.line import Line
+from tests.benchmarks.line import TIMEOUT, Line, in_timeouts, timeout_s
 
 FULL_SIZE = Path(__file__).resolve().parents[2] / "scenarios" / "pangu" / "ten-petabytes-year.yaml"
 #: The model mode of SimEDC in C++ (Han et al., FAST 2021): 349,525 groups of three, repaired through one pipe.
@@ -35,12 +36,13 @@ _ITERATIONS = 20
 
 def lines() -> Iterator[Line]:
     """The iteration first: it compiles the loops."""
-    yield Line("ten years of 1,024 disks, an iteration", iteration_s(), "s", "SimEDC in C++: 0.24 s", at_most=0.24)
+    peer = f"{TIMEOUT}; the aim is the 0.24 s of SimEDC in C++"
+    yield Line("ten years of 1,024 disks, an iteration", in_timeouts(iteration_s), "x", peer, at_most=137_000)
     # In a process of its own, whose peak of memory is that of this run.
     with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
-        built_s, ran_s, peak_bytes = pool.submit(full_size).result()
-    yield Line("ten-petabytes-year: building", built_s, "s", "processor time", at_most=180)
-    yield Line("ten-petabytes-year: the year and its metrics", ran_s, "s", "processor time", at_most=180)
+        built, ran, peak_bytes = pool.submit(full_size).result()
+    yield Line("ten-petabytes-year: building", built, "x", TIMEOUT, at_most=103_000_000)
+    yield Line("ten-petabytes-year: the year and its metrics", ran, "x", TIMEOUT, at_most=103_000_000)
     yield Line("ten-petabytes-year: memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=6)
 
 
@@ -55,10 +57,13 @@ def iteration_s() -> float:
 
 
 def full_size() -> tuple[float, float, int]:
-    """Processor seconds for building and for running, and the most bytes of memory."""
-    started_s = process_time()
+    """Stock SimPy timeouts for building and for running, and the most bytes of memory."""
+    BatchedRuns(load_text(PEER)).simulate(0)  # Loads compiled code.
+    before_s, started_s = timeout_s(), process_time()
     platform = build(load(FULL_SIZE))
     built_s = process_time()
     assert platform.run().metrics["pangu.groups_unaccounted_count"] == 0
+    ended_s, yardstick_s = process_time(), mean((before_s, timeout_s()))
     maximum = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return built_s - started_s, process_time() - built_s, maximum if sys.platform == "darwin" else maximum * 1024
+    peak_bytes = maximum if sys.platform == "darwin" else maximum * 1024
+    return (built_s - started_s) / yardstick_s, (ended_s - built_s) / yardstick_s, peak_bytes
