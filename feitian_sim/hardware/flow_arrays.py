@@ -24,12 +24,12 @@ NEVER = 2**63 - 1
 #: Rows of ``flow_ints``: where the flow's path starts in ``paths``, and its length; the link that limits it (its
 #: bottleneck); 1 while it is being solved for; the time to which its remaining bytes refer.
 FIRST, LENGTH, BOUND, IS_MEMBER, SINCE_NS = range(5)
-#: Rows of ``flow_floats``; rates and caps (which may be inf) in bytes per second. MAXIMUM: the flow's rate if it were alone,
-#: the minimum of its cap and its links. BEFORE: its rate before it was solved for.
+#: Rows of ``flow_floats``; rates and caps (which may be inf) in bytes per second. MAXIMUM: the flow's rate if it were
+#: alone, the minimum of its cap and its links. BEFORE: its rate before it was solved for.
 RATE, REMAINING, WEIGHT, CAP, MAXIMUM, BEFORE = range(6)
 #: Rows of ``link_ints``: where the link's flows start and end in ``lists``, oldest first, and where the room for them
-#: ends; its number in a solve, or NONE; 1 when the link cannot limit any flow, because it carries all that its flows could
-#: ever have. While a region is solved: the state of the link, and how many of its flows are growing.
+#: ends; its number in a solve, or NONE; 1 when the link cannot limit any flow, because it carries all that its flows
+#: could ever have. While a region is solved: the state of the link, and how many of its flows are growing.
 HEAD, TAIL, ROOM, LOCAL, IS_FREE, STATE, GROWING = range(7)
 #: States: no flow of the region crosses the link; some do; and the flows that it limited are all in the region.
 UNUSED, USED, HAS_ROOM = NONE, 0, 1

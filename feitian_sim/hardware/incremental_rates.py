@@ -327,7 +327,7 @@ def _enter_lists(net: Net, flow: int) -> bool:
         maximum = min(maximum, capacity[paths[step]])
     net.flow_floats[MAXIMUM, flow] = maximum
     alone = True
-    for link in paths[first : end]:
+    for link in paths[first:end]:
         max_on[link] += maximum
         if link_ints[TAIL, link] > link_ints[HEAD, link]:
             alone &= max_on[link] < _FREE_BELOW * capacity[link]

@@ -105,7 +105,8 @@ def compiled() -> Update:
     for module in (max_min, incremental_rates):
         for part in vars(module).values():
             if getattr(part, "__module__", "") == module.__name__ and part is not incremental_rates.update:
-                register_jitable(_nrt=part.__name__ in _ALLOCATING, forceinline=part.__name__ in _INLINED)(part)
+                name = part.__name__
+                register_jitable(_nrt=name in _ALLOCATING, forceinline=name in _INLINED)(part)
     if config.DISABLE_JIT:
         return incremental_rates.update
     whole, flag = types.int64, types.boolean

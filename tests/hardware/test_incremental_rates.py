@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.hardware import incremental_rates, rates
+from feitian_sim.hardware.flow_arrays import HEAD, TAIL
 from feitian_sim.hardware.flow_slots import Slots
 from tests.hardware.test_max_min import brute_force
 
@@ -123,3 +124,25 @@ def test_flows_that_are_alone_get_the_bits_of_a_whole_solve(monkeypatch: pytest.
         whole.update(started, ended, whole=True)
         assert [quick.slots.rate(slot) for slot in quick.order] == [whole.slots.rate(slot) for slot in whole.order]
     assert 100 < len(alone) < 550
+
+
+def test_each_link_lists_its_flows_oldest_first_also_after_compactions(monkeypatch: pytest.MonkeyPatch):
+    compactions: list[None] = []
+    compact = incremental_rates._compact
+    monkeypatch.setattr(incremental_rates, "_compact", lambda net: compactions.append(compact(net)))
+    draws = np.random.default_rng(7)
+    book = Book(np.full(6, 1e9))
+    paths: dict[int, tuple[int, ...]] = {}
+    for event in range(500):
+        # The slots grow in between. A path may cross a link twice.
+        ended = [slot for slot in book.order if draws.random() < (0.3 if event < 450 else 0.02)]
+        new = [tuple(draws.integers(0, 6, draws.integers(0, 9)).tolist()) for _ in range(draws.integers(0, 7))]
+        started = [book.start(links, 1.0, 1e6) for links in new]
+        paths.update(zip(started, new, strict=True))
+        book.update(started, ended, whole=False)
+        net = book.slots.net(book.capacity)
+        for link in range(6):
+            listed = net.lists[net.link_ints[HEAD, link] : net.link_ints[TAIL, link]].tolist()
+            assert listed == [slot for slot in book.order for _ in range(paths[slot].count(link))]
+    assert len(compactions) > 2
+    assert len(book.order) > 64
