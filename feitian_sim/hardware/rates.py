@@ -107,12 +107,13 @@ def compiled() -> Update:
             if getattr(part, "__module__", "") == module.__name__ and part is not incremental_rates.update:
                 name = part.__name__
                 register_jitable(_nrt=name in _ALLOCATING, forceinline=name in _INLINED)(part)
-    if config.DISABLE_JIT:
+    if config.DISABLE_JIT:  # type: ignore[attr-defined]
         return incremental_rates.update
     whole, flag = types.int64, types.boolean
     ints, floats, indices = whole[::1], types.float64[::1], types.uint32[::1]
     int_rows, float_rows = whole[::1, :], types.float64[::1, :]
     arrays = int_rows, float_rows, ints, indices, indices, int_rows, floats, floats, float_rows, floats, ints
-    signature = types.NamedTuple(arrays, Net), whole, ints, whole, whole, flag, flag, whole
+    net = types.NamedTuple(arrays, Net)  # type: ignore[no-untyped-call]
+    signature = net, whole, ints, whole, whole, flag, flag, whole
     # The function for these types, not numba's dispatcher: finding the type of a Net takes longer than a small solve.
     return cast(Update, njit(cache=True)(incremental_rates.update).compile(signature))
