@@ -40,6 +40,7 @@ def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: b
         "verdict": _verdict(done),
         "incident": _incident(done),
         "loads": _loads(done),
+        "simulated": [_simulated(done)],
         "bottlenecks": [_labelled("Limit", (f"{what}: {text}" for what, text in done.answer.bottlenecks))],
         "headlines": _headlines(done),
         "queries": _query_answers(done),
@@ -164,6 +165,12 @@ def _loads(done: Experiment) -> list[Lines]:
     lines = [*head, *_aligned([("", *LOAD_COLUMNS[1:]), *load_rows(done.answer)])]
     backlogs = _aligned([(sentence,) for sentence in backlog_sentences(done.answer)])
     return [[*lines, *backlogs], [*_cut(lines, 6), *backlogs[:2]]]
+
+
+def _simulated(done: Experiment) -> Lines:
+    from feitian_sim.experiments.answer.simulated_share import simulated_sentences
+
+    return _packed("Model", simulated_sentences([{estimate.name: estimate.value for estimate in done.summary.metrics}]))
 
 
 def _headlines(done: Experiment) -> list[Lines]:

@@ -29,7 +29,6 @@ import numpy.typing as npt
 
 Column = npt.NDArray[Any]
 Floats = npt.NDArray[np.float64]
-_MAX_DURATIONS = 1 << 22
 #: Open operations of a running load are a backlog beyond this number and this share of all. Source: own assumption.
 _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
 
@@ -76,25 +75,25 @@ class Durations:
     ended: Floats
     open: Floats = field(default_factory=_none)
     recurring: Floats = field(default_factory=_none)
-    #: The numbers of ended and of open durations, where the arrays hold only every n-th of them (:meth:`repeated`).
-    counts: tuple[int, int] | None = None
+    #: How many durations each of ``ended`` stands for, as positive integers; None if each stands for one.
+    weights: Column | None = None
 
     def repeated(self, times: Column) -> Durations:
-        """Return a copy in which each completed duration is repeated as often as ``times`` specifies.
+        """Return a copy in which each completed duration counts as often as ``times`` specifies.
 
-        Above a few million values, the sorted sample is thinned to every n-th value, keeping the longest. That shifts a
-        quantile's rank by less than a millionth of the sample.
+        The statistics are those of the expanded sample, which is never built.
         """
-        total = int(times.sum())
-        if total <= _MAX_DURATIONS:
-            return replace(self, ended=np.repeat(self.ended, times))
-        step, order = -(-total // _MAX_DURATIONS), np.argsort(self.ended, kind="stable")
-        places = np.searchsorted(np.cumsum(times[order]), np.arange((total - 1) % step, total, step), side="right")
-        counts = total, len(self.open) + len(self.recurring)
-        return Durations(self.ended[order][places], np.sort(self.open)[::-step], np.sort(self.recurring)[::-step], counts)
+        if np.all(times == 1):
+            return self
+        return replace(self, ended=self.ended[times > 0], weights=times[times > 0].astype(np.int64))
+
+    @property
+    def ended_count(self) -> int:
+        """The number of completed durations."""
+        return len(self.ended) if self.weights is None else int(np.sum(self.weights))
 
     def __len__(self) -> int:
-        return len(self.ended) + len(self.open) + len(self.recurring)
+        return self.ended_count + len(self.open) + len(self.recurring)
 
     def longest(self) -> float:
         """Return the longest duration; a lower bound if an unfinished operation could still exceed it."""
@@ -106,22 +105,22 @@ class Durations:
 
     def mean(self) -> float:
         """Return the mean; if the longest durations are censored, the mean restricted to the observed time."""
-        if len(self) == len(self.ended):
-            return float(np.mean(self.ended))
-        values, weights, known = _weighted(np.concatenate([self.ended, self.open]), self.recurring)
-        found = float(np.sum(values * weights))
+        if len(self) == self.ended_count:
+            return float(np.average(self.ended, weights=self.weights))
+        values, times, weights, known = _weighted(np.concatenate([self.ended, self.open]), self.recurring, self.weights)
+        found = float(np.sum(values * weights * times))
         if len(self.open):
             return AtLeast(found)
         return found if known == len(values) else self._censored(found)
 
     def quantile(self, share: float) -> float:
         """Return the linearly interpolated quantile; equals :func:`numpy.quantile` if all durations have ended."""
-        found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, share)
+        found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, self.weights, share)
         if len(self.open):
             # Each of ``open`` may still take longer than all the others.
             longest = float(self.longest())
             longer = np.full(len(self.open), 2 * longest + 1)
-            highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, share)
+            highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, self.weights, share)
             if highest != found:
                 return AtLeast(found, math.inf if highest > longest else highest)
         return found if is_known else self._censored(found)
@@ -151,46 +150,56 @@ STATISTICS: dict[str, Callable[[Durations], float]] = {
     "p99": lambda values: values.quantile(0.99),
     "p999": lambda values: values.quantile(0.999),
     "max": lambda values: values.longest(),
-    "count": lambda values: float(values.counts[0] if values.counts else len(values.ended)),
-    "open": lambda values: float(values.counts[1] if values.counts else len(values.open) + len(values.recurring)),
+    "count": lambda values: float(values.ended_count),
+    "open": lambda values: float(len(values.open) + len(values.recurring)),
 }
 #: Statistics that only durations have: other values cannot be open.
 _OF_DURATIONS = ("open",)
 
 
-def _quantile(values: Floats, censored: Floats, share: float) -> tuple[float, bool]:
+def _quantile(values: Floats, censored: Floats, repeats: Column | None, share: float) -> tuple[float, bool]:
     """Return a quantile of a censored sample, and whether it lies at or before the last uncensored value."""
-    if not len(censored):
+    if not len(censored) and repeats is None:
         return float(np.quantile(values, share)), True
-    found, weights, known = _weighted(values, censored)
+    found, times, weights, known = _weighted(values, censored, repeats)
     kept = weights > 0
-    # Each value spans its weight; the first lies at 0, the last at 1, as in numpy's linear interpolation.
-    sums = np.cumsum(weights[kept])
-    places = (sums - weights[kept]) / np.maximum(sums[-1] - weights[kept], np.finfo(np.float64).tiny)
     last = int(np.count_nonzero(kept[:known])) - 1
-    is_known = known == len(found) or (last >= 0 and share <= places[last])
+    is_complete = known == len(found)
+    found, times, weights = found[kept], times[kept], weights[kept]
+    # Each value spans its weight; the first lies at 0, the last at 1, as in numpy's linear interpolation.
+    sums = np.cumsum(weights * times)
+    whole = np.maximum(sums[-1] - weights, np.finfo(np.float64).tiny)
+    places = (sums - weights) / whole
+    is_known = is_complete or (last >= 0 and share <= places[last])
+    if repeats is not None:
+        # A repeated value holds from the place of its first repetition to that of its last.
+        places, found = np.column_stack([(sums - weights * times) / whole, places]).ravel(), np.repeat(found, 2)
     position = int(np.searchsorted(places, share, side="left"))
     if places[min(position, len(places) - 1)] == share or position == 0:
-        return float(found[kept][min(position, len(places) - 1)]), is_known
-    return float(np.interp(share, places, found[kept])), is_known
+        return float(found[min(position, len(places) - 1)]), is_known
+    return float(np.interp(share, places, found)), is_known
 
 
-def _weighted(values: Floats, censored: Floats) -> tuple[Floats, Floats, int]:
-    """Return the sorted values, their Kaplan-Meier weights, and the index after the last uncensored value.
+def _weighted(values: Floats, censored: Floats, repeats: Column | None) -> tuple[Floats, Column, Floats, int]:
+    """Return the sorted values, their repetitions, each one's Kaplan-Meier weight, and where the censored tail starts.
 
-    A censored value passes its weight to all longer ones. Those after the last uncensored value keep theirs.
+    ``repeats`` are the repetitions of the leading ``values``; all others occur once. A censored value passes its weight
+    to all longer ones. Those after the last uncensored value keep theirs.
     """
     order = np.argsort(np.concatenate([values, censored]), kind="stable")
     found = np.concatenate([values, censored])[order]
     ended = order < len(values)
-    at_risk = np.arange(len(found), 0, -1, dtype=np.float64)
-    survival = np.cumprod(np.where(ended, 1 - 1 / at_risk, 1.0))
+    times = np.broadcast_to(np.int64(1), len(found))
+    if repeats is not None:
+        times = np.concatenate([repeats, times[len(repeats) :]])[order]
+    at_risk = np.cumsum(times[::-1], dtype=np.float64)[::-1]
+    survival = np.cumprod(np.where(ended, 1 - times / at_risk, 1.0))
     before = np.concatenate([[1.0], survival[:-1]])
     weights = np.where(ended, before / at_risk, 0.0)
     known = int(np.flatnonzero(ended)[-1]) + 1 if ended.any() else 0
     if known < len(found):
         weights[known:] = before[known] / (len(found) - known)
-    return found, weights, known
+    return found, times, weights, known
 
 
 def rows(columns: Mapping[str, Column], /, **values: object) -> dict[str, Column]:

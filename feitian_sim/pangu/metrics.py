@@ -19,8 +19,10 @@ from feitian_sim.kernel.metric import (
     largest,
 )
 from feitian_sim.pangu.facts import SERVICES
+from feitian_sim.runtime.request_bins import BIN_SUFFIX, extent_s, request_count, weights, with_bins
 
 _OPERATION = "pangu.operation"
+_BIN = _OPERATION + BIN_SUFFIX
 _PAUSED = "pangu.client_paused"
 _UNFINISHED = "run.unfinished"
 _REPAIR = "pangu.repair"
@@ -45,7 +47,7 @@ def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False
     def measured(tables: Tables) -> Measured:
         def read(kind: str) -> Mapping[str, Column]:
             columns = tables.columns(kind)
-            if not columns or kind not in (_OPERATION, _PAUSED, _UNFINISHED):
+            if not columns or kind not in (_OPERATION, _BIN, _PAUSED, _UNFINISHED):
                 return columns
             if kind == _UNFINISHED:
                 is_other_work = ~np.isin(columns["ends_as"].astype(str), (_OPERATION, _PAUSED))
@@ -63,9 +65,14 @@ def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False
 
 def latency_s(op: str, tables: Tables) -> Durations | None:
     """Return the latencies in seconds of the successful and the unfinished operations of type ``op``."""
-    done = tables.settled(_OPERATION, op=op, ok=True)
+    return latencies(with_bins(tables).settled(_OPERATION, op=op, ok=True), tables, _OPERATION, op)
+
+
+def latencies(done: Mapping[str, Column], tables: Tables, ends_as: str, *what: str) -> Durations | None:
+    """Return the latencies of the weighted rows ``done``, with unfinished operations as in :meth:`Tables.durations`."""
     ended = done["time_s"] - done["start_s"] if done and len(done["time_s"]) else None
-    return tables.durations(ended, _OPERATION, op)
+    found = tables.durations(ended, ends_as, *what)
+    return found if found is None else found.repeated(weights(done))
 
 
 def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
@@ -73,12 +80,12 @@ def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
     span_s = tables.duration_s - tables.warmup_s
     if span_s <= 0 or not _were_started(ops, tables):
         return None
-    done = tables.settled(_OPERATION, op=ops, ok=True)
+    done = with_bins(tables).settled(_OPERATION, op=ops, ok=True)
     return float(np.sum(done["size_bytes"])) / span_s if done else 0.0
 
 
 def _were_started(ops: tuple[str, ...], tables: Tables) -> bool:
-    ended = len(tables.settled(_OPERATION, op=ops).get("time_s", ()))
+    ended = request_count(with_bins(tables).settled(_OPERATION, op=ops))
     return ended > 0 or tables.durations(None, _OPERATION, *ops) is not None
 
 
@@ -87,24 +94,24 @@ def span_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
 
     If an operation is unfinished, the interval extends to the end of the run.
     """
-    done = tables.settled(_OPERATION, op=ops, ok=True)
+    done = with_bins(tables).settled(_OPERATION, op=ops, ok=True)
     if not done or not len(done["time_s"]):
         return 0.0 if _were_started(ops, tables) else None
     still = tables.durations(None, _OPERATION, *ops)
-    end_s = float(np.max(done["time_s"])) if still is None else tables.duration_s
-    span_s = end_s - float(np.min(done["start_s"]))
+    start_s, end_s = extent_s(done)
+    span_s = (float(np.max(end_s)) if still is None else tables.duration_s) - float(np.min(start_s))
     return float(np.sum(done["size_bytes"])) / span_s if span_s > 0 else None
 
 
 def operations_failed(tables: Tables) -> Measured:
     """Return the number of operations that failed after the warm-up."""
-    return float(len(tables.settled(_OPERATION, ok=False).get("time_s", ())))
+    return float(request_count(with_bins(tables).settled(_OPERATION, ok=False)))
 
 
 def operations_open(tables: Tables) -> float | None:
     """Return the number of operations still in flight at the end of the run."""
     still = tables.durations(None, _OPERATION)
-    return None if still is None and not tables.count(_OPERATION) else float(len(still or ()))
+    return None if still is None and not tables.count(_OPERATION) + tables.count(_BIN) else float(len(still or ()))
 
 
 def longest_pause_s(tables: Tables) -> Measured:
@@ -112,7 +119,8 @@ def longest_pause_s(tables: Tables) -> Measured:
     pauses = tables.durations(tables.column(_PAUSED, "pause_s"), _PAUSED)
     if pauses is not None and len(pauses):
         return pauses.longest()
-    return None if operations_open(tables) is None else 0.0
+    # Histograms of latency do not show whether an operation stalled.
+    return None if operations_open(tables) is None or tables.count(_BIN) else 0.0
 
 
 def repair_latency_s(op: str, tables: Tables) -> Measured:
@@ -120,7 +128,7 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
 
     The repair period runs from the first detection of a loss to the last repair.
     """
-    done, still = tables.settled(_OPERATION, op=op, ok=True), tables.durations(None, _REPAIR)
+    still = tables.durations(None, _REPAIR)
     queued_s, until_s = tables.column(_REPAIR, "queued_s"), tables.duration_s
     if still is not None:
         queued_s = np.concatenate([queued_s, tables.duration_s - still.open])
@@ -128,12 +136,15 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
         until_s = float(np.max(tables.column(_REPAIR, "time_s")))
     else:
         return None
-    found = None
+    from_s = float(np.min(queued_s))
+    done = with_bins(tables, (from_s, until_s)).settled(_OPERATION, op=op, ok=True)
     if done:
-        meanwhile = (done["time_s"] >= np.min(queued_s)) & (done["time_s"] <= until_s)
-        found = (done["time_s"] - done["start_s"])[meanwhile] if meanwhile.any() else None
-    # While chunks are still being repaired, the open operations count too.
-    return found if still is None else tables.durations(found, _OPERATION, op)
+        meanwhile = (done["time_s"] >= from_s) & (done["time_s"] <= until_s)
+        done = {name: done[name][meanwhile] for name in ("time_s", "start_s", "weight") if name in done}
+    if still is not None:
+        # While chunks are still being repaired, the open operations count too.
+        return latencies(done, tables, _OPERATION, op)
+    return Durations(done["time_s"] - done["start_s"]).repeated(weights(done)) if request_count(done) else None
 
 
 # Losses and repairs
@@ -286,7 +297,8 @@ METRICS: tuple[Metric, ...] = (
             "s",
             f"Time from a client's call to its end, retries and waits included, of each {op} of a load that succeeded "
             f"and ended after the warm-up (pangu.operation with op={op}: time_s - start_s). An operation that had not "
-            "ended (run.unfinished) counts with the time until the end of the run.",
+            "ended (run.unfinished) counts with the time until the end of the run. In the batched model, each "
+            "pangu.operation_bin counts as the operations that it stands for.",
             _of_clients(partial(latency_s, op)),
             label=f"Pangu {op.replace('-', ' ')} latency",
             category="duration",
@@ -392,7 +404,8 @@ METRICS: tuple[Metric, ...] = (
         "pangu.longest_pause_s",
         "s",
         "The longest time for which an operation of a load made no progress: the largest pangu.client_paused.pause_s, "
-        "from the first failed attempt until data was read or is durable, the operation ended or the run ended.",
+        "from the first failed attempt until data was read or is durable, the operation ended or the run ended. "
+        "The batched model does not measure it.",
         _of_clients(longest_pause_s),
         label="longest Pangu client stall",
         category="failure",

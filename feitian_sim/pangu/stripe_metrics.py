@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, largest, ratio
-from feitian_sim.pangu.metrics import repair_total
+from feitian_sim.kernel.metric import AtLeast, Column, Measured, Metric, Tables, largest, ratio, rows
+from feitian_sim.pangu.metrics import latencies, repair_total
+from feitian_sim.runtime.request_bins import request_count, with_bins
 
 _REPAIR, _REBUILT, _DEGRADED = "pangu.repair", "pangu.piece_rebuilt", "pangu.degraded_read"
 _CODED, _EXPOSURE, _SPACE = "pangu.stripe_coded", "pangu.exposure", "pangu.space"
@@ -39,6 +40,13 @@ def _lasted_s(kind: str, since: str) -> Callable[[Tables], Measured]:
         return tables.durations(ended if len(ended) else None, kind)
 
     return compute
+
+
+def _degraded_reads(tables: Tables) -> Mapping[str, Column]:
+    """Return the degraded reads as weighted rows; the batched model marks them in its histograms."""
+    if not tables.count("pangu.operation_bin"):
+        return tables.columns(_DEGRADED)
+    return rows(with_bins(tables).columns("pangu.operation"), degraded=True, ok=True)
 
 
 def _where_configured(metric: Metric) -> Metric:
@@ -123,8 +131,9 @@ _METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.degraded_reads_count",
         "",
-        "Reads of a part of a chunk that a client has decoded from other pieces (pangu.degraded_read).",
-        lambda tables: float(tables.count(_DEGRADED)),
+        "Reads of a part of a chunk that a client has decoded from other pieces (pangu.degraded_read). In the batched "
+        "model, the reads that had to decode (pangu.operation_bin with degraded=true).",
+        lambda tables: float(request_count(_degraded_reads(tables))),
         label="degraded reads",
         category="total",
         better="lower",
@@ -137,7 +146,7 @@ _METRICS: tuple[Metric, ...] = (
         "that is "
         "being decoded at the end of the run counts with the time until then. Reads that could not be decoded are in "
         "pangu.operations_failed_count or pangu.operations_open_count.",
-        _lasted_s(_DEGRADED, "start_s"),
+        lambda tables: latencies(_degraded_reads(tables), tables, _DEGRADED),
         label="degraded read latency",
         category="duration",
         better="lower",

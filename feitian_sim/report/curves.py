@@ -10,11 +10,13 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.kernel import Unfinished
+from feitian_sim.kernel.metric import rows as rows_with
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report import series
 from feitian_sim.report.machine_views import STATES, Changes, states
 from feitian_sim.report.series import Floats
 from feitian_sim.report.stored_run import NotRecorded, StoredRun, failed
+from feitian_sim.runtime.request_bins import BIN_SUFFIX, binned_kinds, weights, with_bins
 
 #: Target number of requests per window for rates and latencies, and the limits on the number of windows.
 _WINDOW_REQUESTS = 20
@@ -121,6 +123,17 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
         slowest[label] = series.window_largest(all_end_s, all_end_s - all_start_s, edges)
         steps = np.concatenate([np.ones(len(end_s)), open_counts[is_open], -np.ones(len(end_s))])
         in_flight[label] = series.peaks(np.append(all_start_s, end_s), steps, edges)
+    for kind in binned_kinds(run.facts):
+        bins = with_bins(run.tables, edges).columns(kind)
+        for label in sorted(set(run.facts[kind + BIN_SUFFIX]["load"])):
+            own = rows_with(bins, load=label)
+            end_s, took_s, is_failed, counts = own["time_s"], own["time_s"] - own["start_s"], failed(own), weights(own)
+            ended[label] = series.counts(end_s, edges, counts * ~is_failed) / widths_s
+            errors[label] = series.counts(end_s, edges, counts * is_failed) / widths_s
+            medians[label] = series.window_percentiles(end_s, took_s, edges, 50, counts)
+            slowest[label] = series.window_largest(end_s, took_s, edges)
+            # The mean, by Little's law: histograms do not show the peak.
+            in_flight[label] = series.counts(end_s, edges, counts * took_s) / widths_s
     yield Curves("Requests served", "/s", edges[:-1], ended)
     yield Curves("Requests failed", "/s", edges[:-1], {label: y for label, y in errors.items() if y.any()})
     yield Curves("Slowest request", "s", edges[:-1], slowest, is_log=True)

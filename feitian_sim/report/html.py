@@ -15,6 +15,7 @@ from typing import Any
 
 from feitian_sim.experiments.answer import text as answer_text
 from feitian_sim.experiments.answer.shown_metrics import part_of
+from feitian_sim.experiments.answer.simulated_share import simulated_sentences
 from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
 from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.report.figure_builder import Drawing
@@ -140,7 +141,10 @@ def _opening(data: RunData) -> dict[str, Any]:
         overall = answer_text.violation_sentence(str(violation))
     return {
         "verdict": overall,
-        "sentences": answer_text.opening_sentences(answer, verdicts),
+        "sentences": [
+            *answer_text.opening_sentences(answer, verdicts),
+            *simulated_sentences([{name: quantity.value for name, quantity in quantities.items()}]),
+        ],
         "results": results,
         "load_window": answer_text.load_window_sentence(answer),
         "loads": [answer_text.LOAD_COLUMNS, *answer_text.load_rows(answer)],

@@ -14,6 +14,8 @@ from itertools import pairwise
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.metric import Column, Durations
+
 Floats = npt.NDArray[np.float64]
 
 #: Shortest duration of an operation, so that one without duration has a finite rate.
@@ -59,9 +61,9 @@ def spread_rate(start_s: Floats, end_s: Floats, amounts: Floats, window_edges: F
     return rates_shown
 
 
-def counts(times_s: Floats, window_edges: Floats) -> Floats:
-    """Count the timestamps that fall in each window."""
-    return np.histogram(times_s, bins=window_edges)[0].astype(np.float64)
+def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:
+    """Count the timestamps that fall in each window, each as often as its entry in ``weights``."""
+    return np.histogram(times_s, bins=window_edges, weights=weights)[0].astype(np.float64)
 
 
 def peaks(times_s: Floats, steps: Floats, window_edges: Floats) -> Floats:
@@ -79,20 +81,25 @@ def window_of(times_s: Floats, window_edges: Floats) -> npt.NDArray[np.int64]:
     return np.clip(index, 0, len(window_edges) - 2).astype(np.int64)
 
 
-def window_percentiles(times_s: Floats, values: Floats, window_edges: Floats, percent: float) -> Floats:
+def window_percentiles(
+    times_s: Floats, values: Floats, window_edges: Floats, percent: float, weights: Column | None = None
+) -> Floats:
     """The percentile of the values in each window; NaN where there are too few values.
 
-    A percentile p needs at least 1/(1-p) values: one hundred for p99.
+    A percentile p needs at least 1/(1-p) values: one hundred for p99. Each value counts as often as its entry in
+    ``weights``.
     """
     needed = max(2, round(100 / (100 - percent)))
     result = np.full(len(window_edges) - 1, np.nan)
     order = np.argsort(times_s, kind="stable")
     times_s, values = times_s[order], values[order]
+    weights = np.ones(len(order), dtype=np.int64) if weights is None else weights[order]
     bounds = np.searchsorted(times_s, window_edges, side="left")
     bounds[-1] = len(times_s)
     for window, (first, last) in enumerate(pairwise(bounds)):
-        if last - first >= needed:
-            result[window] = np.percentile(values[first:last], percent)
+        sample = Durations(values[first:last]).repeated(weights[first:last])
+        if len(sample) >= needed:
+            result[window] = sample.quantile(percent / 100)
     return result
 
 

@@ -58,11 +58,17 @@ def counted(count: int, noun: str) -> str:
 
 
 def waves(
-    what: str, start_s: Floats, end_s: Floats, cause: Callable[[int], str], max_waves: int = _MAX_WAVES
+    what: str,
+    start_s: Floats,
+    end_s: Floats,
+    cause: Callable[[int], str],
+    max_waves: int = _MAX_WAVES,
+    weights: Column | None = None,
 ) -> Iterator[Span]:
     """Yield a span for each burst of requests, where bursts are separated by quiet periods.
 
-    ``cause(count)`` returns the description of a burst of ``count`` requests.
+    ``cause(count)`` returns the description of a burst of ``count`` requests. ``weights``: the number of requests that
+    each entry stands for; one by default.
     """
     if not len(start_s):
         return
@@ -70,4 +76,5 @@ def waves(
     start_s, end_s = start_s[order], np.maximum.accumulate(end_s[order])
     breaks = np.flatnonzero(start_s[1:] > end_s[:-1] + _QUIET_S) + 1
     for wave in np.split(np.arange(len(start_s)), breaks[: max_waves - 1]):
-        yield overall_span(what, start_s[wave], end_s[wave], cause(len(wave)))
+        count = len(wave) if weights is None else int(np.sum(weights[order[wave]]))
+        yield overall_span(what, start_s[wave], end_s[wave], cause(count))

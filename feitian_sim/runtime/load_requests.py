@@ -14,6 +14,7 @@ import numpy as np
 from feitian_sim.kernel import Unfinished
 from feitian_sim.kernel.intervals import longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
+from feitian_sim.runtime.request_bins import weights
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.
@@ -62,6 +63,10 @@ class LoadRequests:
     min_overdue_s: float = 0.0
     #: Whether :meth:`latency` includes failed requests. The metrics of some systems measure only successful ones.
     includes_failures: bool = True
+    #: For rows of histograms (:mod:`.request_bins`): the number of requests that each stands for, and by how much their
+    #: times may differ from the row's. Only :meth:`of_any_kind` sets them.
+    weight: Column | None = None
+    spread_s: Floats | float = 0.0
 
     @classmethod
     def of(
@@ -114,14 +119,19 @@ class LoadRequests:
     def of_any_kind(cls, tables: Tables, load: str, kinds: Iterable[str]) -> LoadRequests | None:
         """Collect one load's requests in the whole run from facts of ``kinds``, or return None if there are none.
 
-        This serves systems that declare no ``Subsystem.requests``. Every error counts as a failure.
+        This serves systems that declare no ``Subsystem.requests``. Every error counts as a failure. Pass tables
+        ``with_bins`` to include histograms.
         """
         parts = []
+        bins: tuple[Column, Floats] | None = None
         for columns in map(tables.columns, kinds):
             if "ok" in columns or "error" in columns:
                 own = loads_of(columns) == load
                 failed = ~columns["ok"] if "ok" in columns else columns["error"] != ""
                 parts.append(_part(columns["start_s"][own], columns["time_s"][own], failed[own], False))
+                if "spread_s" in columns:
+                    assert len(parts) == 1, f"load {load} has histograms, which must be its only kind of request"
+                    bins = weights(columns)[own], columns["spread_s"][own]
         if dropped := rows(tables.columns("workloads.dropped"), load=load):
             times_s = dropped["time_s"][np.char.endswith(dropped["reason"].astype(str), "in flight")]
             parts.append(_part(times_s, times_s, True, False))
@@ -134,7 +144,19 @@ class LoadRequests:
             return None
         start_s, end_s, failed, in_flight = map(np.concatenate, zip(*parts, strict=True))
         _, loads, op = _part(start_s, load, "")
-        return cls(tables, {}, loads, op, start_s, end_s, failed, in_flight, includes_failures=False)
+        found = cls(tables, {}, loads, op, start_s, end_s, failed, in_flight, includes_failures=False)
+        if bins is None:
+            return found
+        others = (0, len(start_s) - len(bins[0]))
+        return replace(found, weight=np.pad(bins[0], others, constant_values=1), spread_s=np.pad(bins[1], others))
+
+    def weights(self, chosen: Column) -> Column:
+        """Return the number of requests that each row in the mask ``chosen`` stands for."""
+        return np.broadcast_to(np.int64(1), np.count_nonzero(chosen)) if self.weight is None else self.weight[chosen]
+
+    def count(self, chosen: Column) -> int:
+        """Return the number of requests that the rows in the mask ``chosen`` stand for."""
+        return int(np.sum(self.weights(chosen)))
 
     def of_load(self, load: str) -> LoadRequests:
         """Return the requests of one load, without their facts."""
@@ -207,7 +229,8 @@ class LoadRequests:
         # As in Tables.durations: where none has ended, the requests of a running load may never end either.
         is_recurring = ~np.isin(self.load[in_flight].astype(str), complete) & (len(ended) > 0)
         waiting = lasted_s[in_flight]
-        return Durations(ended, np.concatenate([failed, waiting[~is_recurring]]), waiting[is_recurring])
+        found = Durations(ended, np.concatenate([failed, waiting[~is_recurring]]), waiting[is_recurring])
+        return found.repeated(self.weights(chosen & self.answered))
 
     def availability(self) -> float | None:
         """Return the share of time in which a workload's latest request was an answered one, over all workloads.

@@ -75,15 +75,18 @@ class Answer:
 def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[str, float]) -> Answer:
     """Compute the key findings from the first run's folder and facts, and the metric values of all runs."""
     scenario = loaded.scenario
-    ended = FactLookup(run_folder).requests()
+    lookup = FactLookup(run_folder)
+    ended, binned = lookup.requests(), lookup.binned()
     requests = {
-        name: requests_of(tables, name, [entry.kind for entry in ended if entry.load == name], scenario.used)
+        name: requests_of(tables, name, [entry.kind for entry in ended if entry.load == name] or binned, scenario.used)
         for name in load_names(scenario.load)
     }
     links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.used)
     window = incident_window(tables, links)
     loads = []
     for name, found in requests.items():
+        if found is not None and found.weight is not None and window is not None:
+            found = requests_of(tables, name, binned, scenario.used, window)
         if found is None:
             loads.append(LoadResult(name, None, None, has_requests=False))
         elif window is None:

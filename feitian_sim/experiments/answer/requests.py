@@ -13,6 +13,7 @@ import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Durations, Tables
 from feitian_sim.runtime.load_requests import LoadRequests
+from feitian_sim.runtime.request_bins import with_bins
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 
 
@@ -50,7 +51,8 @@ def window_stats(
     """
     start_s, end_s, answered = requests.start_s, requests.open_end_s, requests.answered
     is_complete = requests.tables.count("run.load_complete", load=str(requests.load[0])) > 0
-    span_s = min(until_s, float(np.max(end_s)) if is_complete else np.inf) - max(from_s, float(np.min(start_s)))
+    last_s = float(np.max(end_s + requests.spread_s)) if is_complete else np.inf
+    span_s = min(until_s, last_s) - max(from_s, float(np.min(start_s - requests.spread_s)))
     if span_s <= 0:
         return None
     ended_within = (end_s >= from_s) & (end_s <= until_s)
@@ -59,12 +61,13 @@ def window_stats(
     values = {"p50_s": found.quantile(0.5), "p99_s": found.quantile(0.99), "max_s": found.longest()} if found else {}
     lasted_s = requests.end_s - start_s
     sample = Durations(lasted_s[chosen & answered], recurring=lasted_s[chosen & requests.in_flight])
-    arrived = int(np.sum((start_s >= from_s) & (start_s <= until_s)))
+    sample = sample.repeated(requests.weights(chosen & answered))
+    arrived = requests.count((start_s >= from_s) & (start_s <= until_s))
     p50_s, p99_s, max_s = map(float, values.values()) if values else (None, None, None)
     return WindowStats(
-        int(np.sum(ended_within & answered)) / span_s,
-        len(sample.ended),
-        int(np.sum(chosen & requests.failed)),
+        requests.count(ended_within & answered) / span_s,
+        sample.ended_count,
+        requests.count(chosen & requests.failed),
         len(sample.recurring),
         p50_s,
         p99_s,
@@ -74,12 +77,15 @@ def window_stats(
     )
 
 
-def requests_of(tables: Tables, load: str, kinds: Sequence[str], subsystems: Sequence[Subsystem]) -> LoadRequests | None:
+def requests_of(
+    tables: Tables, load: str, kinds: Sequence[str], subsystems: Sequence[Subsystem], cuts_s: Sequence[float] = ()
+) -> LoadRequests | None:
     """Collect a load's requests in the whole run, which end with facts of ``kinds``; None if it recorded none.
 
-    If one service serves the load, its own collector is used, so that the summary agrees with its metrics.
+    If one service serves the load, its own collector is used, so that the summary agrees with its metrics. Histograms
+    are divided at the end of the warm-up and at ``cuts_s``.
     """
-    whole_run = Tables(tables.columns, duration_s=tables.duration_s)
+    whole_run = Tables(with_bins(tables, cuts_s).columns, duration_s=tables.duration_s)
     for system in subsystems if len(kinds) == 1 else ():
         if system.requests and kinds[0].startswith(f"{system.name}."):
             found: LoadRequests | None = resolved(system.requests)(whole_run)

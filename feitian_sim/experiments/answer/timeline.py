@@ -14,7 +14,7 @@ import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
 from feitian_sim.experiments.results.rollout_history import rollouts_of
-from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.metric import Column, Durations, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.runtime.incident import Incident, Span, counted, first_time, last_time, overall_span, waves
 from feitian_sim.runtime.load_requests import LoadRequests
@@ -205,16 +205,20 @@ def _users(incident: Incident, loads: Mapping[str, LoadRequests]) -> Iterator[Sp
 def _load(incident: Incident, load: str, requests: LoadRequests) -> Iterator[Span]:
     """Yield the time spans in which a load's requests failed, or were much slower than before the incident."""
     start_s, end_s, since = requests.start_s, requests.open_end_s, requests.open_end_s >= incident.start_s
-    failed = since & requests.failed
-    yield from waves(f"{load}: errors", start_s[failed], end_s[failed], lambda n: f"{counted(n, 'request')} failed")
+
+    def spans(what: str, chosen: Column, cause: str) -> Iterator[Span]:
+        first_s, last_s = (start_s - requests.spread_s)[chosen], (end_s + requests.spread_s)[chosen]
+        weights = requests.weights(chosen)
+        return waves(f"{load}: {what}", first_s, last_s, lambda n: f"{counted(n, 'request')} {cause}", weights=weights)
+
+    yield from spans("errors", since & requests.failed, "failed")
     settled_s = incident.run.warmup_s if incident.run.warmup_s < incident.start_s else 0.0
     latency_s = requests.end_s - start_s
-    usual_s = latency_s[~since & ~requests.failed & (start_s >= settled_s)]
-    if len(usual_s):
-        limit_s = max(_SLOW * float(np.quantile(usual_s, 0.99)), float(usual_s.max()))
-        slow = since & ~requests.failed & (latency_s > limit_s)
-        cause = f"took over {format_seconds(limit_s)}"
-        yield from waves(f"{load}: slow", start_s[slow], end_s[slow], lambda n: f"{counted(n, 'request')} {cause}")
+    before = ~since & ~requests.failed & (start_s >= settled_s)
+    if before.any():
+        usual = Durations(latency_s[before]).repeated(requests.weights(before))
+        limit_s = max(_SLOW * usual.quantile(0.99), usual.longest())
+        yield from spans("slow", since & ~requests.failed & (latency_s > limit_s), f"took over {format_seconds(limit_s)}")
 
 
 def _alarms(incident: Incident) -> Iterator[Span]:

@@ -19,6 +19,7 @@ from feitian_sim.kernel.tables import Column, read_columns
 from feitian_sim.kernel.unfinished import Violated
 from feitian_sim.runtime.lint import shortened, suggestion
 from feitian_sim.runtime.load_requests import has_requests, loads_of
+from feitian_sim.runtime.request_bins import BIN_SUFFIX, binned_kinds
 
 
 class RecordedFact(NamedTuple):
@@ -58,6 +59,11 @@ class FactLookup:
         load, _, row = name.rpartition(":")
         loads = self.requests()
         named = [entry for entry in loads if entry.load == load] if load else loads
+        if not loads and (binned := self.binned()):
+            raise ScenarioError(
+                f"request {name} cannot be traced: the batched model records latency histograms "
+                f"({binned[0]}{BIN_SUFFIX}), not single requests. Run a smaller scenario with `pangu.model: explicit`"
+            )
         if not loads:
             raise ScenarioError("no request of a load has ended in this run")
         if not named:
@@ -79,6 +85,10 @@ class FactLookup:
                 loads = loads_of(self._columns(kind))
                 found += [RequestRows(load, kind, np.flatnonzero(loads == load)) for load in sorted(set(loads)) if load]
         return found
+
+    def binned(self) -> list[str]:
+        """The kinds of requests of which the run recorded only histograms."""
+        return binned_kinds(self._kinds)
 
     def examples(self) -> list[tuple[str, str]]:
         """Suggest ``feitian why`` options: a violation, each load's slowest and first failed request, the longest job."""

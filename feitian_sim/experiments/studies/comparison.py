@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.goals import Goal, goal_of, ranked, value_names
+from feitian_sim.experiments.answer.simulated_share import simulated_sentences
 from feitian_sim.experiments.bottleneck import compare_bottlenecks
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord
@@ -189,7 +190,11 @@ class Comparison:
         return {
             "schema_version": SCHEMA_VERSION,
             "question": self.question,
-            "answer": [*answer.sentences, *compare_bottlenecks({label: self._means(label) for label in self.labels})],
+            "answer": [
+                *answer.sentences,
+                *compare_bottlenecks({label: self._means(label) for label in self.labels}),
+                *simulated_sentences(map(self._means, self.labels)),
+            ],
             "recommended": list(answer.recommended),
             "baseline": self.baseline,
             "variants": list(self.labels),

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest
+from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest, ratio, total
 from feitian_sim.pangu.metrics import repair_total
 
 _PLACED, _AUDIT, _LOST = "pangu.placed", "pangu.audit", "pangu.data_lost"
+_BIN, _WINDOW = "pangu.operation_bin", "pangu.request_window"
 
 
 def groups_unaccounted(tables: Tables) -> float | None:
@@ -39,6 +40,16 @@ def unavailable_s(tables: Tables) -> float | None:
     return AtLeast(total_s) if changes["groups"][-1] else total_s
 
 
+def simulated_ratio(tables: Tables) -> float | None:
+    """Return the share of the time with requests that was simulated request by request; None without requests."""
+    if not tables.count(_WINDOW):
+        return None
+    from_s, until_s = (np.append(tables.column(_WINDOW, end), tables.column(_BIN, end)) for end in ("from_s", "time_s"))
+    simulated_s = float(np.sum(tables.column(_WINDOW, "time_s") - tables.column(_WINDOW, "from_s")))
+    # Rounded, so that windows without gaps give exactly 1.
+    return ratio(round(simulated_s, 6), round(float(until_s.max() - from_s.min()), 6))
+
+
 def _audited(column: str, label: str, text: str, *, of_repair: bool = False) -> Metric:
     def compute(tables: Tables) -> float | None:
         amount = tables.last(_AUDIT, column)
@@ -63,6 +74,24 @@ METRICS: tuple[Metric, ...] = (
         largest("chunks", _PLACED),
         label="chunks in the dataset",
         category="level",
+    ),
+    Metric(
+        "pangu.simulated_time_ratio",
+        "ratio",
+        f"Time in which the requests of loads were simulated one by one ({_WINDOW}), over the time from the first "
+        "request to the last. For the rest, the nearest window stands in, so percentiles are weighted by time.",
+        simulated_ratio,
+        label="time simulated request by request",
+        category="share",
+    ),
+    Metric(
+        "pangu.requests_simulated_count",
+        "",
+        f"Requests of loads that were simulated one by one ({_WINDOW}: sum of requests). The count of a latency "
+        "metric is the number of requests that they stand for.",
+        total(_WINDOW, "requests"),
+        label="requests simulated",
+        category="total",
     ),
     Metric(
         "pangu.groups_unaccounted_count",

@@ -23,6 +23,7 @@ from feitian_sim.report.curves import Curves, curves_of, unseen_repairs_ratio
 from feitian_sim.report.machine_views import STATES, View, views_of
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.stored_run import NotRecorded, StoredRun
+from feitian_sim.runtime.request_bins import binned_kinds
 
 #: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
 MAX_FACTS = 1_500_000
@@ -95,6 +96,11 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
         notices.append(
             f"{100 * unseen:.0f} % of the repaired chunks were short only between two samples, so the plots do "
             "not show them as missing. Run it again with a shorter sample_every."
+        )
+    if binned_kinds(run.facts):
+        notices.append(
+            "The batched model records latency histograms, not single requests. The plots of requests show means over "
+            "sampling intervals, and no request can be listed or traced."
         )
     if from_s > 0 or to_s < run.duration_s:
         span = f"{format_seconds(from_s)} to {format_seconds(min(to_s, run.duration_s))}"

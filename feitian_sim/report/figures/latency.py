@@ -12,11 +12,12 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.operations import longest_open_s, operation_names
-from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.figures.throughput import format_binned, format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, edges, over_runs, window_largest, window_percentiles
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, baseline, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
+from feitian_sim.runtime.request_bins import request_count, weights, with_bins
 
 #: Style of each percentile; p99 is heavier and dotted, so that it is visible in grey print, too.
 _PERCENTILES = {
@@ -26,8 +27,8 @@ _PERCENTILES = {
 }
 _OPERATION = "pangu.operation"
 _PANELS = 3
-#: Returns for a run the times at which operations ended, and their durations, in seconds.
-Latencies = Callable[[Tables], tuple[Floats, Floats]]
+#: Returns for a run the times at which operations ended, their durations, in seconds, and their weights.
+Latencies = Callable[[Tables], tuple[Floats, Floats, Column]]
 #: Curves with their styles, by label.
 _Curves = Mapping[str, tuple[Series, SeriesStyle]]
 #: Limits of the number of windows. Within them, windows are wide enough for a p99, which needs a hundred operations.
@@ -37,7 +38,8 @@ _MAX_WINDOWS, _FEWEST_WINDOWS = 60, 12
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The 50th, 95th and 99th percentile of the duration of successful operations, by operation."""
     operations = operation_names(data)
-    busiest = max((min(run.count(_OPERATION, op=name, ok=True) for run in data.runs) for name in operations), default=0)
+    ended = [with_bins(run).columns(_OPERATION) for run in data.runs]
+    busiest = max((min(request_count(rows(run, op=name, ok=True)) for run in ended) for name in operations), default=0)
     windows = percentile_windows(data, busiest)
     shown = {name: Percentiles(data, latencies(_OPERATION, op=name, ok=True), windows) for name in operations}
     shown = {name: percentiles for name, percentiles in shown.items() if percentiles.curves}
@@ -103,33 +105,37 @@ def percentile_curves(runs: tuple[Tables, ...], latencies_of: Latencies, windows
     """The curve of each percentile; percentiles for which no window has enough operations are left out."""
     middles = (windows[:-1] + windows[1:]) / 2
     curves = {}
+    ended = [latencies_of(with_bins(run, windows)) for run in runs]
     for percent in _PERCENTILES:
-        per_run = [window_percentiles(*latencies_of(run), windows, percent) for run in runs]
+        per_run = [window_percentiles(times_s, took_s, windows, percent, counts) for times_s, took_s, counts in ended]
         series = over_runs(middles, per_run)
         if np.isfinite(series.y).any():
             curves[percent] = series
     return curves
 
 
-def slowest_curve(runs: tuple[Tables, ...], latencies_of: Latencies, windows: Floats) -> Series:
+def slowest_curve(
+    runs: tuple[Tables, ...], latencies_of: Callable[[Tables], tuple[Floats, ...]], windows: Floats
+) -> Series:
     """The maximum latency of the operations that ended in each window; NaN where none ended."""
-    return over_runs((windows[:-1] + windows[1:]) / 2, [window_largest(*latencies_of(run), windows) for run in runs])
+    ended = [latencies_of(with_bins(run, windows)) for run in runs]
+    return over_runs((windows[:-1] + windows[1:]) / 2, [window_largest(run[0], run[1], windows) for run in ended])
 
 
 def latencies(
     fact: str, start: str = "start_s", mask: Callable[[dict[str, Column]], Column] | None = None, **values: object
 ) -> Latencies:
-    """Return a function that extracts the end times and durations of the operations that ``fact`` reports.
+    """Return a function that extracts the end times, durations and weights of the operations that ``fact`` reports.
 
     ``start`` is the column of start times. ``values`` filters rows by column, and ``mask(columns)`` filters them further.
     """
 
-    def extract(run: Tables) -> tuple[Floats, Floats]:
+    def extract(run: Tables) -> tuple[Floats, Floats, Column]:
         ended = rows(run.columns(fact), **values)
         if not ended:
-            return np.zeros(0), np.zeros(0)
+            return np.zeros(0), np.zeros(0), weights(ended)
         chosen = slice(None) if mask is None else mask(ended)
-        return ended["time_s"][chosen], (ended["time_s"] - ended[start])[chosen]
+        return ended["time_s"][chosen], (ended["time_s"] - ended[start])[chosen], weights(ended)[chosen]
 
     return extract
 
@@ -145,5 +151,6 @@ def _caption(data: RunData, window_s: float, names: list[str]) -> str:
         f"Percentiles of the duration of successful operations ({', '.join(names)}) that ended in each window of "
         f"{format_seconds(window_s)}. A percentile is left out of windows with too few operations to make it up: 20 for "
         "p95, 100 for p99. A triangle at the end: the oldest operation that had not ended, if older than a window."
+        + format_binned(data)
         + format_runs(data)
     )

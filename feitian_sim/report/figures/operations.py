@@ -19,6 +19,7 @@ from feitian_sim.report.series import (
     over_runs,
     spread_rate,
 )
+from feitian_sim.runtime.request_bins import extent_s, weights, with_bins
 
 #: About as many windows as a 3.5 in figure can show.
 WINDOWS = 120
@@ -28,7 +29,7 @@ def operation_names(data: RunData) -> tuple[str, ...]:
     """Return the kinds of client operations, in descending order of bytes transferred."""
     moved: dict[str, float] = {}
     for run in data.runs:
-        columns = run.columns("pangu.operation")
+        columns = with_bins(run).columns("pangu.operation")
         for name in np.unique(columns["op"].astype(str)).tolist() if columns else ():
             moved[name] = moved.get(name, 0.0) + float(columns["size_bytes"][columns["op"] == name].sum())
     return tuple(sorted(moved, key=lambda name: (-moved[name], name)))
@@ -51,13 +52,17 @@ def window_edges(data: RunData) -> Floats:
 
 def throughput(runs: tuple[Tables, ...], name: str, windows: Floats) -> Series:
     """Bytes per second of successful operations in each window."""
-    return byte_rate([rows(run.columns("pangu.operation"), op=name, ok=True) for run in runs], "start_s", windows)
+    ended = [rows(with_bins(run).columns("pangu.operation"), op=name, ok=True) for run in runs]
+    idle = np.zeros(len(windows) - 1)
+    return step_series(
+        windows, [spread_rate(*extent_s(run), run["size_bytes"], windows) if run else idle for run in ended]
+    )
 
 
 def failures(runs: tuple[Tables, ...], windows: Floats) -> Series:
     """Failed operations per window."""
-    failed_s = [rows(run.columns("pangu.operation"), ok=False).get("time_s", np.zeros(0)) for run in runs]
-    return step_series(windows, [counts(times_s, windows) for times_s in failed_s])
+    failed = [rows(with_bins(run, windows).columns("pangu.operation"), ok=False) for run in runs]
+    return step_series(windows, [counts(run.get("time_s", np.zeros(0)), windows, weights(run)) for run in failed])
 
 
 def step_series(windows: Floats, runs: list[Floats]) -> Series:

@@ -62,7 +62,14 @@ def caption(data: RunData, with_baseline: bool) -> str:
     )
     if with_baseline and data.baseline is not None:
         text += " Grey: the same scenario and seed without its faults."
-    return text + format_runs(data)
+    return text + format_binned(data) + format_runs(data)
+
+
+def format_binned(data: RunData) -> str:
+    """Return the caption sentence about the resolution of histograms; empty if single operations were recorded."""
+    if not any(run.count("pangu.operation_bin") for run in data.runs):
+        return ""
+    return " The batched model records operations per sampling interval, so shorter changes are averaged out."
 
 
 def format_runs(data: RunData) -> str:

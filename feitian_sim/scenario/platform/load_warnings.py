@@ -12,6 +12,7 @@ import numpy as np
 from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.runtime.load_requests import NOT_REQUESTS, has_requests, loads_of
+from feitian_sim.runtime.request_bins import binned_kinds, weights, with_bins
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -28,6 +29,7 @@ def load_warnings(
 ) -> Iterator[str]:
     """Yield a warning with a reason for each workload that should have started but completed no request."""
     kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
+    kinds, tables = [*kinds, *binned_kinds(facts.kinds())], with_bins(tables)
     disruptive = [kind.name for kind in load_kinds if kind.disruptive]
     for load, name in zip(loads, load_names(loads), strict=True):
         start_s = (getattr(load, "start", 0) + getattr(load, "warm", 0)) / SECOND
@@ -37,9 +39,9 @@ def load_warnings(
                 yield f"load {name} completed nothing: {reason}"
 
 
-def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> list[str] | None:
-    """Return the errors of a workload's ended requests, or None if any request succeeded."""
-    errors: list[str] = []
+def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> Counter[str] | None:
+    """Count the errors of a workload's ended requests, or None if any request succeeded."""
+    errors: Counter[str] = Counter()
     # To a recorded history, an error such as "no such file" is a result; its invariants decide whether it is right.
     kinds = () if isinstance(load, HistoryLoad) else kinds
     # Facts with a ``load`` come first: where a load has them, those with an ``owner`` are only steps of its requests.
@@ -54,8 +56,10 @@ def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> list[
         succeeded = chosen & ~failed
         if succeeded.any() and not (isinstance(load, PacedLoad) and _are_setup(kind, columns, succeeded)):
             return None
-        count = int(np.sum(chosen & failed))
-        errors += columns["error"][chosen & failed].tolist() if "error" in columns else [""] * count
+        counts = weights(columns)[chosen & failed].tolist()
+        texts = columns["error"][chosen & failed].tolist() if "error" in columns else [""] * len(counts)
+        for text, count in zip(texts, counts, strict=True):
+            errors[text] += count
     return errors
 
 
@@ -63,7 +67,7 @@ def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool
     return kind in _SETUP_OPS and all(op in _SETUP_OPS[kind] for op in columns["op"][chosen])
 
 
-def _reason(load: Any, name: str, errors: Sequence[str], tables: Tables) -> str:
+def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
     """Explain why a load had no successful request, or return "" if there is no sign of a problem."""
     if service := tables.lookup("workloads.not_started", "load", "service").get(name):
         return f"it never started, because {service} did not become ready before the run ended"
@@ -80,12 +84,12 @@ def _reason(load: Any, name: str, errors: Sequence[str], tables: Tables) -> str:
             return ""
     if errors:
         still_open = f", and {open_count:,} had not ended" if open_count else ""
-        return f"{_requests(len(errors))} failed{still_open}{_commonest(errors)}"
+        return f"{_requests(errors.total())} failed{still_open}{_commonest(errors)}"
     if open_count:
         return f"its requests never ended ({open_count:,} in flight at the end of the run)"
     if tables.count("workloads.dropped", load=name):
         reasons = rows(tables.columns("workloads.dropped"), load=name)["reason"]
-        return f"its arrivals were dropped{_commonest(reasons.tolist())}"
+        return f"its arrivals were dropped{_commonest(Counter(reasons.tolist()))}"
     # An open load may have had no arrival yet, and other kinds may record no requests.
     is_closed = isinstance(load, PacedLoad) and load.arrival is None
     return "its clients issued no request before the run ended" if is_closed else ""
@@ -95,11 +99,11 @@ def _requests(count: int) -> str:
     return "1 request" if count == 1 else f"{count:,} requests"
 
 
-def _commonest(errors: Sequence[str]) -> str:
+def _commonest(errors: Counter[str]) -> str:
     """Describe the commonest error. Messages that differ only in numbers are grouped; numeric codes are not."""
     counts: Counter[str] = Counter()
     examples: dict[str, str] = {}
-    for error, count in Counter(errors).items():
+    for error, count in errors.items():
         pattern = error if error.isdigit() else re.sub(r"\d+", "0", error)
         counts[pattern] += count
         examples.setdefault(pattern, error)

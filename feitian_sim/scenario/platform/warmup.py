@@ -12,6 +12,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.runtime.request_bins import weights, with_bins
 from feitian_sim.scenario.model import Scenario
 
 _WINDOWS = 1000
@@ -34,10 +35,13 @@ def sample_times_ns(scenario: Scenario) -> list[int]:
 
 def detect_warmup_s(tables: Tables, min_s: float) -> float:
     """Return the MSER-5 warm-up of a run in seconds, at least ``min_s``; ``min_s`` if nothing completed."""
+    edges = np.linspace(0.0, tables.duration_s, _WINDOWS + 1)
+    tables = with_bins(tables, edges)
     times = np.concatenate([tables.column(kind, "time_s") for kind in _COMPLETED])
     if not len(times):
         return min_s
-    series, edges = np.histogram(times, bins=_WINDOWS, range=(0.0, tables.duration_s))
+    counts = np.concatenate([weights(tables.columns(kind)) for kind in _COMPLETED])
+    series, _ = np.histogram(times, bins=_WINDOWS, range=(0.0, tables.duration_s), weights=counts)
     return max(min_s, float(edges[mser5(series.tolist())]))
 
 

@@ -1,0 +1,21 @@
+"""Says which part of the requests the batched model simulated one by one."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from feitian_sim.kernel.number_format import format_quantity
+
+_SHARE, _REQUESTS = "pangu.simulated_time_ratio", "pangu.requests_simulated_count"
+
+
+def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[str]:
+    """Return one sentence, given the mean metrics of each variant; none if no variant has batched requests."""
+    found = [(share, values.get(_REQUESTS) or 0.0) for values in variants if (share := values.get(_SHARE)) is not None]
+    if not found:
+        return []
+    shares, counts = zip(*found, strict=True)
+    share = " to ".join(dict.fromkeys(format_quantity(edge(shares), "ratio") for edge in (min, max)))
+    count = " to ".join(dict.fromkeys(f"{edge(counts):,.0f}" for edge in (min, max)))
+    rest = "; these windows stand for the rest, weighted by time" if min(shares) < 1 else ""
+    return [f"Requests were simulated one by one for {share} of the time ({count} in a run){rest}."]

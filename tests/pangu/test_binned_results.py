@@ -1,0 +1,143 @@
+"""Histograms of the batched model give the results of the single requests that they stand for."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+
+from feitian_sim.experiments.answer.requests import requests_of, window_stats
+from feitian_sim.experiments.answer.simulated_share import simulated_sentences
+from feitian_sim.experiments.answer.timeline import timeline
+from feitian_sim.experiments.results.fact_lookup import FactLookup
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.metric import STATISTICS, Durations, Tables, measure, upper_bound
+from feitian_sim.kernel.tables import write_columns
+from feitian_sim.pangu.subsystem import PANGU
+from feitian_sim.report.figures.latency import latencies, percentile_curves
+from feitian_sim.report.figures.operations import failures, throughput
+from feitian_sim.runtime.request_bins import weights, with_bins
+from feitian_sim.scenario.platform.warmup import detect_warmup_s
+
+_NAMES = ("from_s", "time_s", "latency_s", "count", "ok", "degraded")
+#: 1,000 reads a second of 10 bytes. A fault at 40 s makes them slow until 80 s, and 400 of them fail.
+_BINS = [
+    (0.0, 40.0, 0.01, 39_000, True, False),
+    (0.0, 40.0, 0.02, 1_000, True, False),
+    (40.0, 80.0, 0.03, 30_000, True, False),
+    (40.0, 80.0, 0.5, 9_600, True, True),
+    (40.0, 80.0, 2.0, 400, False, False),
+    (80.0, 100.0, 0.01, 20_000, True, False),
+]
+
+
+def _bins(found):
+    columns = {name: np.array(values) for name, values in zip(_NAMES, zip(*found, strict=True), strict=True)}
+    texts = {"load": "web", "op": "read"}
+    columns |= {name: np.full(len(found), text, dtype=object) for name, text in texts.items()}
+    return columns | {"error": np.where(columns["ok"], "", "timeout").astype(object), "size_bytes": 10 * columns["count"]}
+
+
+def _tables(bins=_BINS, warmup_s=0.0, **kinds):
+    tables = {kind.replace("__", "."): {name: np.array(rows) for name, rows in kinds[kind].items()} for kind in kinds}
+    tables["pangu.operation_bin"] = _bins(bins)
+    return Tables(lambda kind: tables.get(kind, {}), duration_s=100.0, warmup_s=warmup_s)
+
+
+def _measured(tables, *prefixes):
+    return measure([metric for metric in PANGU.metrics if metric.id.startswith(prefixes)], tables)
+
+
+@pytest.mark.parametrize(("finite", "recurring"), [(0, 0), (3, 0), (0, 9), (2, 40)])
+@pytest.mark.parametrize("seed", range(5))
+def test_weighted_statistics_are_those_of_the_expanded_sample(seed, finite, recurring):
+    chance = np.random.default_rng(seed)
+    seconds, times = chance.exponential(size=25), chance.integers(0, 12, size=25)
+    unfinished = chance.exponential(size=finite), chance.exponential(2, size=recurring)
+    found, expanded = Durations(seconds, *unfinished).repeated(times), Durations(np.repeat(seconds, times), *unfinished)
+    for name, statistic in STATISTICS.items():
+        ours, theirs = statistic(found), statistic(expanded)
+        assert (ours, upper_bound(ours)) == pytest.approx((theirs, upper_bound(theirs))), name
+    if not finite + recurring:
+        shares = np.linspace(0, 1, 41)
+        assert [found.quantile(share) for share in shares] == pytest.approx(np.quantile(expanded.ended, shares))
+
+
+def test_metrics_count_the_requests_that_bins_stand_for():
+    repair = {"time_s": [70.0], "queued_s": [50.0]}
+    tables = _tables(warmup_s=10.0, pangu__repair=repair, pangu__space={"time_s": [0.0]})
+    found = _measured(tables, "pangu.read_", "pangu.repair_read_lat", "pangu.operations", "pangu.degraded_read")
+    sample = np.repeat([0.01, 0.02, 0.03, 0.5], [29_250 + 20_000, 750, 30_000, 9_600])
+    expected = {
+        "read_latency_s.count": 89_600,
+        "read_latency_s.mean": sample.mean(),
+        "read_latency_s.p50": np.quantile(sample, 0.5),
+        "read_latency_s.p99": np.quantile(sample, 0.99),
+        "read_bytes_per_s": 896_000 / 90,
+        "read_span_bytes_per_s": 896_000 / 90.02,
+        "repair_read_latency_s.count": 19_800,
+        "repair_read_latency_s.p50": 0.03,
+        "operations_failed_count": 400,
+        "operations_open_count": 0,
+        "degraded_reads_count": 9_600,
+        "degraded_read_latency_s.mean": 0.5,
+    }
+    assert {name: found[f"pangu.{name}"] for name in expected} == pytest.approx(expected)
+    assert not _measured(tables, "pangu.service_", "pangu.longest_pause")
+
+
+def test_a_trillion_requests_are_not_expanded():
+    tables = _tables([(0.0, 100.0, 0.01, 985 * 10**9, True, False), (0.0, 100.0, 1.0, 15 * 10**9, True, False)])
+    found = _measured(tables, "pangu.read_latency")
+    assert [found[f"pangu.read_latency_s.{name}"] for name in ("p95", "p99")] == pytest.approx([0.01, 1.0])
+    assert found["pangu.read_latency_s.count"] == 10**12
+
+
+def test_sparse_bins_are_divided_evenly_and_none_is_lost():
+    edges = np.linspace(0, 100, 11)
+    bins = [(0.0, 100.0, 1.0, 1, True, False)] * 1000 + [(50.0, 50.0, 1.0, 7, True, False)]
+    rows = with_bins(_tables(bins), edges).columns("pangu.operation")
+    assert weights(rows).sum() == 1007
+    assert np.histogram(rows["time_s"][:-1], edges)[0] == pytest.approx(np.full(10, 100), abs=2)
+
+
+def test_the_summary_and_the_timeline_weigh_bins():
+    fault = {"time_s": [40.0], "fault": ["0"], "kind": ["machine-crash"], "target": ["r0/m0"]}
+    tables = _tables(faults__started=fault)
+    requests = requests_of(tables, "web", ["pangu.operation"], (), (40.0, 50.0))
+    before, during = window_stats(requests, 0.0, 40.0, ended_only=True), window_stats(requests, 40.0, 50.0)
+    assert (before.rate_per_s, before.errors, before.p50_s, before.p99_s) == pytest.approx((1000, 0, 0.01, 0.02))
+    assert (during.rate_per_s, during.errors, during.p50_s, during.p99_s) == pytest.approx((990, 100, 0.03, 0.5))
+    assert [(link.start_s, link.end_s, link.cause) for link in timeline(tables, {"web": requests})[1:]] == [
+        (40, 80, "400 requests failed"),
+        (40, 80, "9,600 requests took over 40 ms"),
+    ]
+
+
+def test_figures_do_not_depend_on_how_their_windows_meet_the_intervals():
+    runs, windows = (_tables(),), np.linspace(0, 100, 11)
+    curves = percentile_curves(runs, latencies("pangu.operation", op="read", ok=True), windows)
+    assert curves[50].y == pytest.approx([0.01] * 4 + [0.03] * 4 + [0.01] * 2)
+    assert curves[99].y == pytest.approx([0.02] * 4 + [0.5] * 4 + [0.01] * 2)
+    assert failures(runs, windows).y[:-1].tolist() == [0] * 4 + [100] * 4 + [0] * 2
+    assert throughput(runs, "read", windows).y[:-1] == pytest.approx([1e4] * 4 + [9900] * 4 + [1e4] * 2, rel=0.015)
+
+
+def test_the_warm_up_is_detected_from_the_counts_of_bins():
+    tables = _tables([(0.0, 20.0, 0.01, 20_000, True, False), (20.0, 100.0, 0.01, 8_000_000, True, False)])
+    assert detect_warmup_s(tables, 0.0) == pytest.approx(20, abs=1)
+
+
+def test_the_simulated_share_is_measured_and_said():
+    windows = {"from_s": [0.0, 40.0], "time_s": [5.0, 60.0], "requests": [5_000, 20_000]}
+    found = _measured(_tables(pangu__request_window=windows), "pangu.simulated_", "pangu.requests_simulated")
+    assert simulated_sentences([found, {}]) == [
+        "Requests were simulated one by one for 25 % of the time (25,000 in a run); these windows stand for the rest, "
+        "weighted by time."
+    ]
+    assert simulated_sentences([{}]) == []
+
+
+def test_why_says_that_binned_requests_cannot_be_traced(tmp_path):
+    write_columns(tmp_path / "facts" / "pangu.operation_bin.parquet", _bins(_BINS))
+    with pytest.raises(ScenarioError, match=r"histograms .* not single requests.*pangu.model: explicit"):
+        FactLookup(tmp_path).request("web:3")
