@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 import numpy as np
 
+from feitian_sim.kernel.columns import blocks
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Tables
 
 #: Start and end; the end is infinity if the interval was still open at the end of the run.
@@ -40,21 +41,40 @@ def longest_pause(served_s: Column, start_s: Column, end_s: Column, has_failed: 
     """
     if not np.any(end_s >= tables.warmup_s):
         return None
-    served_s = served_s[served_s >= tables.warmup_s]
-    from_s, to_s = np.append(tables.warmup_s, served_s), np.append(served_s, math.inf)
-    # A request that succeeded within a gap was served before it: only its response was in flight.
-    first_s = np.minimum(
-        _first_start_s(start_s, end_s, to_s),
-        _first_start_s(start_s[has_failed], end_s[has_failed], from_s),
-    )
-    last_s = min(tables.duration_s, np.max(end_s[has_failed | np.isinf(end_s)], initial=0.0))
-    pauses_s = np.append(served_s, last_s) - np.maximum(from_s, first_s)
-    closed_s, open_s = float(np.max(pauses_s[:-1], initial=0.0)), float(pauses_s[-1])
+    served_s = served_s[np.searchsorted(served_s, tables.warmup_s) :]
+    last_s = min(tables.duration_s, np.max(end_s, where=has_failed | np.isinf(end_s), initial=0.0))
+    of_any, of_failed = _FirstStart(start_s, end_s), _FirstStart(start_s[has_failed], end_s[has_failed])
+
+    def pauses_s(from_s: Column, to_s: Column) -> Column:
+        # A request that succeeded within a gap was served before it: only its response was in flight.
+        first_s = np.minimum(of_any.at(to_s), of_failed.at(from_s))
+        found: Column = np.where(np.isinf(to_s), last_s, to_s) - np.maximum(from_s, first_s)
+        return found
+
+    closed_s, previous_s = 0.0, np.array([tables.warmup_s])
+    for block in blocks(len(served_s)):
+        to_s = served_s[block]
+        closed_s = max(closed_s, float(np.max(pauses_s(np.append(previous_s, to_s[:-1]), to_s))))
+        previous_s = to_s[-1:]
+    open_s = float(pauses_s(previous_s, np.array([math.inf]))[0])
     return AtLeast(open_s) if open_s > closed_s else closed_s
 
 
-def _first_start_s(start_s: Column, end_s: Column, times_s: Column) -> Column:
-    """For each of ``times_s``, return the earliest start of the requests that end then or later, or infinity."""
-    order = np.argsort(end_s)
-    earliest_s = np.minimum.accumulate(np.append(start_s[order], math.inf)[::-1])[::-1]
-    return earliest_s[np.searchsorted(end_s[order], times_s)]
+class _FirstStart:
+    """Finds the earliest start of the requests that end at a given time or later."""
+
+    def __init__(self, start_s: Column, end_s: Column) -> None:
+        # Facts are in the order of their ends already. Only the few requests after them need sorting.
+        is_earlier = np.append(end_s[1:] < end_s[:-1], True)
+        in_order = int(np.argmax(is_earlier)) + 1
+        order = in_order + np.argsort(end_s[in_order:])
+        parts = (start_s[:in_order], end_s[:in_order]), (start_s[order], end_s[order])
+        self._parts = [(np.minimum.accumulate(starts[::-1])[::-1], ends) for starts, ends in parts if len(ends)]
+
+    def at(self, times_s: Column) -> Column:
+        """Return that start for each of ``times_s``, or infinity if there is no such request."""
+        found = np.full(len(times_s), math.inf)
+        for earliest_s, end_s in self._parts:
+            places = np.searchsorted(end_s, times_s)
+            np.minimum(found, earliest_s[np.minimum(places, len(end_s) - 1)], out=found, where=places < len(end_s))
+        return found

@@ -27,6 +27,8 @@ from typing import Any, Literal
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.columns import among, peek, row_count, select, view
+
 Column = npt.NDArray[Any]
 Floats = npt.NDArray[np.float64]
 _MAX_DURATIONS = 1 << 22
@@ -193,17 +195,17 @@ def _weighted(values: Floats, censored: Floats) -> tuple[Floats, Floats, int]:
     return found, weights, known
 
 
-def rows(columns: Mapping[str, Column], /, **values: object) -> dict[str, Column]:
+def rows(columns: Mapping[str, Column], /, **values: object) -> Mapping[str, Column]:
     """Filter rows by column values; a tuple matches any of its elements, as in ``op=("write", "append")``."""
     if not columns or not values:
-        return dict(columns)
+        return view(columns)
     keep = np.logical_and.reduce(
         [
-            np.isin(columns[name].astype(str), value) if isinstance(value, tuple) else columns[name] == value
+            among(peek(columns, name), value) if isinstance(value, tuple) else peek(columns, name) == value
             for name, value in values.items()
         ]
     )
-    return {name: column[keep] for name, column in columns.items()}
+    return select(columns, keep)
 
 
 def ratio(part: float, whole: float) -> float | None:
@@ -214,7 +216,8 @@ def ratio(part: float, whole: float) -> float | None:
 class Tables:
     """The facts of one run as one table per fact kind, with the simulated time span that they cover.
 
-    ``read`` returns the columns of a fact kind, or ``{}`` if it never occurred; each kind is read once.
+    ``read`` returns the columns of a fact kind, or ``{}`` if it never occurred; each kind is read once. If they
+    are :class:`~feitian_sim.kernel.columns.Columns`, a long column stays in memory only while a caller uses it.
     """
 
     def __init__(
@@ -236,7 +239,7 @@ class Tables:
         """Return the columns of one fact kind by name; empty if it never occurred. Times are float seconds."""
         if kind not in self._seen:
             self._seen[kind] = self._read(kind)
-        return self._seen[kind]
+        return view(self._seen[kind])
 
     def column(self, kind: str, name: str) -> Column:
         """Return one column of a fact kind; empty if it never occurred. Raises KeyError for an unknown column."""
@@ -250,7 +253,7 @@ class Tables:
 
     def count(self, kind: str, /, **values: object) -> int:
         """Count the facts of a kind, optionally filtered by column ``values`` as in :func:`rows`."""
-        return len(rows(self.columns(kind), **values).get("time_s", ()))
+        return row_count(rows(self.columns(kind), **values))
 
     def of_machines(self, machines: Iterable[str]) -> Tables:
         """Return tables restricted to these machines; facts without a ``machine`` column are kept."""
@@ -289,13 +292,12 @@ class Tables:
             times, totals = np.insert(times, 0, 0.0), np.insert(totals, 0, 0.0)
         return float(totals[-1] - np.interp(self.warmup_s, times, totals))
 
-    def settled(self, kind: str, /, **values: object) -> dict[str, Column]:
+    def settled(self, kind: str, /, **values: object) -> Mapping[str, Column]:
         """Return the columns of the facts of a kind published after the warm-up, filtered by ``values``."""
         columns = self.columns(kind)
         if not columns:
             return {}
-        keep = columns["time_s"] >= self.warmup_s
-        return rows({name: column[keep] for name, column in columns.items()}, **values)
+        return rows(select(columns, peek(columns, "time_s") >= self.warmup_s), **values)
 
     def per_s(self, amount: float) -> float:
         """Divide ``amount`` by the run's duration after the warm-up, in seconds."""

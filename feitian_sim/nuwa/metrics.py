@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 
 import numpy as np
 
+from feitian_sim.kernel.columns import among, peek, select
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted
 
 _OPERATION = "nuwa.operation"
@@ -20,17 +21,21 @@ def _of_loads(tables: Tables, columns: Mapping[str, Column]) -> Mapping[str, Col
     loads = tuple(f"{load}-" for load in tables.column("nuwa.account", "load").astype(str))
     if not columns or not loads:
         return {}
-    owners = columns["owner"].astype(str)
-    kept = np.logical_or.reduce([np.char.startswith(owners, load) for load in loads])
-    return {name: column[kept] for name, column in columns.items()}
+    return select(columns, _is_owned(columns, loads))
+
+
+def _is_owned(columns: Mapping[str, Column], prefixes: tuple[str, ...]) -> Column:
+    owners = peek(columns, "owner")
+    return among(owners, [owner for owner in dict.fromkeys(owners) if owner.startswith(prefixes)])
 
 
 def _latencies(tables: Tables, *, writes: bool) -> Durations | None:
     columns = _of_loads(tables, tables.settled(_OPERATION))
     ended = None
     if columns:
-        chosen = np.isin(columns["op"].astype(str), _WRITES) == writes
-        ended = (columns["time_s"] - columns["start_s"])[chosen & (columns["error"].astype(str) == "")]
+        chosen = among(peek(columns, "op"), _WRITES) == writes
+        done = select(columns, chosen & (peek(columns, "error") == ""))
+        ended = done["time_s"] - done["start_s"]
     return tables.durations(ended, _OPERATION, *(_WRITES if writes else _READS))
 
 
@@ -53,12 +58,12 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
         still = tables.durations(None, _OPERATION, *(_WRITES if writes else _READS))
         open_s = np.concatenate([still.open, still.recurring]) if still is not None else np.zeros(0)
         columns = _of_loads(tables, tables.columns(_OPERATION))
-        requested = np.isin(columns["op"].astype(str), _WRITES) == writes if columns else np.zeros(0, dtype=bool)
+        requested = among(peek(columns, "op"), _WRITES) == writes if columns else np.zeros(0, dtype=bool)
         if not len(open_s) and not requested.any():
             return None
-        columns = {name: column[requested] for name, column in columns.items()}
+        columns = select(columns, requested)
         starts, ends = (columns.get(name, np.zeros(0)) for name in ("start_s", "time_s"))
-        good = columns["error"].astype(str) == "" if columns else requested
+        good = peek(columns, "error") == "" if columns else requested
         continues = len(open_s) > 0 or _still_requests(tables, columns)
         last_s = tables.duration_s if continues else float(np.max(ends))
         successes = np.sort(ends[good])
@@ -84,8 +89,7 @@ def _still_requests(tables: Tables, columns: Mapping[str, Column]) -> bool:
     """Whether any workload that issued the operations in ``columns`` still had operations to start."""
     complete = tables.column("run.load_complete", "load").astype(str)
     loads = np.setdiff1d(tables.column("nuwa.account", "load").astype(str), complete)
-    owners = columns["owner"].astype(str)
-    return any(np.char.startswith(owners, f"{load}-").any() for load in loads)
+    return bool(_is_owned(columns, tuple(f"{load}-" for load in loads)).any())
 
 
 def _session_expiry_s(tables: Tables) -> Measured:

@@ -7,6 +7,7 @@ from functools import partial
 
 import numpy as np
 
+from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import (
     AtLeast,
     Column,
@@ -51,10 +52,10 @@ def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False
                 is_other_work = ~np.isin(columns["ends_as"].astype(str), (_OPERATION, _PAUSED))
                 keep = is_other_work | ((columns["load"] == SERVICES) == services)
             else:
-                keep = (columns["load"] == "") == services
+                keep = (peek(columns, "load") == "") == services
             if keep.all():
                 return columns
-            return {name: column[keep] for name, column in columns.items()} if keep.any() else {}
+            return select(columns, keep) if keep.any() else {}
 
         return compute(Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s))
 

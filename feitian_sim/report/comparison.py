@@ -24,7 +24,7 @@ from feitian_sim.experiments.studies.comparison_table import is_significant
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.kernel.tables import read_columns
+from feitian_sim.kernel.tables import open_columns
 from feitian_sim.report.axis_units import Scale, run_time, scale_of
 from feitian_sim.report.figure_builder import PLAIN, RING, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures import detection, service_operations
@@ -128,7 +128,7 @@ class Compared:
         axes = plan["points"][number]["axes"]
         folders = [path for path in sorted(self.folder.glob("runs/**/run=*")) if _is_at(path, self.folder, axes)]
         paths = [confined(folder, "facts", f"{kind}.parquet") for folder in folders]
-        return [read_columns(path) for path in paths if path.is_file()]
+        return [open_columns(path) for path in paths if path.is_file()]
 
 
 class _Variant(RunData):

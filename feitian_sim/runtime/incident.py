@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import Column, Floats, Tables, rows
 
 #: A wave of failed or slow requests ends after this many seconds without another one.
@@ -24,13 +25,13 @@ class Incident:
     #: When the trigger ended.
     end_s: float
 
-    def after(self, kind: str, **equal: object) -> dict[str, Column]:
+    def after(self, kind: str, **equal: object) -> Mapping[str, Column]:
         """Return the facts of ``kind`` since the trigger, filtered to the column values in ``equal``."""
         found = rows(self.run.columns(kind), **equal)
         if not found:
             return {}
-        chosen = found["time_s"] >= self.start_s
-        return {name: column[chosen] for name, column in found.items()} if chosen.any() else {}
+        chosen = peek(found, "time_s") >= self.start_s
+        return select(found, chosen) if chosen.any() else {}
 
 
 #: A link without its layer: (what, start, end, cause).

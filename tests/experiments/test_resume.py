@@ -150,10 +150,10 @@ def test_an_interrupted_sweep_is_taken_up(queue: Path, tmp_path: Path, monkeypat
 
     whole = sweep(queue, options(tmp_path / "whole"))
 
-    def stopped_in_the_middle(loaded, run, reporter, position=None):
+    def stopped_in_the_middle(loaded, run, reporter, **options):
         if loaded.scenario.cluster.machine.cores == 4:
             raise KeyboardInterrupt
-        return run_once(loaded, run, reporter, position)
+        return run_once(loaded, run, reporter, **options)
 
     run_once = module.run_once
     monkeypatch.setattr(module, "run_once", stopped_in_the_middle)

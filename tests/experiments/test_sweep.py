@@ -153,10 +153,10 @@ def test_a_sweep_without_a_figure_says_why(
 def test_an_interrupted_sweep_keeps_what_is_finished(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     from feitian_sim.experiments.runs import task as module
 
-    def stopped_at_the_second(loaded, run, reporter, position=None):
+    def stopped_at_the_second(loaded, run, reporter, **options):
         if loaded.scenario.cluster.machine.cores == 2:
             raise KeyboardInterrupt
-        return run_once(loaded, run, reporter, position)
+        return run_once(loaded, run, reporter, **options)
 
     run_once = module.run_once
     monkeypatch.setattr(module, "run_once", stopped_at_the_second)
@@ -172,10 +172,10 @@ def test_an_interrupted_sweep_keeps_what_is_finished(queue: Path, tmp_path: Path
 def test_a_run_that_fails_does_not_take_the_others_along(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     from feitian_sim.experiments.runs import task as module
 
-    def sometimes(loaded, run, reporter, position=None):
+    def sometimes(loaded, run, reporter, **options):
         if loaded.scenario.cluster.machine.cores == 2:
             raise RuntimeError("meant")
-        return run_once(loaded, run, reporter, position)
+        return run_once(loaded, run, reporter, **options)
 
     run_once = module.run_once
     monkeypatch.setattr(module, "run_once", sometimes)

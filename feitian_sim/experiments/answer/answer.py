@@ -75,9 +75,9 @@ class Answer:
 def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[str, float]) -> Answer:
     """Compute the key findings from the first run's folder and facts, and the metric values of all runs."""
     scenario = loaded.scenario
-    ended = FactLookup(run_folder).requests()
+    ended = [(entry.load, entry.kind) for entry in FactLookup(run_folder).requests()]
     requests = {
-        name: requests_of(tables, name, [entry.kind for entry in ended if entry.load == name], scenario.used)
+        name: requests_of(tables, name, [kind for load, kind in ended if load == name], scenario.used)
         for name in load_names(scenario.load)
     }
     links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.used)

@@ -7,6 +7,7 @@ kind of load is found as soon as it emits facts.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -15,7 +16,8 @@ import numpy as np
 
 from feitian_sim.experiments.results.confinement import child
 from feitian_sim.kernel import ScenarioError, Unfinished
-from feitian_sim.kernel.tables import Column, read_columns
+from feitian_sim.kernel.columns import view
+from feitian_sim.kernel.tables import Column, open_columns
 from feitian_sim.kernel.unfinished import Violated
 from feitian_sim.runtime.lint import shortened, suggestion
 from feitian_sim.runtime.load_requests import has_requests, loads_of
@@ -41,7 +43,7 @@ class FactLookup:
 
     def __init__(self, run_folder: Path) -> None:
         self._folder = run_folder / "facts"
-        self._read: dict[str, dict[str, Column]] = {}
+        self._read: dict[str, Mapping[str, Column]] = {}
 
     def fact(self, name: str) -> RecordedFact:
         """Find a fact by its name, which has the form ``kind:row``."""
@@ -142,7 +144,7 @@ class FactLookup:
         paths = sorted(self._folder.glob("*.parquet"))
         return {path.stem: frozenset(pq.ParquetFile(path).schema_arrow.names) for path in paths}
 
-    def _columns(self, kind: str) -> dict[str, Column]:
+    def _columns(self, kind: str) -> Mapping[str, Column]:
         if kind not in self._read:
-            self._read[kind] = read_columns(child(self._folder, f"{kind}.parquet"))
-        return self._read[kind]
+            self._read[kind] = open_columns(child(self._folder, f"{kind}.parquet"))
+        return view(self._read[kind])

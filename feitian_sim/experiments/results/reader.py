@@ -11,7 +11,7 @@ results, reading facts raises an error.
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from functools import cached_property
 from io import StringIO
 from pathlib import Path
@@ -22,7 +22,7 @@ from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import measured
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.tables import read_columns
+from feitian_sim.kernel.tables import open_columns, read_columns
 from feitian_sim.runtime.lint import suggestion
 
 if TYPE_CHECKING:
@@ -147,10 +147,10 @@ class Results:
         self._files.check_folder()
         about = _json(folder / "summary.json")
 
-        def read(kind: str) -> dict[str, Any]:
+        def read(kind: str) -> Mapping[str, Any]:
             self._files.check_folder()
             path = confined(folder, "facts", f"{kind}.parquet")
-            return read_columns(path) if path.is_file() else {}
+            return open_columns(path, self._files.check_folder) if path.is_file() else {}
 
         return Tables(read, duration_s=about["duration_s"], warmup_s=about["warmup_s"])
 

@@ -2,8 +2,8 @@
 
 A run writes into a hidden sibling folder, ``.<folder>.partial``, which is renamed when it is complete and replaces any
 older result of the same name. The results of an interrupted run go to ``<folder>.interrupted``, with the finished runs
-and a manifest that marks them as interrupted. A killed process leaves its hidden folder behind; the next run into the
-same folder removes it, and ``feitian resume`` continues it.
+and a manifest that marks them as interrupted. A killed process leaves its hidden folder behind, with the facts that
+it had flushed; the next run into the same folder removes it, and ``feitian resume`` continues it.
 """
 
 from __future__ import annotations
@@ -168,6 +168,19 @@ def is_results_folder(path: Path) -> bool:
     return (path / "manifest.json").is_file()
 
 
+def _flushed_tables(path: Path) -> str:
+    """Return a note on the tables of unfinished runs of the results folder ``path``, or of one inside it; or ""."""
+    staged = (path, path.parent / f".{path.name}.partial", *sorted(path.glob(".*.partial")))
+    found = [facts for folder in staged for facts in sorted(folder.glob("runs/**/.run=*/facts"))]
+    if not found:
+        return ""
+    folders = "".join(f"\n  {facts}" for facts in found[:8])
+    return (
+        ". A run is in progress or was killed; read its tables so far with pandas.read_parquet('FOLDER/KIND.parquet'), "
+        f"where FOLDER is:{folders}"
+    )
+
+
 def locate(path: Path) -> Path:
     """Return the results folder at ``path``, or the only results folder inside it.
 
@@ -176,11 +189,11 @@ def locate(path: Path) -> Path:
     if is_results_folder(path):
         return check_tree(path)
     if not path.is_dir():
-        raise EnvironmentFailure(f"{path}: there is no such results folder")
+        raise EnvironmentFailure(f"{path}: there is no such results folder{_flushed_tables(path)}")
     inside = sorted(entry for entry in path.iterdir() if entry.is_dir() and is_results_folder(entry))
     if len(inside) == 1:
         return check_tree(child(path, inside[0].name))
     if not inside:
-        raise EnvironmentFailure(f"{path} is not a results folder: it has no manifest.json")
+        raise EnvironmentFailure(f"{path} is not a results folder: it has no manifest.json{_flushed_tables(path)}")
     names = ", ".join(entry.name for entry in inside[:8])
     raise EnvironmentFailure(f"{path} has {len(inside)} results folders: name one of them: {names}")

@@ -27,7 +27,7 @@ from feitian_sim.experiments.results.store import StagedFolder, staged_folder, w
 from feitian_sim.experiments.results.stored_scenario import copy_inputs
 from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
-from feitian_sim.experiments.runs.run_folder import run_folder, stored_tables, write_run
+from feitian_sim.experiments.runs.run_folder import run_folder, staged_run, stored_tables, write_run
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import SECOND, InvariantError
 from feitian_sim.runtime.subsystem import Subsystem
@@ -173,17 +173,21 @@ def _simulate(
         copy_own_classes(loaded.policies, folder.path)
         copy_inputs(loaded.portable_inputs, folder.path)
     for number in range(scenario.runs):
-        done = run_once(loaded, number, reporter, None, recorder_for(options.events), keep_violated=True)
-        with wrapping_os_errors(folder.final):
-            write_run(folder.path / "runs" / BASE, number, done)
+        with staged_run(folder.path / "runs" / BASE, number) as staged:
+            done = run_once(
+                loaded, number, reporter, None, recorder_for(options.events), keep_violated=True, staged=staged
+            )
+            with wrapping_os_errors(folder.final):
+                write_run(staged, number, done)
         records.append(done.record)
         if done.violation is not None:
             return done.violation, number
     if scenario.baseline:
         faultless = replace(loaded, scenario=scenario.model_copy(update={"faults": ()}))
-        done = run_once(faultless, 0, reporter, scenario.runs, keep_violated=True)
-        with wrapping_os_errors(folder.final):
-            write_run(folder.path / "runs" / BASELINE, 0, done)
+        with staged_run(folder.path / "runs" / BASELINE, 0) as staged:
+            done = run_once(faultless, 0, reporter, scenario.runs, keep_violated=True, staged=staged)
+            with wrapping_os_errors(folder.final):
+                write_run(staged, 0, done)
         if done.violation is not None:
             return done.violation, None
     return None

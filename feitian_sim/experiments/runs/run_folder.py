@@ -1,7 +1,8 @@
 """Folder of one run: its facts, its metrics, its query answers, and the file ``DONE``, written last.
 
 The folder is written under a temporary name and then renamed. So if two processes execute the same run (one was presumed
-dead), the result of the first to finish is kept, and a killed run never leaves a partial folder.
+dead), the result of the first to finish is kept, and a killed run leaves only a hidden folder, with the
+facts that it had flushed.
 """
 
 from __future__ import annotations
@@ -10,21 +11,22 @@ import json
 import math
 import os
 import re
-from itertools import count
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
+from time import time_ns
 
-from feitian_sim.experiments.results.confinement import confined, make_folder, move, remove, write_file
+from feitian_sim.experiments.results.confinement import child, confined, make_folder, move, remove, write_file
 from feitian_sim.experiments.results.event_files import write_events
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import plain, write_json
 from feitian_sim.experiments.runs.single_run import Done
 from feitian_sim.kernel.metric import AtLeast, Column, Tables
-from feitian_sim.kernel.tables import read_columns
+from feitian_sim.kernel.tables import open_columns
 
 _UNFINISHED = ".run="
 #: The kind of fact with the answer of a query, in the form of a file.
 _ANSWER = "odps.answer"
-_written = count()
 
 
 def run_folder(folder: Path, number: int) -> Path:
@@ -32,10 +34,22 @@ def run_folder(folder: Path, number: int) -> Path:
     return folder / f"run={number:04}"
 
 
-def write_run(folder: Path, number: int, done: Done) -> None:
-    """Write the folder of a run, such as ``folder/run=0007``."""
+@contextmanager
+def staged_run(folder: Path, number: int) -> Iterator[Path]:
+    """Name the hidden folder under ``folder`` to which run ``number`` writes; it is removed unless it was moved."""
+    # With the time, since a killed process with the same id may have left its folder behind.
+    path = child(folder, f"{_UNFINISHED}{number:04}-{os.getpid()}-{time_ns():x}")
+    try:
+        yield path
+    finally:
+        remove(folder, path.name)
+
+
+def write_run(path: Path, number: int, done: Done) -> None:
+    """Complete the folder ``path`` from :func:`staged_run`, and rename it, as to ``run=0007``."""
+    folder = path.parent
     final = run_folder(folder, number)
-    path = make_folder(folder, f".{final.name}-{os.getpid()}-{next(_written)}", exist_ok=False)
+    make_folder(folder, path.name)
     record = done.record
     done.facts.write_parquet(confined(path, "facts"))
     _write_answers(path / "answers", done.tables)
@@ -62,10 +76,9 @@ def write_run(folder: Path, number: int, done: Done) -> None:
     try:
         move(folder, path.name, final.name)
     except OSError:
+        # Another process may have written the same result first.
         if not (final / "DONE").is_file():
             raise
-        # Another process has written the same result first.
-        remove(folder, path.name)
 
 
 def answer_files(tables: Tables) -> dict[str, str]:
@@ -89,11 +102,11 @@ def finished_runs(folder: Path) -> list[Path]:
 
 
 def stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:
-    """The facts in the folder of a run; each table is read when it is first needed."""
+    """The facts in the folder of a run; each column is read when it is needed."""
 
-    def read(kind: str) -> dict[str, Column]:
+    def read(kind: str) -> Mapping[str, Column]:
         path = confined(folder, "facts", f"{kind}.parquet")
-        return read_columns(path) if path.is_file() else {}
+        return open_columns(path) if path.is_file() else {}
 
     return Tables(read, duration_s=duration_s, warmup_s=warmup_s)
 

@@ -8,10 +8,15 @@ from __future__ import annotations
 import gc
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
 from time import monotonic, process_time
+from typing import cast
 
+from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.signals import raise_if_requested
+from feitian_sim.experiments.results.store import wrapping_os_errors
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, less_collection
 from feitian_sim.kernel.causes import Causes
@@ -23,6 +28,8 @@ from feitian_sim.scenario.platform.wiring import build
 #: CPU seconds of runs between garbage collections; a collection takes a tenth of a second or more.
 _FREE_AFTER_S = 2.0
 _unfreed_s = 0.0
+#: Wall seconds between flushes in a run with few facts: about what a killed run loses at most.
+_FLUSH_EVERY_S = 5.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,12 +55,14 @@ def run_once(
     subscribe: Callable[[FactBus], None] | None = None,
     *,
     keep_violated: bool = False,
+    staged: Path | None = None,
 ) -> Done:
     """Simulate run number ``run`` of a scenario.
 
     ``position`` is the run's index for progress reports, if it differs from ``run``. ``recorder`` records the event
     trace, and ``causes`` records the causal links between events. ``subscribe`` is called before the first fact is
     emitted. A violated invariant raises InvariantError; with ``keep_violated`` the run up to it is returned instead.
+    Facts are flushed to the run's folder ``staged``, or else kept in memory. Raises EnvironmentFailure if that fails.
     """
     global _unfreed_s  # The collector serves the whole process, too.
     if _unfreed_s >= _FREE_AFTER_S:
@@ -62,15 +71,22 @@ def run_once(
         _unfreed_s = 0.0
     place = run if position is None else position
     wall_s, cpu_s = monotonic(), process_time()
+    flushed_s = wall_s
 
     def notify() -> None:
+        nonlocal flushed_s
         raise_if_requested()
+        if staged is not None and monotonic() - flushed_s >= _FLUSH_EVERY_S:
+            facts.flush()
+            flushed_s = monotonic()
         reporter.notify(place, sim.now / SECOND, sim.event_count)
 
     # Around both, since the collector would search all that was built between the two.
     with less_collection():
         platform = build(loaded, run, recorder=recorder, causes=causes, subscribe=subscribe)
-        sim = platform.sim
+        sim, facts = platform.sim, cast("FactTables", platform.facts)
+        if staged is not None:
+            facts.store_in(confined(staged, "facts"), partial(wrapping_os_errors, staged))
         sim.probes.append(notify)
         try:
             ran = platform.run(keep_violated=keep_violated)
@@ -80,6 +96,7 @@ def run_once(
             )
             raise
     raise_if_requested()
+    facts.compact()
     if recorder is not None:
         recorder.finish()
     record = RunRecord(

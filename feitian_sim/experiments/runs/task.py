@@ -12,7 +12,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.progress import ProgressReporter
-from feitian_sim.experiments.runs.run_folder import run_folder, write_run
+from feitian_sim.experiments.runs.run_folder import run_folder, staged_run, write_run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError
@@ -51,10 +51,10 @@ class Task:
 def run_task(task: Task) -> Outcome:
     """Execute one run and write its results; returns the reason when it fails."""
     try:
-        with trusting(task.trust):
+        with trusting(task.trust), staged_run(task.folder, task.run) as staged:
             loaded = _loaded(task.path, task.overrides, task.seed, task.runs, task.data, task.run_hash)
-            done = run_once(loaded, task.run, ProgressReporter(None, 1, loaded.scenario.duration / SECOND))
-        write_run(task.folder, task.run, done)
+            done = run_once(loaded, task.run, ProgressReporter(None, 1, loaded.scenario.duration / SECOND), staged=staged)
+            write_run(staged, task.run, done)
     except ScenarioError as error:
         # The message names its place by itself, down to the line of a user-defined class.
         return str(error)

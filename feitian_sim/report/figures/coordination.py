@@ -6,6 +6,7 @@ from functools import partial
 
 import numpy as np
 
+from feitian_sim.kernel.columns import among, peek, select
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column
@@ -76,7 +77,7 @@ def of_loads(run: Tables) -> dict[str, Column]:
         return {}
     owners = columns["owner"].astype(str)
     chosen = np.logical_or.reduce([np.char.startswith(owners, load) for load in loads])
-    return {column: values[chosen] for column, values in columns.items()}
+    return select(columns, chosen)
 
 
 def _requested(run: Tables, name: str) -> dict[str, Column]:
@@ -84,8 +85,8 @@ def _requested(run: Tables, name: str) -> dict[str, Column]:
     columns = of_loads(run)
     if not columns:
         return {}
-    chosen = np.isin(columns["op"].astype(str), _WRITES) == (name == "writes")
-    return {column: values[chosen] for column, values in columns.items()}
+    chosen = among(peek(columns, "op"), _WRITES) == (name == "writes")
+    return select(columns, chosen)
 
 
 def _succeeded(name: str, run: Tables) -> tuple[Floats, Floats]:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from feitian_sim.kernel.columns import among, peek
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.tables import Column
 
@@ -122,7 +123,7 @@ def _of_job(run: Tables, kind: str, job: str) -> dict[str, Column]:
     columns = run.columns(kind)
     if not columns:
         return {}
-    chosen = columns["job"].astype(str) == job
+    chosen = among(peek(columns, "job"), (job,))
     return {name: values[chosen] for name, values in columns.items()}
 
 

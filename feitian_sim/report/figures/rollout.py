@@ -10,6 +10,7 @@ import numpy as np
 from matplotlib.patches import Patch
 
 from feitian_sim.experiments.results.rollout_history import fact_rows
+from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import Column, Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.versions import version_numbers
@@ -28,7 +29,7 @@ from feitian_sim.report.timeline import draw_instants, draw_timeline, time_scale
 def _of_loads(run: Tables) -> Mapping[str, Column]:
     """Return the file operations of workloads, excluding those of the platform's internal clients."""
     columns = run.columns("pangu.operation")
-    return {name: column[columns["load"].astype(str) != ""] for name, column in columns.items()}
+    return select(columns, peek(columns, "load") != "") if columns else {}
 
 
 #: The finished operations of users, by the kind of resource that they access.
@@ -157,8 +158,8 @@ def _ended(run: Tables, name: str, *, good: bool) -> dict[str, Column]:
     columns = _USERS[name](run)
     if not columns:
         return {}
-    chosen = (columns["ok"].astype(bool) if "ok" in columns else columns["error"].astype(str) == "") == good
-    return {column: values[chosen] for column, values in columns.items()}
+    chosen = (columns["ok"].astype(bool) if "ok" in columns else peek(columns, "error") == "") == good
+    return select(columns, chosen)
 
 
 def _waits(data: RunData, name: str, windows: Floats) -> Series:

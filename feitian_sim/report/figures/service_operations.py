@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from feitian_sim.kernel.columns import among
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import FigureBuilder
@@ -46,5 +47,5 @@ def rates_panel(builder: FigureBuilder, data: RunData, fact: str, maximum: int =
 
 
 def _failed_s(run: Tables, fact: str) -> Floats:
-    failed_s: Floats = run.column(fact, "time_s")[run.column(fact, "error").astype(str) != ""]
+    failed_s: Floats = run.column(fact, "time_s")[~among(run.column(fact, "error"), ("",))]
     return failed_s

@@ -164,7 +164,7 @@ class Platform:
         self.sim = _simulation(scenario, run, event_hash, recorder, causes)
         #: The oracles, which listen from before the first fact; None where the scenario has no ``check``.
         self.checker = checker_of(scenario, self.sim.facts)
-        self.facts = FactTables(self.sim.facts) if tables else None
+        self.facts = FactTables(self.sim.facts, keep_rows=causes is not None) if tables else None
         if subscribe is not None:
             subscribe(self.sim.facts)
         configs = scenario.configured()
@@ -439,7 +439,7 @@ class BatchedPlatform(Platform):
         self._loaded = loaded
         self.sim = _simulation(loaded.scenario, run, event_hash, recorder, causes)
         self.checker, self._early_stop, self.loads = None, None, []
-        self.facts = FactTables(self.sim.facts)
+        self.facts = FactTables(self.sim.facts, keep_rows=causes is not None)
         if subscribe is not None:
             subscribe(self.sim.facts)
         runs = BatchedRuns(loaded, sim=self.sim, tables=1)

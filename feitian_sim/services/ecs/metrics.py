@@ -114,7 +114,7 @@ def _timeouts(tables: Tables) -> Measured:
 
 def _starts(tables: Tables) -> Measured:
     found = tables.settled("ecs.operation", error="", op="run")
-    took_s = (found["time_s"] - found["start_s"])[found["load"].astype(str) != ""] if found else np.zeros(0)
+    took_s = (found["time_s"] - found["start_s"])[found["load"] != ""] if found else np.zeros(0)
     return tables.durations(took_s if len(took_s) else None, "ecs.operation", "run")
 
 

@@ -9,6 +9,7 @@ from functools import partial
 
 import numpy as np
 
+from feitian_sim.kernel.columns import among
 from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, ratio
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.services.oss.errors import (
@@ -41,7 +42,7 @@ _measured = partial(measured, load_requests)
 
 
 def _regular(requests: LoadRequests) -> int:
-    return int(np.sum(requests.where("error", lambda errors: np.isin(errors.astype(str), _ANSWERS))))
+    return int(np.sum(requests.where("error", lambda errors: among(errors, _ANSWERS))))
 
 
 def _moved_per_s(op: str, requests: LoadRequests) -> float:
@@ -59,7 +60,7 @@ def _of_size(op: str, is_small: bool, requests: LoadRequests) -> Durations | Non
     served = (
         of_op & requests.succeeded() & requests.where("size_bytes", lambda sizes: (sizes <= _SMALL_BYTES) == is_small)
     )
-    of_loads = np.isin(requests.load.astype(str), list(dict.fromkeys(requests.load[served].tolist())))
+    of_loads = among(requests.load, dict.fromkeys(requests.load[served]))
     return requests.latency(served | (of_op & of_loads & (requests.failed | requests.overdue())))
 
 

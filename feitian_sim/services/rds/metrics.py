@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Mapping
 
 import numpy as np
 
+from feitian_sim.kernel.columns import among, select
 from feitian_sim.kernel.intervals import lengths, longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
 from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
@@ -63,7 +64,7 @@ def _longest_pause(tables: Tables) -> Measured:
         start_s = np.concatenate([found["start_s"], open_s])
         end_s = np.concatenate([found["time_s"], np.full(len(open_s), math.inf)])
         # Other errors, such as a duplicate key, are answers of a database that works.
-        has_failed = np.isin(found["error"].astype(str), (*RETRIABLE, UNKNOWN_OUTCOME))
+        has_failed = among(found["error"], (*RETRIABLE, UNKNOWN_OUTCOME))
         pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
     return max((pause for pause in pauses if pause is not None), default=None)
 
@@ -138,7 +139,7 @@ def _lost(tables: Tables) -> Measured:
         for epoch, lsn in zip(ready["epoch"].tolist(), ready["lsn"].tolist(), strict=True):
             is_lost = (found["epoch"] < epoch) & (found["lsn"] > lsn)
             lost += int(np.count_nonzero(is_lost))
-            found = {column: values[~is_lost] for column, values in found.items()}
+            found = select(found, ~is_lost)
     return float(lost)
 
 
