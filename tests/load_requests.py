@@ -12,4 +12,5 @@ def requests_at(start_s: Sequence[float], end_s: Sequence[float], failed: Sequen
     """Requests of the load ``web``; one that never ends has an infinite end."""
     tables, names = Tables(lambda _: {}, duration_s=run_s), np.full(len(start_s), "web")
     ends_s = np.minimum(end_s, run_s)
-    return LoadRequests(tables, {}, names, names, np.array(start_s), ends_s, np.array(failed), np.isinf(end_s))
+    labels = {"load": names, "op": names}
+    return LoadRequests(tables, {}, labels, np.array(start_s), ends_s, np.array(failed), np.isinf(end_s))

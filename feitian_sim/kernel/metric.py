@@ -27,12 +27,14 @@ from typing import Any, Literal
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.columns import among, peek, row_count, select, view
+from feitian_sim.kernel.columns import BLOCK_ROWS, among, peek, row_count, select, view
 
 Column = npt.NDArray[Any]
 Floats = npt.NDArray[np.float64]
 #: Open operations of a running load are a backlog beyond this number and this share of all. Source: own assumption.
 _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
+#: The most values of a long sample that are weighted as one group.
+_GROUP = 1024
 
 
 class AtLeast(float):
@@ -109,7 +111,12 @@ class Durations:
         """Return the mean; if the longest durations are censored, the mean restricted to the observed time."""
         if len(self) == self.ended_count:
             return float(np.average(self.ended, weights=self.weights))
-        values, times, weights, known = _weighted(np.concatenate([self.ended, self.open]), self.recurring, self.weights)
+        values, repeats = np.concatenate([self.ended, self.open]), self.weights
+        if repeats is None and len(values) > BLOCK_ROWS:
+            cuts = _sort_into_groups(values, self.recurring)
+            repeats = np.diff(cuts)
+            values = np.clip(np.add.reduceat(values, cuts[:-1]) / repeats, values[cuts[:-1]], values[cuts[1:] - 1])
+        values, times, weights, known = _weighted(values, self.recurring, repeats)
         found = float(np.sum(values * weights * times))
         if len(self.open):
             return AtLeast(found)
@@ -160,9 +167,19 @@ _OF_DURATIONS = ("open",)
 
 
 def _quantile(values: Floats, censored: Floats, repeats: Column | None, share: float) -> tuple[float, bool]:
-    """Return a quantile of a censored sample, and whether it lies at or before the last uncensored value."""
+    """Return a quantile of a censored sample, and whether it lies at or before the last uncensored value.
+
+    Reorders ``values``.
+    """
     if not len(censored) and repeats is None:
-        return float(np.quantile(values, share)), True
+        return float(np.quantile(values, share, overwrite_input=True)), True
+    if repeats is None and len(values) > BLOCK_ROWS:
+        # With each group as its largest value, find the group of the quantile. Only that one needs its single values.
+        cuts = _sort_into_groups(values, censored)
+        largest = values[cuts[1:] - 1]
+        group = min(int(np.searchsorted(largest, _quantile(largest, censored, np.diff(cuts), share)[0])), len(cuts) - 2)
+        cuts = np.union1d(cuts, np.arange(cuts[group], cuts[group + 1]))
+        values, repeats = values[cuts[1:] - 1], np.diff(cuts)
     found, times, weights, known = _weighted(values, censored, repeats)
     kept = weights > 0
     last = int(np.count_nonzero(kept[:known])) - 1
@@ -180,6 +197,16 @@ def _quantile(values: Floats, censored: Floats, repeats: Column | None, share: f
     if places[min(position, len(places) - 1)] == share or position == 0:
         return float(found[min(position, len(places) - 1)]), is_known
     return float(np.interp(share, places, found)), is_known
+
+
+def _sort_into_groups(values: Floats, censored: Floats) -> Column:
+    """Sort ``values`` in place, and return the edges of groups of them that have no censored value in between.
+
+    The values of a group have equal weights, so :func:`_weighted` needs one row for it, and little memory.
+    """
+    values.sort()
+    regular = np.append(np.arange(0, len(values), _GROUP), len(values))
+    return np.union1d(regular, np.searchsorted(values, censored, side="right"))
 
 
 def _weighted(values: Floats, censored: Floats, repeats: Column | None) -> tuple[Floats, Column, Floats, int]:

@@ -137,7 +137,7 @@ class FactTables:
         return {name: table.cells[first + place] for place, name in enumerate(table.names)}
 
     def columns(self, kind: str) -> Mapping[str, Column]:
-        """Return the columns of the facts of a kind so far, read on demand; empty if there was none. Times are seconds."""
+        """Return the columns of a fact kind so far, read on demand; empty if there was none. Times are seconds."""
         table = self._tables.get(kind)
         if table is None:
             return {}

@@ -140,8 +140,7 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
     from_s = float(np.min(queued_s))
     done = with_bins(tables, (from_s, until_s)).settled(_OPERATION, op=op, ok=True)
     if done:
-        meanwhile = (done["time_s"] >= from_s) & (done["time_s"] <= until_s)
-        done = {name: done[name][meanwhile] for name in ("time_s", "start_s", "weight") if name in done}
+        done = select(done, (peek(done, "time_s") >= from_s) & (peek(done, "time_s") <= until_s))
     if still is not None:
         # While chunks are still being repaired, the open operations count too.
         return latencies(done, tables, _OPERATION, op)

@@ -14,6 +14,7 @@ from itertools import pairwise
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.columns import blocks
 from feitian_sim.kernel.metric import Column, Durations
 
 Floats = npt.NDArray[np.float64]
@@ -47,8 +48,14 @@ def edges(duration_s: float, window_s: float) -> Floats:
 
 def spread_rate(start_s: Floats, end_s: Floats, amounts: Floats, window_edges: Floats) -> Floats:
     """Amount per second in each window, each amount spread evenly from its start to its end."""
-    if not len(start_s):
-        return np.zeros(len(window_edges) - 1)
+    at_edges = np.zeros(len(window_edges))
+    for block in blocks(len(start_s)):
+        at_edges += _moved_until(start_s[block], end_s[block], amounts[block], window_edges)
+    rates_shown: Floats = np.maximum(np.round(np.diff(at_edges) / np.diff(window_edges), 3), 0.0)
+    return rates_shown
+
+
+def _moved_until(start_s: Floats, end_s: Floats, amounts: Floats, at_s: Floats) -> Floats:
     end_s = np.maximum(end_s, start_s + _SHORTEST_S)
     rates = amounts / (end_s - start_s)
     times = np.concatenate([start_s, end_s])
@@ -56,9 +63,7 @@ def spread_rate(start_s: Floats, end_s: Floats, amounts: Floats, window_edges: F
     times = times[order]
     slopes = np.cumsum(np.concatenate([rates, -rates])[order])
     moved = np.concatenate([[0.0], np.cumsum(slopes[:-1] * np.diff(times))])
-    at_edges = np.interp(window_edges, times, moved)
-    rates_shown: Floats = np.maximum(np.round(np.diff(at_edges) / np.diff(window_edges), 3), 0.0)
-    return rates_shown
+    return np.interp(at_s, times, moved)
 
 
 def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:
@@ -91,9 +96,10 @@ def window_percentiles(
     """
     needed = max(2, round(100 / (100 - percent)))
     result = np.full(len(window_edges) - 1, np.nan)
-    order = np.argsort(times_s, kind="stable")
-    times_s, values = times_s[order], values[order]
-    weights = np.ones(len(order), dtype=np.int64) if weights is None else weights[order]
+    weights = np.broadcast_to(np.int64(1), len(values)) if weights is None else weights
+    if np.any(times_s[1:] < times_s[:-1]):
+        order = np.argsort(times_s, kind="stable")
+        times_s, values, weights = times_s[order], values[order], weights[order]
     bounds = np.searchsorted(times_s, window_edges, side="left")
     bounds[-1] = len(times_s)
     for window, (first, last) in enumerate(pairwise(bounds)):

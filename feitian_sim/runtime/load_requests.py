@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from feitian_sim.kernel import Unfinished
+from feitian_sim.kernel.columns import Columns, among, blocks, peek, row_count, select
 from feitian_sim.kernel.intervals import longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
 from feitian_sim.runtime.request_bins import weights
@@ -31,10 +32,10 @@ def has_requests(kind: str, columns: Collection[str]) -> bool:
 def loads_of(columns: Mapping[str, Column]) -> Column:
     """Return each request's workload name: its ``load``, or its ``owner`` prefix (``pages`` for ``pages-7``)."""
     if "load" in columns:
-        return columns["load"]
-    owners = columns["owner"].tolist()
+        return peek(columns, "load")
+    owners = peek(columns, "owner")
     loads = {owner: _load_of(owner) for owner in dict.fromkeys(owners)}
-    return np.array([loads[owner] for owner in owners])
+    return np.fromiter(map(loads.__getitem__, owners), object, len(owners))
 
 
 def _load_of(owner: str) -> str:
@@ -50,9 +51,8 @@ class LoadRequests:
     tables: Tables
     #: The facts of the requests that ended. These requests come first in the arrays.
     facts: Mapping[str, Column]
-    load: Column
-    #: The operation; empty for a dropped arrival.
-    op: Column
+    #: The columns ``load`` and ``op``.
+    labels: Mapping[str, Column]
     start_s: Floats
     #: The end of the run for a request that was in flight then.
     end_s: Floats
@@ -86,34 +86,42 @@ class LoadRequests:
         which ``is_setup(load, op)`` is true.
         """
 
-        def of_users(columns: Mapping[str, Column], op: str) -> dict[str, Column]:
+        def of_users(columns: Mapping[str, Column], op: str) -> Mapping[str, Column]:
             if not columns:
                 return {}
-            keep = columns["load"] != ""
+            keep = peek(columns, "load") != ""
             if is_setup is not None:
-                pairs = zip(columns["load"].tolist(), columns[op].tolist(), strict=True)
-                keep &= np.array([not is_setup(*pair) for pair in pairs], dtype=np.bool_)
-            return {name: column[keep] for name, column in columns.items()}
+                keep &= ~np.fromiter(map(is_setup, peek(columns, "load"), peek(columns, op)), np.bool_, len(keep))
+            return select(columns, keep)
 
         ended = of_users(tables.settled(kind), op_column)
         unfinished = of_users(tables.settled("run.unfinished", ends_as=kind), "what")
-        parts = []
-        if ended:
-            failed = ended["error"] != ""
-            failed[failed] = [is_failure(code) for code in ended["error"][failed].tolist()]
-            parts.append(_part(ended["load"], ended[op_column], ended["start_s"], ended["time_s"], failed, False))
-        if unfinished:
-            parts.append(
-                _part(unfinished["load"], unfinished["what"], unfinished["start_s"], tables.duration_s, False, True)
-            )
-        if not any(len(part[0]) for part in parts):
+        if not row_count(ended) + row_count(unfinished):
             return None
+        dropped: Mapping[str, Column] = {}
         if tables.count("workloads.dropped"):
-            loads = tuple(dict.fromkeys(load for part in parts for load in part[0].tolist()))
+            loads = tuple(load for part in (ended, unfinished) if part for load in dict.fromkeys(peek(part, "load")))
             dropped = tables.settled("workloads.dropped", load=loads)
-            parts.append(_part(dropped["load"], "", dropped["time_s"], dropped["time_s"], True, False))
-        load, op, start_s, end_s, failed, in_flight = (np.concatenate(columns) for columns in zip(*parts, strict=True))
-        return cls(tables, ended, load, op, start_s, end_s, failed, in_flight, min_overdue_s)
+
+        def joined(*sources: object) -> Column:
+            """Join the ended, unfinished and dropped requests. Each source is the name of a column, or values."""
+            return np.concatenate(
+                [
+                    peek(part, source)
+                    if isinstance(source, str)
+                    else np.broadcast_to(np.asarray(source), row_count(part))
+                    for part, source in zip((ended, unfinished, dropped), sources, strict=True)
+                    if part
+                ]
+            )
+
+        errors = dict.fromkeys(peek(ended, "error")) if ended else {}
+        failures = [code for code in errors if code != "" and is_failure(code)]
+        failed = joined(among(peek(ended, "error"), failures) if ended else False, False, True)
+        load, op = _coded(joined("load", "load", "load")), _coded(joined(op_column, "what", [""]))
+        labels = Columns(("load", "op"), lambda name: load() if name == "load" else op(), len(failed))
+        start_s, end_s = joined("start_s", "start_s", "time_s"), joined("time_s", tables.duration_s, "time_s")
+        return cls(tables, ended, labels, start_s, end_s, failed, joined(False, True, False), min_overdue_s)
 
     @classmethod
     def of_any_kind(cls, tables: Tables, load: str, kinds: Iterable[str]) -> LoadRequests | None:
@@ -126,14 +134,15 @@ class LoadRequests:
         bins: tuple[Column, Floats] | None = None
         for columns in map(tables.columns, kinds):
             if "ok" in columns or "error" in columns:
-                own = loads_of(columns) == load
-                failed = ~columns["ok"] if "ok" in columns else columns["error"] != ""
-                parts.append(_part(columns["start_s"][own], columns["time_s"][own], failed[own], False))
+                ended = select(columns, loads_of(columns) == load)
+                failed = ~peek(ended, "ok") if "ok" in ended else peek(ended, "error") != ""
+                parts.append(_part(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
                 if "spread_s" in columns:
                     assert len(parts) == 1, f"load {load} has histograms, which must be its only kind of request"
-                    bins = weights(columns)[own], columns["spread_s"][own]
+                    bins = weights(ended), ended["spread_s"]
         if dropped := rows(tables.columns("workloads.dropped"), load=load):
-            times_s = dropped["time_s"][np.char.endswith(dropped["reason"].astype(str), "in flight")]
+            reasons = [reason for reason in dict.fromkeys(peek(dropped, "reason")) if reason.endswith("in flight")]
+            times_s = rows(dropped, reason=tuple(reasons))["time_s"]
             parts.append(_part(times_s, times_s, True, False))
         if unfinished := rows(tables.columns("run.unfinished"), load=load):
             own = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
@@ -144,7 +153,7 @@ class LoadRequests:
             return None
         start_s, end_s, failed, in_flight = map(np.concatenate, zip(*parts, strict=True))
         _, loads, op = _part(start_s, load, "")
-        found = cls(tables, {}, loads, op, start_s, end_s, failed, in_flight, includes_failures=False)
+        found = cls(tables, {}, {"load": loads, "op": op}, start_s, end_s, failed, in_flight, includes_failures=False)
         if bins is None:
             return found
         others = (0, len(start_s) - len(bins[0]))
@@ -160,8 +169,28 @@ class LoadRequests:
 
     def of_load(self, load: str) -> LoadRequests:
         """Return the requests of one load, without their facts."""
-        own, names = self.load == load, ("load", "op", "start_s", "end_s", "failed", "in_flight")
-        return replace(self, facts={}, **{name: getattr(self, name)[own] for name in names})
+        own, names = self.load == load, ("start_s", "end_s", "failed", "in_flight")
+        columns = {name: _masked(getattr(self, name), own) for name in names}
+        return replace(self, facts={}, labels=select(self.labels, own), **columns)
+
+    @property
+    def load(self) -> Column:
+        """The name of each request's workload."""
+        return peek(self.labels, "load")
+
+    @property
+    def op(self) -> Column:
+        """The operation of each request; empty for a dropped arrival."""
+        return peek(self.labels, "op")
+
+    def lasted_s(self, chosen: Column) -> Floats:
+        """Return the time from start to end of the requests in the mask ``chosen``."""
+        lasted_s, filled = np.empty(np.count_nonzero(chosen)), 0
+        for block in blocks(len(chosen)):
+            part = (self.end_s[block] - self.start_s[block])[chosen[block]]
+            lasted_s[filled : filled + len(part)] = part
+            filled += len(part)
+        return lasted_s
 
     @property
     def open_end_s(self) -> Floats:
@@ -176,9 +205,9 @@ class LoadRequests:
 
     def where(self, column: str, condition: Callable[[Column], Column]) -> Column:
         """Return a mask of the ended requests whose fact satisfies ``condition`` on ``column``."""
-        chosen = np.zeros(len(self.load), dtype=np.bool_)
+        chosen = np.zeros(len(self.start_s), dtype=np.bool_)
         if self.facts:
-            chosen[: len(self.facts[column])] = condition(self.facts[column])
+            chosen[: row_count(self.facts)] = condition(peek(self.facts, column))
         return chosen
 
     def succeeded(self) -> Column:
@@ -204,12 +233,15 @@ class LoadRequests:
         The threshold is ten times the median latency of the same operation in the same load, and at least
         ``min_overdue_s``. If no such request was answered, it is ten times ``min_overdue_s``.
         """
-        lasted_s, answered, overdue = self.end_s - self.start_s, self.answered, np.zeros_like(self.in_flight)
-        late = self.in_flight & (lasted_s > self.min_overdue_s)
+        answered, overdue = self.answered, np.zeros_like(self.in_flight)
+        late = self.in_flight.copy()
+        late[self.in_flight] = self.lasted_s(self.in_flight) > self.min_overdue_s
         for load, op in dict.fromkeys(zip(self.load[late].tolist(), self.op[late].tolist(), strict=True)):
             same = (self.load == load) & (self.op == op)
-            usual_s = float(np.median(lasted_s[same & answered])) if (same & answered).any() else self.min_overdue_s
-            overdue |= same & late & (lasted_s > _OVERDUE_FACTOR * usual_s)
+            usual_s = self.min_overdue_s
+            if (same & answered).any():
+                usual_s = float(np.median(self.lasted_s(same & answered), overwrite_input=True))
+            overdue[same & late] = self.lasted_s(same & late) > _OVERDUE_FACTOR * usual_s
         return overdue
 
     def latency(self, chosen: Column) -> Durations | None:
@@ -221,14 +253,13 @@ class LoadRequests:
         chosen = chosen if self.includes_failures else chosen & ~self.failed
         if not chosen.any():
             return None
-        lasted_s = self.end_s - self.start_s
-        ended = lasted_s[chosen & self.answered]
-        failed = np.maximum(lasted_s[chosen & self.failed], np.max(ended, initial=0.0))
+        ended = self.lasted_s(chosen & self.answered)
+        failed = np.maximum(self.lasted_s(chosen & self.failed), np.max(ended, initial=0.0))
         in_flight = chosen & self.in_flight
         complete = self.tables.column("run.load_complete", "load").astype(str)
         # As in Tables.durations: where none has ended, the requests of a running load may never end either.
         is_recurring = ~np.isin(self.load[in_flight].astype(str), complete) & (len(ended) > 0)
-        waiting = lasted_s[in_flight]
+        waiting = self.lasted_s(in_flight)
         found = Durations(ended, np.concatenate([failed, waiting[~is_recurring]]), waiting[is_recurring])
         return found.repeated(self.weights(chosen & self.answered))
 
@@ -244,27 +275,44 @@ class LoadRequests:
         for load in self._loads():
             chosen = load & (bad | self.answered)
             if chosen.any():
-                starts_s, group = np.unique(np.maximum(self.start_s[chosen], self.tables.warmup_s), return_inverse=True)
-                spans_s = np.diff(starts_s, append=np.max(self.end_s[chosen]))
-                down_s += float(np.sum(spans_s * np.bincount(group, bad[chosen]) / np.bincount(group)))
-                total_s += float(np.sum(spans_s))
+                starts_s = self.start_s[chosen]
+                np.maximum(starts_s, self.tables.warmup_s, out=starts_s).sort()
+                last_s = float(np.max(self.end_s, where=chosen, initial=-np.inf))
+                # The requests that start at the same time share the span until the next start.
+                bad_s, times = np.unique(np.maximum(self.start_s[load & bad], self.tables.warmup_s), return_counts=True)
+                first, after = np.searchsorted(starts_s, bad_s), np.searchsorted(starts_s, bad_s, side="right")
+                next_s = np.where(after < len(starts_s), starts_s[np.minimum(after, len(starts_s) - 1)], last_s)
+                lost_s = float(np.sum((next_s - bad_s) * times / (after - first)))
+                down_s += lost_s
+                total_s += last_s - float(starts_s[0]) if (load & self.answered).any() else lost_s
         if not total_s:
             return 0.0 if bad.any() else None
         return max(0.0, 1 - down_s / total_s)
 
     def longest_pause_s(self) -> float:
         """Return the longest time that a workload had requests outstanding without receiving any answer."""
-        answered, end_s = self.answered, self.open_end_s
-        pauses_s = (
-            longest_pause(
-                np.sort(end_s[load & answered]), self.start_s[load], end_s[load], self.failed[load], self.tables
-            )
-            for load in self._loads()
-        )
-        return max((pause_s for pause_s in pauses_s if pause_s is not None), default=0.0)
+        return max((pause_s for pause_s in map(self._pause_s, self._loads()) if pause_s is not None), default=0.0)
+
+    def _pause_s(self, load: Column) -> float | None:
+        served_s, end_s = self.end_s[load & self.answered], self.end_s[load]
+        served_s.sort()
+        end_s[self.in_flight[load]] = np.inf
+        return longest_pause(served_s, _masked(self.start_s, load), end_s, self.failed[load], self.tables)
 
     def _loads(self) -> Iterator[Column]:
-        return (self.load == load for load in dict.fromkeys(self.load.tolist()))
+        return (self.load == load for load in dict.fromkeys(self.load))
+
+
+def _coded(column: Column) -> Callable[[], Column]:
+    """Return a function that rebuilds a column of few different strings from codes of one or two bytes each."""
+    numbers = {text: number for number, text in enumerate(dict.fromkeys(column))}
+    codes = np.fromiter(map(numbers.__getitem__, column), np.min_scalar_type(len(numbers)), len(column))
+    texts = np.array(list(numbers), dtype=object)
+    return lambda: texts[codes]
+
+
+def _masked(column: Column, chosen: Column) -> Column:
+    return column if chosen.all() else column[chosen]
 
 
 def _part(first: Column, *others: object) -> list[Column]:

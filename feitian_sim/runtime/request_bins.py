@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 import numpy as np
 
+from feitian_sim.kernel.columns import row_count
 from feitian_sim.kernel.metric import Column, Floats, Tables
 
 BIN_SUFFIX = "_bin"
@@ -44,7 +45,7 @@ def weights(columns: Mapping[str, Column]) -> Column:
     """Return the number of requests that each row stands for, as a read-only array of integers."""
     if "weight" in columns:
         return columns["weight"]
-    return np.broadcast_to(np.int64(1), len(columns["time_s"]) if columns else 0)
+    return np.broadcast_to(np.int64(1), row_count(columns))
 
 
 def request_count(columns: Mapping[str, Column]) -> int:

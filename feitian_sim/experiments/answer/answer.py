@@ -76,9 +76,9 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
     """Compute the key findings from the first run's folder and facts, and the metric values of all runs."""
     scenario = loaded.scenario
     lookup = FactLookup(run_folder)
-    ended, binned = lookup.requests(), lookup.binned()
+    ended, binned = [(entry.load, entry.kind) for entry in lookup.requests()], lookup.binned()
     requests = {
-        name: requests_of(tables, name, [entry.kind for entry in ended if entry.load == name] or binned, scenario.used)
+        name: requests_of(tables, name, [kind for load, kind in ended if load == name] or binned, scenario.used)
         for name in load_names(scenario.load)
     }
     links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.used)

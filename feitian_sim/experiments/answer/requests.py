@@ -57,10 +57,11 @@ def window_stats(
         return None
     ended_within = (end_s >= from_s) & (end_s <= until_s)
     chosen = ended_within if ended_only else (end_s >= from_s) & (start_s <= until_s)
+    del end_s  # Arrays of millions of requests are released as soon as possible.
     found = requests.latency(chosen)
     values = {"p50_s": found.quantile(0.5), "p99_s": found.quantile(0.99), "max_s": found.longest()} if found else {}
-    lasted_s = requests.end_s - start_s
-    sample = Durations(lasted_s[chosen & answered], recurring=lasted_s[chosen & requests.in_flight])
+    del found
+    sample = Durations(requests.lasted_s(chosen & answered), recurring=requests.lasted_s(chosen & requests.in_flight))
     sample = sample.repeated(requests.weights(chosen & answered))
     arrived = requests.count((start_s >= from_s) & (start_s <= until_s))
     p50_s, p99_s, max_s = map(float, values.values()) if values else (None, None, None)

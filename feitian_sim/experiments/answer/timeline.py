@@ -204,21 +204,22 @@ def _users(incident: Incident, loads: Mapping[str, LoadRequests]) -> Iterator[Sp
 
 def _load(incident: Incident, load: str, requests: LoadRequests) -> Iterator[Span]:
     """Yield the time spans in which a load's requests failed, or were much slower than before the incident."""
-    start_s, end_s, since = requests.start_s, requests.open_end_s, requests.open_end_s >= incident.start_s
+    start_s, since = requests.start_s, requests.open_end_s >= incident.start_s
 
     def spans(what: str, chosen: Column, cause: str) -> Iterator[Span]:
-        first_s, last_s = (start_s - requests.spread_s)[chosen], (end_s + requests.spread_s)[chosen]
+        spread_s = np.broadcast_to(requests.spread_s, len(chosen))[chosen]
+        first_s, last_s = start_s[chosen] - spread_s, requests.open_end_s[chosen] + spread_s
         weights = requests.weights(chosen)
         return waves(f"{load}: {what}", first_s, last_s, lambda n: f"{counted(n, 'request')} {cause}", weights=weights)
 
     yield from spans("errors", since & requests.failed, "failed")
     settled_s = incident.run.warmup_s if incident.run.warmup_s < incident.start_s else 0.0
-    latency_s = requests.end_s - start_s
     before = ~since & ~requests.failed & (start_s >= settled_s)
     if before.any():
-        usual = Durations(latency_s[before]).repeated(requests.weights(before))
+        usual = Durations(requests.lasted_s(before)).repeated(requests.weights(before))
         limit_s = max(_SLOW * usual.quantile(0.99), usual.longest())
-        yield from spans("slow", since & ~requests.failed & (latency_s > limit_s), f"took over {format_seconds(limit_s)}")
+        slow = since & ~requests.failed & (requests.end_s - start_s > limit_s)
+        yield from spans("slow", slow, f"took over {format_seconds(limit_s)}")
 
 
 def _alarms(incident: Incident) -> Iterator[Span]:

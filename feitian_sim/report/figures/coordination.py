@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import partial
 
 import numpy as np
@@ -69,18 +70,17 @@ def _open_s(data: RunData, name: str) -> float:
     return longest_open_s(data.runs, _OPERATION, *_REQUESTED[name])
 
 
-def of_loads(run: Tables) -> dict[str, Column]:
+def of_loads(run: Tables) -> Mapping[str, Column]:
     """Return the ended operations of workload clients, excluding the platform's internal clients."""
     columns = run.columns(_OPERATION)
     loads = [f"{load}-" for load in run.column("nuwa.account", "load").astype(str)]
     if not columns or not loads:
         return {}
-    owners = columns["owner"].astype(str)
-    chosen = np.logical_or.reduce([np.char.startswith(owners, load) for load in loads])
-    return select(columns, chosen)
+    owners = peek(columns, "owner")
+    return select(columns, among(owners, [owner for owner in dict.fromkeys(owners) if owner.startswith(tuple(loads))]))
 
 
-def _requested(run: Tables, name: str) -> dict[str, Column]:
+def _requested(run: Tables, name: str) -> Mapping[str, Column]:
     """Return the ended reads or writes of workload clients. ``name`` is "reads" or "writes"."""
     columns = of_loads(run)
     if not columns:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 import numpy as np
 from matplotlib.ticker import LogLocator, NullFormatter
 
+from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import latency, round_window_s
@@ -105,10 +106,13 @@ def percentile_curves(runs: tuple[Tables, ...], latencies_of: Latencies, windows
     """The curve of each percentile; percentiles for which no window has enough operations are left out."""
     middles = (windows[:-1] + windows[1:]) / 2
     curves = {}
-    ended = [latencies_of(with_bins(run, windows)) for run in runs]
+    # One run's requests at a time.
+    per_run = [
+        {percent: window_percentiles(times_s, took_s, windows, percent, counts) for percent in _PERCENTILES}
+        for times_s, took_s, counts in (latencies_of(with_bins(run, windows)) for run in runs)
+    ]
     for percent in _PERCENTILES:
-        per_run = [window_percentiles(times_s, took_s, windows, percent, counts) for times_s, took_s, counts in ended]
-        series = over_runs(middles, per_run)
+        series = over_runs(middles, [run[percent] for run in per_run])
         if np.isfinite(series.y).any():
             curves[percent] = series
     return curves
@@ -118,12 +122,12 @@ def slowest_curve(
     runs: tuple[Tables, ...], latencies_of: Callable[[Tables], tuple[Floats, ...]], windows: Floats
 ) -> Series:
     """The maximum latency of the operations that ended in each window; NaN where none ended."""
-    ended = [latencies_of(with_bins(run, windows)) for run in runs]
+    ended = (latencies_of(with_bins(run, windows)) for run in runs)
     return over_runs((windows[:-1] + windows[1:]) / 2, [window_largest(run[0], run[1], windows) for run in ended])
 
 
 def latencies(
-    fact: str, start: str = "start_s", mask: Callable[[dict[str, Column]], Column] | None = None, **values: object
+    fact: str, start: str = "start_s", mask: Callable[[Mapping[str, Column]], Column] | None = None, **values: object
 ) -> Latencies:
     """Return a function that extracts the end times, durations and weights of the operations that ``fact`` reports.
 
@@ -134,8 +138,8 @@ def latencies(
         ended = rows(run.columns(fact), **values)
         if not ended:
             return np.zeros(0), np.zeros(0), weights(ended)
-        chosen = slice(None) if mask is None else mask(ended)
-        return ended["time_s"][chosen], (ended["time_s"] - ended[start])[chosen], weights(ended)[chosen]
+        ended = ended if mask is None else select(ended, mask(ended))
+        return ended["time_s"], ended["time_s"] - peek(ended, start), weights(ended)
 
     return extract
 

@@ -30,7 +30,7 @@ def operation_names(data: RunData) -> tuple[str, ...]:
     moved: dict[str, float] = {}
     for run in data.runs:
         columns = with_bins(run).columns("pangu.operation")
-        for name in np.unique(columns["op"].astype(str)).tolist() if columns else ():
+        for name in dict.fromkeys(columns["op"]) if columns else ():
             moved[name] = moved.get(name, 0.0) + float(columns["size_bytes"][columns["op"] == name].sum())
     return tuple(sorted(moved, key=lambda name: (-moved[name], name)))
 
@@ -52,7 +52,7 @@ def window_edges(data: RunData) -> Floats:
 
 def throughput(runs: tuple[Tables, ...], name: str, windows: Floats) -> Series:
     """Bytes per second of successful operations in each window."""
-    ended = [rows(with_bins(run).columns("pangu.operation"), op=name, ok=True) for run in runs]
+    ended = (rows(with_bins(run).columns("pangu.operation"), op=name, ok=True) for run in runs)
     idle = np.zeros(len(windows) - 1)
     return step_series(
         windows, [spread_rate(*extent_s(run), run["size_bytes"], windows) if run else idle for run in ended]

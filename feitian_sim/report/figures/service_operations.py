@@ -5,6 +5,8 @@ The parameter ``fact`` names the kind of fact that reports an operation. It must
 
 from __future__ import annotations
 
+from collections import Counter
+
 import numpy as np
 
 from feitian_sim.kernel.columns import among
@@ -24,9 +26,10 @@ _MAXIMUM, _MINIMUM = 4, 0.01
 
 def kinds_by_frequency(data: RunData, fact: str) -> list[str]:
     """The kinds of operations, the most frequent first; without those that are less than 1 % of all."""
-    names = np.concatenate([run.column(fact, "op").astype(str) for run in data.runs])
-    found, times = np.unique(names, return_counts=True)
-    return [str(found[place]) for place in np.argsort(-times, kind="stable") if times[place] >= _MINIMUM * len(names)]
+    times = Counter(str(name) for run in data.runs for name in run.column(fact, "op"))
+    return [
+        name for name in sorted(times, key=lambda name: (-times[name], name)) if times[name] >= _MINIMUM * times.total()
+    ]
 
 
 def rates_panel(builder: FigureBuilder, data: RunData, fact: str, maximum: int = _MAXIMUM) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import SECOND, FactTables
+from feitian_sim.kernel.columns import peek
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.runtime.load_requests import NOT_REQUESTS, has_requests, loads_of
 from feitian_sim.runtime.request_bins import binned_kinds, weights, with_bins
@@ -64,7 +65,7 @@ def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> Count
 
 
 def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool:
-    return kind in _SETUP_OPS and all(op in _SETUP_OPS[kind] for op in columns["op"][chosen])
+    return kind in _SETUP_OPS and all(op in _SETUP_OPS[kind] for op in peek(columns, "op")[chosen])
 
 
 def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:

@@ -10,7 +10,7 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.kernel.columns import among
-from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, ratio
+from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, ratio, rows
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.services.oss.errors import (
     ACCESS_DENIED,
@@ -46,8 +46,7 @@ def _regular(requests: LoadRequests) -> int:
 
 
 def _moved_per_s(op: str, requests: LoadRequests) -> float:
-    facts = requests.facts
-    moved = facts["size_bytes"][(facts["op"] == op) & (facts["error"] == "")] if facts else ()
+    moved = rows(requests.facts, op=op, error="").get("size_bytes", ())
     return requests.tables.per_s(float(np.sum(moved)))
 
 
