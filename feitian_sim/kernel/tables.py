@@ -14,6 +14,7 @@ import math
 import shutil
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext
+from functools import reduce
 from pathlib import Path
 from typing import Any
 
@@ -114,7 +115,8 @@ class FactTables:
 
     def _add_part(self, kind: str, columns: dict[str, Column]) -> None:
         parts = self._tables[kind].parts
-        if self._folder is None:
+        # After compact(), a file has taken the place of the folder.
+        if self._folder is None or parts[:1] == [self._folder / f"{kind}.parquet"]:
             parts.append({name: _shared(column) for name, column in columns.items()})
             return
         path = self._folder / f"{kind}.parquet" / f"{len(parts):08}.parquet"
@@ -189,9 +191,14 @@ def _merge(parts: Sequence[Mapping[str, Column] | Path], path: Path) -> None:
     import pyarrow as pa  # heavy: imported where it is used
     import pyarrow.parquet as pq
 
-    tables = (_opened(part).read(use_threads=False) if isinstance(part, Path) else _table(part) for part in parts)
+    sources = [part if isinstance(part, Path) else _table(part) for part in parts]
+    # They differ only where a field of a user's fact is None in a whole part.
+    schemas = (pq.read_schema(part) if isinstance(part, Path) else part.schema for part in sources)
+    schema = reduce(lambda first, second: pa.unify_schemas([first, second]), schemas)
+    read = (_opened(part).read(use_threads=False) if isinstance(part, Path) else part for part in sources)
+    tables = (table if table.schema == schema else table.cast(schema) for table in read)
     group = next(tables)
-    with pq.ParquetWriter(path, group.schema, compression="zstd") as writer:
+    with pq.ParquetWriter(path, schema, compression="zstd") as writer:
         for table in tables:
             group = pa.concat_tables([group, table])
             while len(group) > BLOCK_ROWS:

@@ -63,7 +63,8 @@ def _moved_until(start_s: Floats, end_s: Floats, amounts: Floats, at_s: Floats) 
     times = times[order]
     slopes = np.cumsum(np.concatenate([rates, -rates])[order])
     moved = np.concatenate([[0.0], np.cumsum(slopes[:-1] * np.diff(times))])
-    return np.interp(at_s, times, moved)
+    found: Floats = np.interp(at_s, times, moved)
+    return found
 
 
 def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
+from typing import Any
 
 import numpy as np
 
@@ -161,7 +162,7 @@ class LoadRequests:
 
     def weights(self, chosen: Column) -> Column:
         """Return the number of requests that each row in the mask ``chosen`` stands for."""
-        return np.broadcast_to(np.int64(1), np.count_nonzero(chosen)) if self.weight is None else self.weight[chosen]
+        return np.broadcast_to(np.int64(1), int(np.sum(chosen))) if self.weight is None else self.weight[chosen]
 
     def count(self, chosen: Column) -> int:
         """Return the number of requests that the rows in the mask ``chosen`` stand for."""
@@ -170,7 +171,7 @@ class LoadRequests:
     def of_load(self, load: str) -> LoadRequests:
         """Return the requests of one load, without their facts."""
         own, names = self.load == load, ("start_s", "end_s", "failed", "in_flight")
-        columns = {name: _masked(getattr(self, name), own) for name in names}
+        columns: dict[str, Any] = {name: _masked(getattr(self, name), own) for name in names}
         return replace(self, facts={}, labels=select(self.labels, own), **columns)
 
     @property

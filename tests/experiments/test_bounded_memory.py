@@ -100,7 +100,7 @@ def test_columns_stay_as_they_were_when_more_facts_are_flushed(tmp_path: Path, m
     bus = FactBus(lambda: 0)
     facts, seen = FactTables(bus), []
     for size in range(11):
-        bus.emit(Operation("client", "web", "read", f"/{size}", size, 0, True, "", 0))
+        bus.emit(Operation("client", "web", "read", f"/{size}", size, 0, True, "late" if size > 5 else None, 0))  # type: ignore[arg-type]
         seen.append(facts.columns("pangu.operation"))
         if size == 4:
             facts.store_in(tmp_path)

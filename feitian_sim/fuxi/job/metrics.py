@@ -28,7 +28,7 @@ def _submissions(tables: Tables) -> dict[str, float]:
     return dict(zip(jobs["app"].tolist(), jobs["time_s"].tolist(), strict=True)) if jobs else {}
 
 
-def _ended(tables: Tables, *, ok: bool, settled: bool = False) -> dict[str, Column]:
+def _ended(tables: Tables, *, ok: bool, settled: bool = False) -> Mapping[str, Column]:
     columns = tables.settled(_ENDED) if settled else tables.columns(_ENDED)
     return rows(columns, ok=ok, app=tuple(_submissions(tables)))
 

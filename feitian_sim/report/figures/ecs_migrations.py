@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 import numpy as np
 from matplotlib.ticker import LogLocator, NullFormatter
 
@@ -38,7 +40,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     return builder.finish("migrations", "Live migrations", _CAPTION + format_runs(data))
 
 
-def _rounds(builder: FigureBuilder, run: Tables, moved: dict[str, Column]) -> None:
+def _rounds(builder: FigureBuilder, run: Tables, moved: Mapping[str, Column]) -> None:
     """Memory left to copy at the start of each pre-copy round, by the time since the migration started."""
     took_s = moved["time_s"] - moved["start_s"]
     # From the shortest to the longest, evenly by rank.
@@ -60,7 +62,7 @@ def _rounds(builder: FigureBuilder, run: Tables, moved: dict[str, Column]) -> No
     panel.axes.set_xlabel(f"time since the migration started ({scale.unit})")
 
 
-def _left(run: Tables, moved: dict[str, Column]) -> Series:
+def _left(run: Tables, moved: Mapping[str, Column]) -> Series:
     """Return the memory left to copy over time for one migration, including the final pause of the VM."""
     found = rows(run.columns(_ROUND), instance=moved["instance"])
     since_s = found["start_s"]

@@ -153,7 +153,7 @@ def _away(run: Tables) -> Series:
 # Users
 
 
-def _ended(run: Tables, name: str, *, good: bool) -> dict[str, Column]:
+def _ended(run: Tables, name: str, *, good: bool) -> Mapping[str, Column]:
     """Return the user operations that succeeded, or those that failed if ``good`` is false."""
     columns = _USERS[name](run)
     if not columns:

@@ -41,7 +41,7 @@ def _alone(tables: Tables) -> Measured:
     return float(np.mean(found["is_alone"])) if found and len(found["is_alone"]) else None
 
 
-def _by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, dict[str, Column]]]:
+def _by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, Mapping[str, Column]]]:
     for name in dict.fromkeys(columns["database"].tolist()) if columns else ():
         yield name, rows(columns, database=name)
 
