@@ -16,7 +16,7 @@ from feitian_sim.kernel import Unfinished
 from feitian_sim.kernel.columns import Columns, among, blocks, peek, row_count, select
 from feitian_sim.kernel.intervals import longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
-from feitian_sim.runtime.request_bins import weights
+from feitian_sim.runtime.request_bins import dropped_arrivals
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.
@@ -132,19 +132,21 @@ class LoadRequests:
         ``with_bins`` to include histograms.
         """
         parts = []
-        bins: tuple[Column, Floats] | None = None
+        # The parts that are rows of histograms, by their index.
+        bins: dict[int, Mapping[str, Column]] = {}
         for columns in map(tables.columns, kinds):
             if "ok" in columns or "error" in columns:
                 ended = select(columns, loads_of(columns) == load)
                 failed = ~peek(ended, "ok") if "ok" in ended else peek(ended, "error") != ""
                 parts.append(_part(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
-                if "spread_s" in columns:
-                    assert len(parts) == 1, f"load {load} has histograms, which must be its only kind of request"
-                    bins = weights(ended), ended["spread_s"]
-        if dropped := rows(tables.columns("workloads.dropped"), load=load):
+                if "spread_s" in ended:
+                    bins[len(parts) - 1] = ended
+        if dropped := rows(dropped_arrivals(tables), load=load):
             reasons = [reason for reason in dict.fromkeys(peek(dropped, "reason")) if reason.endswith("in flight")]
-            times_s = rows(dropped, reason=tuple(reasons))["time_s"]
-            parts.append(_part(times_s, times_s, True, False))
+            dropped = rows(dropped, reason=tuple(reasons))
+            parts.append(_part(dropped["time_s"], dropped["time_s"], True, False))
+            if "spread_s" in dropped:
+                bins[len(parts) - 1] = dropped
         if unfinished := rows(tables.columns("run.unfinished"), load=load):
             own = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
             parts.append(
@@ -155,10 +157,15 @@ class LoadRequests:
         start_s, end_s, failed, in_flight = map(np.concatenate, zip(*parts, strict=True))
         _, loads, op = _part(start_s, load, "")
         found = cls(tables, {}, {"load": loads, "op": op}, start_s, end_s, failed, in_flight, includes_failures=False)
-        if bins is None:
+        if not bins:
             return found
-        others = (0, len(start_s) - len(bins[0]))
-        return replace(found, weight=np.pad(bins[0], others, constant_values=1), spread_s=np.pad(bins[1], others))
+        weight, spread_s = (
+            np.concatenate(
+                [bins[at][name] if at in bins else np.full(len(part[0]), one) for at, part in enumerate(parts)]
+            )
+            for name, one in (("weight", 1), ("spread_s", 0.0))
+        )
+        return replace(found, weight=weight, spread_s=spread_s)
 
     def weights(self, chosen: Column) -> Column:
         """Return the number of requests that each row in the mask ``chosen`` stands for."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import numpy as np
 import pytest
 
@@ -12,10 +14,12 @@ from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import STATISTICS, Durations, Tables, measure, upper_bound
 from feitian_sim.kernel.tables import write_columns
+from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report.figures.latency import latencies, percentile_curves
 from feitian_sim.report.figures.operations import failures, throughput
 from feitian_sim.runtime.request_bins import weights, with_bins
+from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.warmup import detect_warmup_s
 
 _NAMES = ("from_s", "time_s", "latency_s", "count", "ok", "degraded")
@@ -34,6 +38,7 @@ def _bins(found):
     columns = {name: np.array(values) for name, values in zip(_NAMES, zip(*found, strict=True), strict=True)}
     texts = {"load": "web", "op": "read"}
     columns |= {name: np.full(len(found), text, dtype=object) for name, text in texts.items()}
+    columns["simulated"] = columns["count"] // 4
     return columns | {"error": np.where(columns["ok"], "", "timeout").astype(object), "size_bytes": 10 * columns["count"]}
 
 
@@ -110,6 +115,23 @@ def test_the_summary_and_the_timeline_weigh_bins():
     assert [(link.start_s, link.end_s, link.cause) for link in timeline(tables, {"web": requests})[1:]] == [
         (40, 80, "400 requests failed"),
         (40, 80, "9,600 requests took over 40 ms"),
+    ]
+
+
+def test_batches_of_dropped_arrivals_are_errors_of_the_interval_that_they_end():
+    reasons = ["10000 were in flight", "10000 were in flight", "there was no file yet"]
+    dropped = {"time_s": [40.0, 80.0, 80.0], "load": ["web"] * 3, "reason": reasons, "count": [7, 5_000, 3]}
+    requests = requests_of(_tables(workloads__dropped_batch=dropped), "web", ["pangu.operation"], ())
+    assert window_stats(requests, 0.0, 40.0, ended_only=True).errors == 7
+    assert window_stats(requests, 40.0, 100.0).errors == 5_400
+
+
+def test_a_load_whose_bins_all_failed_gets_a_warning_with_their_count():
+    facts = SimpleNamespace(kinds=lambda: ["pangu.operation_bin"], column_names=lambda _: list(_bins(_BINS)))
+    load = ReadLoad(kind="read", name="web", clients=1)
+    assert list(load_warnings([load], (), facts, _tables())) == []
+    assert list(load_warnings([load], (), facts, _tables(_BINS[4:5]))) == [
+        "load web completed nothing: 400 requests failed; the commonest error (400 times): timeout"
     ]
 
 

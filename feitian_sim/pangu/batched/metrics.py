@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest, ratio, total
+from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest, total
 from feitian_sim.pangu.metrics import repair_total
 
 _PLACED, _AUDIT, _LOST = "pangu.placed", "pangu.audit", "pangu.data_lost"
@@ -44,10 +44,12 @@ def simulated_ratio(tables: Tables) -> float | None:
     """Return the share of the time with requests that was simulated request by request; None without requests."""
     if not tables.count(_WINDOW):
         return None
+    if tables.total(_BIN, "count") == tables.total(_BIN, "simulated"):
+        # Nothing was scaled. A span in which no request arrived has no window, but was not skipped either.
+        return 1.0
     from_s, until_s = (np.append(tables.column(_WINDOW, end), tables.column(_BIN, end)) for end in ("from_s", "time_s"))
     simulated_s = float(np.sum(tables.column(_WINDOW, "time_s") - tables.column(_WINDOW, "from_s")))
-    # Rounded, so that windows without gaps give exactly 1.
-    return ratio(round(simulated_s, 6), round(float(until_s.max() - from_s.min()), 6))
+    return min(1.0, simulated_s / float(until_s.max() - from_s.min()))
 
 
 def _audited(column: str, label: str, text: str, *, of_repair: bool = False) -> Metric:

@@ -13,7 +13,7 @@ from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.columns import peek
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.runtime.load_requests import NOT_REQUESTS, has_requests, loads_of
-from feitian_sim.runtime.request_bins import binned_kinds, weights, with_bins
+from feitian_sim.runtime.request_bins import binned_kinds, dropped_arrivals, request_count, weights, with_bins
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -57,11 +57,16 @@ def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> Count
         succeeded = chosen & ~failed
         if succeeded.any() and not (isinstance(load, PacedLoad) and _are_setup(kind, columns, succeeded)):
             return None
-        counts = weights(columns)[chosen & failed].tolist()
-        texts = columns["error"][chosen & failed].tolist() if "error" in columns else [""] * len(counts)
-        for text, count in zip(texts, counts, strict=True):
-            errors[text] += count
+        counts = weights(columns)[chosen & failed]
+        errors += _tally(columns["error"][chosen & failed] if "error" in columns else np.full(len(counts), ""), counts)
     return errors
+
+
+def _tally(texts: Column, counts: Column) -> Counter[str]:
+    found: Counter[str] = Counter()
+    for text, count in zip(texts.tolist(), counts.tolist(), strict=True):
+        found[text] += count
+    return found
 
 
 def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool:
@@ -88,9 +93,8 @@ def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
         return f"{_requests(errors.total())} failed{still_open}{_commonest(errors)}"
     if open_count:
         return f"its requests never ended ({open_count:,} in flight at the end of the run)"
-    if tables.count("workloads.dropped", load=name):
-        reasons = rows(tables.columns("workloads.dropped"), load=name)["reason"]
-        return f"its arrivals were dropped{_commonest(Counter(reasons.tolist()))}"
+    if request_count(dropped := rows(dropped_arrivals(tables), load=name)):
+        return f"its arrivals were dropped{_commonest(_tally(dropped['reason'], weights(dropped)))}"
     # An open load may have had no arrival yet, and other kinds may record no requests.
     is_closed = isinstance(load, PacedLoad) and load.arrival is None
     return "its clients issued no request before the run ended" if is_closed else ""
