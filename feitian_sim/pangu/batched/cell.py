@@ -23,6 +23,7 @@ from feitian_sim.pangu.batched.layout import Layout
 from feitian_sim.pangu.batched.moves import Balancing, Drains, Respreading
 from feitian_sim.pangu.batched.scheduler import Scheduler
 from feitian_sim.pangu.batched.targets import Targets
+from feitian_sim.pangu.batched.writes import Ingest
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import AtRisk, CorruptionFound, ReplicasLost, ServerDead, ServerReturned, Unserved
 from feitian_sim.pangu.master.membership import Action
@@ -71,6 +72,9 @@ class BatchedCell:
         self._balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)
         #: None without a spread rule.
         self.respreading = rule and Respreading(sim, config.drain, table, view, rule, targets, self.scheduler)
+        stream = sim.stream("pangu.placement")
+        #: Adds written files to the table.
+        self.ingest = Ingest(table, view, layout.policy, self.scheduler, config.chunk_size, stream, self._note_written)
         self._latent = LatentDamage(sim, config.scrub, table, self._scrubbed)
         self._beats = BeatTimes(sim, config.heartbeat.every, config.heartbeat.scan)
         #: Servers that are silent and not dead yet: since when, and the timer of their death.
@@ -92,7 +96,7 @@ class BatchedCell:
         self._at_risk = False
         # Pieces that the master found missing, less those that came back with a dead server.
         self._reported_missing = 0
-        # Disks that the hardware reports as empty, and the number of finished copies at their last check.
+        # Disks that the hardware reports as empty, and the number of finished copies and groups at their last check.
         self._empty = np.ones(len(self.disks), dtype=np.bool_)
         self._copied = -1
         self.daemons = self._hosted()
@@ -129,7 +133,7 @@ class BatchedCell:
 
     def _update_filled(self) -> None:
         """Update the used space of disks that are no longer empty, so that data faults can target them."""
-        copied = sum(self.scheduler.copies.lanes[:, a.PIECES].tolist())
+        copied = len(self.table) + sum(self.scheduler.copies.lanes[:, a.PIECES].tolist())
         if copied != self._copied:
             self._copied, empty = copied, np.flatnonzero(self._empty)
             self.set_disk_use(empty[self.table.arrays.used_bytes[empty] > 0])
@@ -155,6 +159,12 @@ class BatchedCell:
         elif machine.index < self.view.count:
             self._changed[machine.index] = None
         self._settle_soon()
+
+    def _note_written(self, groups: Numbers) -> None:
+        self._update_filled()
+        self._balancing.wake()
+        if self.respreading:
+            self.respreading.note(groups)
 
     def _note_destroyed(self, disk: int, group: int | None) -> None:
         self._later(self._lose_disk, disk) if group is None else self._later(self._damage, disk, group)

@@ -38,11 +38,15 @@ class MovedInBatch(Fact):
 
 @fact("pangu.health", canonical=False)
 class Health(Fact):
-    """Periodic sample: the numbers of chunks or stripes that are fully readable, degraded, and lost."""
+    """Periodic sample: the numbers of chunks or stripes that are fully readable, degraded, and lost.
+
+    ``written``: how many of them writes have added to the dataset.
+    """
 
     healthy: int
     degraded: int
     lost: int
+    written: int
 
 
 @fact("pangu.audit", canonical=False)

@@ -14,6 +14,7 @@ from typing import Any
 
 import numpy as np
 
+from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers, Table
@@ -21,6 +22,8 @@ from feitian_sim.pangu.redundancy import LocalReconstruction, Redundancy
 
 #: The list of groups that have lost a piece is compacted when it has this many surplus entries.
 _SPARE_HITS = 1 << 16
+#: Groups are numbered with 32 bits.
+MAX_GROUPS = (1 << 31) - 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,8 +63,7 @@ class GroupTable:
     def empty(cls, scheme: Redundancy, first_disk: Numbers, lengths: Column, shares_servers: bool = False) -> GroupTable:
         """Create a table with nothing placed yet. ``lengths``: chunk lengths, shape [chunks or stripes, k]."""
         groups, disks = len(lengths), int(first_disk[-1])
-        # A sixteenth more than needed, for the entries of pieces that have left.
-        pages = groups * scheme.width // a.PAGE * 17 // 16 + disks + 2
+        pages = _pages(groups * scheme.width, disks)
         is_local = isinstance(scheme, LocalReconstruction)
         local = scheme.local_groups if isinstance(scheme, LocalReconstruction) else ()
         first_global = scheme.data_count + (len(local) if is_local else 0)
@@ -99,12 +101,56 @@ class GroupTable:
     def copy(self) -> GroupTable:
         """An independent copy."""
         # As bytes: numpy copies records field by field.
-        records = self._records.view(np.uint8).copy().view(self._records.dtype)
+        records = self._records[: len(self)].view(np.uint8).copy().view(self._records.dtype)
         columns = _columns(records)
         others = {name: copy(array) for name, array in self.arrays._asdict().items() if name not in columns}
         duplicate = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records, self.shares_servers)
         duplicate._hit, duplicate._hit_count = list(self._hit), self._hit_count
         return duplicate
+
+    def append(self, lengths: Column) -> None:
+        """Add chunks or stripes of ``lengths``, [n, k], for :func:`.loops.deal` to place. Replaces ``arrays``.
+
+        Storage grows by a quarter at least, so the cost for each group is constant. Raises ScenarioError if there would
+        be more than ``MAX_GROUPS``.
+        """
+        first, disks, width = len(self), int(self.first_disk[-1]), self.scheme.width
+        end = first + len(lengths)
+        if end > MAX_GROUPS:
+            raise ScenarioError(f"at most {MAX_GROUPS:,} chunks or stripes can be simulated: write fewer or larger files")
+        if end > len(self._records):
+            self._records = _enlarged(self._records[:first], end + end // 4)
+        new = self._records[first:end]
+        new["lengths"], new["disks"] = lengths, disks
+        self._resize(end)
+        table, free = self.arrays, self.count(a.FREE_PAGES)
+        had = len(table.pages)
+        needed = max(_pages(end * width, disks), had - free + _pages(len(lengths) * width, disks))
+        if needed > had:
+            pages = needed + needed // 4
+            free_pages = _enlarged(table.free_pages[:free], pages)
+            free_pages[free : free + pages - had] = np.arange(had, pages)[::-1]
+            table.counts[a.FREE_PAGES] += pages - had
+            self.arrays = table._replace(
+                pages=_enlarged(table.pages, pages), next_page=_enlarged(table.next_page, pages), free_pages=free_pages
+            )
+
+    def drop_unplaced(self, first: int) -> None:
+        """Remove the group, from ``first`` on, at which :func:`.loops.deal` found no room, and all later ones."""
+        table, nowhere = self.arrays, int(self.first_disk[-1])
+        group = first + int(np.argmax(table.disks[first:, -1] == nowhere))
+        disks, lengths = table.disks[group].tolist(), table.lengths[group].tolist()
+        table.disks[group] = nowhere
+        for piece, disk in enumerate(disks[: disks.index(nowhere)]):
+            table.held[disk] -= 1
+            table.used_bytes[disk] -= lengths[piece] if piece < len(lengths) else max(lengths)
+            self.on_disk(disk)
+        self._resize(group)
+
+    def _resize(self, groups: int) -> None:
+        self.arrays.by_gone[0] += groups - len(self)
+        self.arrays.by_place[a.IDLE] += groups - len(self)
+        self.arrays = self.arrays._replace(**_columns(self._records[:groups]))
 
     def __len__(self) -> int:
         return len(self.arrays.disks)
@@ -231,6 +277,18 @@ class GroupTable:
     def recount(self) -> Recount:
         """Recompute the loss totals by a full table scan, independently of the index and running counters."""
         return Recount(*map(int, loops.recount(self.arrays)))
+
+
+def _pages(pieces: int, disks: int) -> int:
+    """The pages of an index: a sixteenth more than needed, for the entries of pieces that have left."""
+    return pieces // a.PAGE * 17 // 16 + disks + 2
+
+
+def _enlarged(array: Column, rows: int) -> Column:
+    """Return a copy with zeros up to ``rows`` rows. The zeros take no memory until they are written."""
+    larger = np.zeros((rows, *array.shape[1:]), dtype=array.dtype)
+    larger[: len(array)].view(np.uint8)[:] = array.view(np.uint8)
+    return larger
 
 
 def _columns(records: Column) -> dict[str, Any]:

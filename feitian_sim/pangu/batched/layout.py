@@ -15,7 +15,7 @@ from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
-from feitian_sim.pangu.batched.group_table import GroupTable
+from feitian_sim.pangu.batched.group_table import MAX_GROUPS, GroupTable
 from feitian_sim.pangu.config import DatasetConfig, PanguConfig
 from feitian_sim.pangu.dataset import cut, preloaded, prepare
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -25,8 +25,6 @@ from feitian_sim.pangu.redundancy import Redundancy
 
 #: Pieces that are placed in one step, and files that are drawn in one.
 _BLOCK = 3 << 20
-#: Groups are numbered with 32 bits.
-_MAX_GROUPS = (1 << 31) - 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,8 +99,8 @@ def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
         files += len(sizes)
         parts.append(cut(sizes, config.chunk_size).lengths.astype(kind))
     chunks, k = sum(map(len, parts)), config.scheme.data_count
-    if chunks > _MAX_GROUPS * k:
-        raise ScenarioError(f"the dataset has {chunks:,} chunks, and at most {_MAX_GROUPS * k:,} can be simulated")
+    if chunks > MAX_GROUPS * k:
+        raise ScenarioError(f"the dataset has {chunks:,} chunks, and at most {MAX_GROUPS * k:,} can be simulated")
     return files, chunks, np.concatenate([*parts, np.zeros(-chunks % k, dtype=kind)]).reshape(-1, k)
 
 

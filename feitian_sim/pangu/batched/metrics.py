@@ -15,7 +15,7 @@ def groups_unaccounted(tables: Tables) -> float | None:
     groups, health = tables.last(_PLACED, "groups"), tables.columns("pangu.health")
     if groups is None or not health:
         return None
-    gap = np.abs(health["healthy"] + health["degraded"] + health["lost"] - groups).max()
+    gap = np.abs(health["healthy"] + health["degraded"] + health["lost"] - health["written"] - groups).max()
     return float(gap) + tables.total(_AUDIT, "miscounted")
 
 

@@ -9,7 +9,7 @@ move, as in the explicit model, so its moves cost far more to simulate than repa
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import cache, cached_property
+from functools import cache
 
 import numpy as np
 
@@ -206,6 +206,8 @@ class Balancing(_Lane):
         self._view = view
         self._policy = policy
         self._timer: Timer | None = None
+        # Bytes of the longest piece of each group, as of the last plan.
+        self._lengths = np.zeros(0, dtype=np.int64)
         scheduler.feeds[a.BALANCE] = self._feed
         self.wake()
 
@@ -243,14 +245,11 @@ class Balancing(_Lane):
             fits &= after <= before
         self._start(moves[fits, 0], targets[fits, np.newaxis], found[fits, 2])
 
-    @cached_property
-    def _lengths(self) -> Ints:
-        lengths: Ints = self._table.arrays.lengths.max(axis=1).astype(np.int64)
-        return lengths
-
     def _situation(self) -> Situation:
         table, copies = self._table.arrays, self._scheduler.copies
         self._scheduler.refresh_view()
+        if len(self._lengths) < len(self._table):
+            self._lengths = np.r_[self._lengths, table.lengths[len(self._lengths) :].max(axis=1)]
         ahead = self._view.copy()
         moves = []
         for row in copies.running[copies.heap_rows[: copies.counts[a.HEAP]]].tolist():
@@ -312,6 +311,8 @@ class Respreading(_Lane):
     def note(self, groups: Numbers) -> None:
         """Judge these chunks or stripes again once their present copies have ended."""
         self._changed.append(groups.copy())
+        if len(self._is_misplaced) < len(self._table):
+            self._is_misplaced = np.pad(self._is_misplaced, (0, len(self._table) * 5 // 4 - len(self._is_misplaced)))
 
     def wake(self) -> None:
         """Look for better places again if a server has more room than in the last pass."""

@@ -48,7 +48,7 @@ class Observer:
         by_missing, lost = cell.table.by_missing().tolist(), cell.table.count(a.LOST_GROUPS)
         for missing, groups in enumerate(by_missing):
             emit(Redundancy(missing, groups))
-        emit(Health(by_missing[0], sum(by_missing[1:]) - lost, lost))
+        emit(Health(by_missing[0], sum(by_missing[1:]) - lost, lost, cell.ingest.groups))
         lanes = cell.scheduler.copies.lanes
         moving = int((lanes[:, a.ACTIVE] + lanes[:, a.END] - lanes[:, a.NEXT])[a.REPAIR + 1 :].sum())
         running = cell.scheduler.total(a.REPAIR, a.ACTIVE)
@@ -81,7 +81,8 @@ class Observer:
         rebuilt_bytes = int(cell.scheduler.copies.counts[a.REFILLED_BYTES])
         replaced_bytes = cell.scheduler.total(a.REPAIR, a.BYTES) - rebuilt_bytes
         self._sim.emit(Audit(table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes, miscounted))
-        self._sim.emit(Survival(self._chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
+        chunks = self._chunks + cell.ingest.chunks
+        self._sim.emit(Survival(chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
         emit_limits(self._sim, cell.scheduler.limit_durations_s())
         cell.set_disk_use(np.arange(len(cell.disks)))
 

@@ -1,0 +1,102 @@
+"""Adds written files to the group table. Their servers are drawn in batches by the policy's ``place_many``."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import numpy as np
+
+from feitian_sim.kernel import Stream
+from feitian_sim.pangu.batched import loops
+from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
+from feitian_sim.pangu.batched.group_table import GroupTable
+from feitian_sim.pangu.batched.scheduler import Scheduler
+from feitian_sim.pangu.dataset import cut
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.disks import boundaries
+from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, chosen_many
+
+#: Groups that are placed in one step.
+_BLOCK = 1 << 20
+
+
+class Ingest:
+    """Stores new files on the servers that serve and accept data. ``on_added(groups)`` is called after each batch.
+
+    ``view`` is the one that ``scheduler`` keeps up to date. Create it before any disk has failed.
+    """
+
+    def __init__(
+        self,
+        table: GroupTable,
+        view: ClusterView,
+        policy: PlacementPolicy,
+        scheduler: Scheduler,
+        chunk_size_bytes: int,
+        stream: Stream,
+        on_added: Callable[[Numbers], object],
+    ) -> None:
+        self._table = table
+        self._view = view
+        self._policy = policy
+        self._scheduler = scheduler
+        self._chunk_size_bytes = chunk_size_bytes
+        self._stream = stream
+        self._on_added = on_added
+        self._capacity_bytes = scheduler.copies.room_bytes.copy()
+        self._ends = np.zeros(0)
+        #: Data chunks, and chunks or stripes, that have been added.
+        self.chunks = 0
+        self.groups = 0
+
+    def place(self, sizes: Ints) -> Numbers:
+        """Store files of ``sizes`` bytes, int64[n], and return the new chunks or stripes: int32[m], consecutive.
+
+        The files' chunks are numbered through; chunk ``i`` is data piece ``i % k`` of the ``i // k``-th new group, and
+        empty chunks pad the last stripe. If the cluster has no room for a group, it and all later ones are left out.
+        ``table.arrays`` is a new object afterwards.
+        """
+        table, k = self._table, self._table.scheme.data_count
+        first = len(table)
+        if len(sizes):
+            chunks = cut(np.maximum(sizes, 1), self._chunk_size_bytes).lengths
+            self._store(np.pad(chunks, (0, -len(chunks) % k)).reshape(-1, k))
+        groups = np.arange(first, len(table), dtype=np.int32)
+        if len(groups):
+            self.chunks += int(np.count_nonzero(table.arrays.lengths[first:]))
+            self.groups += len(groups)
+            self._on_added(groups)
+        return groups
+
+    def _store(self, lengths: Column) -> None:
+        table, copies = self._table, self._scheduler.copies
+        if not len(self._ends):
+            by_server = np.split(self._capacity_bytes, table.first_disk[1:-1])
+            self._ends = np.concatenate([boundaries(sizes.tolist()) for sizes in by_server])
+        # A failed disk does not even take the empty chunks that pad a stripe.
+        room_bytes = np.where(copies.room_bytes > 0, copies.room_bytes - copies.reserved_bytes, -1)
+        self._scheduler.refresh_view()
+        view, step = self._view.copy(), _BLOCK
+        # A server's free bytes may be scattered over its disks in parts that are too small.
+        free_bytes = np.r_[room_bytes - table.arrays.used_bytes[:-1], 0]
+        view.accepting &= np.maximum.reduceat(free_bytes, table.first_disk[:-1]) >= lengths.max(axis=1).min()
+        while len(lengths) and step:
+            first, longest = len(table), lengths[:step].max(axis=1).astype(np.int64)
+            try:
+                drawn = chosen_many(self._policy, view, len(longest), table.scheme.width, self._stream, longest)
+            except PlacementImpossible:
+                step = len(longest) // 2
+                continue
+            servers = np.ascontiguousarray(drawn, dtype=np.int32)
+            ranks = self._policy.group_ranks(view, servers, first)
+            ranks = servers[:0] if ranks is None else np.ascontiguousarray(ranks, dtype=np.int32)
+            table.append(lengths[: len(servers)])
+            dealt = table.by_server(table.arrays.held)
+            full = loops.deal(table.arrays, first, servers, ranks, table.first_disk, self._ends, room_bytes, dealt)
+            if full >= 0:
+                table.drop_unplaced(first)
+                # A policy that ignores ``accepting`` would choose the same server for ever.
+                step = step if view.accepting[full] else step // 2
+                view.accepting[full] = False
+            lengths = lengths[len(table) - first :]
+            view.used_bytes[:] = table.by_server(table.arrays.used_bytes)
