@@ -563,6 +563,12 @@ class PanguConfig(StrictModel):
     survey: SurveyConfig | None = Field(
         default=None, description="Count what the layout of the dataset would survive and cost; default: not."
     )
+    share_layout: bool = Field(
+        default=False,
+        description="Whether all runs of the batched model start from the layout and survey of run 0, which are then "
+        "built once (no unit). Intervals over runs then leave out the chance of placement, and a run needs memory for a "
+        "second table; default false. Source: set by the experiment.",
+    )
     client: ClientConfig = Field(default_factory=ClientConfig, description="How clients call and retry.")
     snapshot_bytes_per_chunk: Size = Field(
         default=written("64B"),

@@ -217,6 +217,11 @@ class Scenario(StrictModel):
         return self.pangu is not None and self.pangu.model == "batched"
 
     @property
+    def shares_layout(self) -> bool:
+        """Whether all runs start from the dataset's layout in run 0."""
+        return self.is_batched and self.pangu is not None and self.pangu.share_layout
+
+    @property
     def known_load_kinds(self) -> tuple[LoadKind, ...]:
         """All kinds of load that the scenario may use."""
         return load_kinds(self.subsystems)

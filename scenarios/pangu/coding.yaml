@@ -2,51 +2,49 @@
 name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to readers?
 description: >-
-  The same data, load and failures under four schemes. A disk fails, and later two machines in different racks are lost for
-  good. Files that are written meanwhile have three replicas, and become stripes a minute after they are sealed.
-  `feitian compare scenarios/pangu/coding.yaml` simulates it. `feitian place` on the same file counts what a burst of
-  failures would destroy. The dataset is small, so that each piece can be simulated; compare the schemes with each other, and
-  take absolute risks and times from a full cluster.
+  The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j 2`. 1 PB fills 200
+  servers to 62.5 % with three replicas, and to about 30 % with a code. A rack is lost for good, and the run lasts until
+  every scheme has repaired. Reads of the missing pieces are decoded meanwhile. Files that are written become stripes at
+  once. What a burst of four machines would destroy is counted from the layout (pangu.survey).
 seed: 42
 runs: 3
-duration: 15m
-sample_every: 5s
+duration: 30h
+sample_every: 10m
 
 cluster:
   racks: 20
-  machines_per_rack: 5
+  machines_per_rack: 10
   machine: {cores: 24, memory: 96GiB, disks: 12, disk: hdd-2tb, nic: 10Gbit/s}
-  network: {kind: tree, oversubscription: 4}
+  network: {kind: tree, oversubscription: 2}
 
 pangu:
+  model: batched
+  share_layout: true
   redundancy: rs-6-3
-  coding: {delay: 1m}
+  chunk_size: 64MiB
   heartbeat: {timeout: 2m}
-  dataset: {bytes: 500GB, file_size: 1GiB}
+  dataset: {bytes: 1PB, file_size: 1GiB}
   survey: {bursts: [4, 3, 5, 10]}
 
 load:
-  - {kind: write, name: ingest, file_size: 256MiB, arrival: {kind: poisson, rate: 6/min}, stop: 11m}
-  - {kind: read, name: serving, read_size: 8MiB, arrival: {kind: poisson, rate: 5/s}}
+  - {kind: write, name: ingest, file_size: 256MiB, arrival: {kind: poisson, rate: 6/min}}
+  # A read takes a disk for 12.7 ms + 1 MiB / (150 MB/s) = 19.7 ms, so 40,000 a second keep 2,400 disks 33 % busy.
+  # Decoding the twentieth of them that is on the lost rack raises this to about 50 % under rs-10-4.
+  - {kind: read, name: serving, read_size: 1MiB, arrival: {kind: poisson, rate: 40000/s}, max_in_flight: 1000000}
 
 faults:
-  - {kind: disk-fail, at: 1m, target: {machine: r7/m2, mode: one}}
-  - {kind: machine-loss, at: 3m, target: {machine: r11/m3}}
-  - {kind: machine-loss, at: 3m, target: {machine: r15/m4}}
+  - {kind: machine-loss, at: 30m, target: {rack: r3, mode: all}}
 
 expect:
   - pangu.chunks_lost == 0
-  - pangu.wrong_bytes_count == 0
-  - pangu.replicas_missing_count == 0
-  - pangu.operations_failed_count == 0
+  - pangu.under_replicated_chunks_count == 0
 
-show: [pangu.usd_per_tb_year, pangu.repair_read_bytes, pangu.time_at_risk_s, pangu.read_latency_s.p99]
+show:
+  - pangu.usd_per_tb_year
+  - pangu.time_at_risk_s
+  - pangu.repair_read_latency_s.p99
+  - pangu.burst_loss_ratio
+  - pangu.repair_cross_rack_bytes
 
 sweep:
   pangu.redundancy: [replicas-3, rs-6-3, rs-10-4, lrc-12-2-2]
-
-expected_warnings:
-  # The baseline has replicas.
-  - pangu.coding.delay has no effect without an erasure code
-  # The dataset is small so that every repair can be simulated.
-  - the disks are less than

@@ -2,45 +2,53 @@
 name: placement
 question: Which placement of replicas recovers fastest, loses least in a burst, and costs the least?
 description: >-
-  The default comparison: `feitian compare scenarios/pangu/placement.yaml`. Every policy meets the same load, the same
-  rack that loses power for good and the same machines that do not come back. What a burst of 1 % of the machines would
-  take is counted from the layout (pangu.survey), since it is too rare to be simulated. A rule of rack-distinct
-  replicas helps against the rack and not against the burst: a planner needs both. The cost is for full disks. The
-  risks and times are for this small dataset; `feitian place` with `--set pangu.dataset.bytes=500TB` shows how risks grow.
+  The default comparison: `feitian compare scenarios/pangu/placement.yaml -j 2`. 400 servers hold 2 PB in 30 million chunks
+  and are 62.5 % full. Every policy meets the same reads and the same rack that is lost for good, and runs until it has
+  repaired. What a burst of 1 % of the machines would take is counted from the layout (pangu.survey), since it is too rare
+  to be simulated. Replicas on distinct racks help against the rack and not against the burst: a planner needs both.
+  `random` keeps some chunks on the lost rack alone. They are never restored, so its time at risk is a lower bound.
 seed: 42
-runs: 10
-duration: 20m
-warmup: 1m
+runs: 3
+duration: 12h
+sample_every: 5m
 
 cluster:
-  racks: 50
+  racks: 20
   machines_per_rack: 20
   machine: {cores: 24, memory: 96GiB, disks: 12, disk: hdd-2tb, nic: 10Gbit/s}
-  network: {kind: tree, oversubscription: 4}
+  # The reads take 40 of the 100 Gbit/s of each rack's uplink.
+  network: {kind: tree, oversubscription: 2}
 
 pangu:
+  model: batched
+  share_layout: true
   replicas: 3
+  chunk_size: 64MiB
   heartbeat: {timeout: 1m}
   repair: {rate: 50MB/s}
-  dataset: {bytes: 4TB, file_size: 1GiB}
-  survey: {bursts: [1%, 3, 4, 5, 20, 50, 100, 200]}
+  dataset: {bytes: 2PB, file_size: 1GiB}
+  survey: {bursts: [1%, 3, 5, 10, 20, 50]}
 
 load:
-  - {kind: write, name: ingest, file_size: 64MiB, arrival: {kind: poisson, rate: 0.5/s}}
-  - {kind: read, name: serving, read_size: 64MiB, arrival: {kind: poisson, rate: 1/s}}
+  # A read takes a disk for 12.7 ms + 1 MiB / (150 MB/s) = 19.7 ms, so 100,000 a second keep 4,800 disks 41 % busy.
+  - {kind: read, name: serving, read_size: 1MiB, arrival: {kind: poisson, rate: 100000/s}, max_in_flight: 1000000}
 
 faults:
-  - {kind: rack-power-loss, at: 3m, duration: 1h, target: {rack: r3}}
-  - {kind: machine-crash, at: 9m, duration: 1h, target: {role: pangu.chunkserver, mode: percent, value: 1%}}
+  - {kind: machine-loss, at: 15m, target: {rack: r3, mode: all}}
 
 expect:
-  - pangu.wrong_bytes_count == 0
+  - pangu.chunks_lost == 0
 
-show: [pangu.burst_loss_ratio, pangu.time_at_risk_s, pangu.usd_per_tb_year]
+expected_failures:
+  - {metric: pangu.chunks_lost, variant: {pangu.placement: random}}
+
+show:
+  - pangu.time_at_risk_s
+  - pangu.repair_read_latency_s.p99
+  - pangu.burst_loss_ratio
+  - pangu.repair_cross_rack_bytes
+  - pangu.usd_per_tb_year
 
 sweep:
-  pangu.placement: [rack-spread, random, hdfs, pangu, copyset]
-
-expected_warnings:
-  # The dataset is small so that every repair can be simulated.
-  - the disks are less than
+  # Dead servers are repaired one after another. With the default scatter width of 4, copyset would take 85 hours.
+  pangu.placement: [rack-spread, random, hdfs, pangu, {kind: copyset, scatter_width: 40}]

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from math import log1p
 from typing import Any
 
-from feitian_sim.experiments.estimate.repairs import Repairs, bytes_of, injections, piece_count
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.scenario import Scenario
+from feitian_sim.scenario.lint.expected_repairs import Repairs, bytes_of, injections, piece_count
 from feitian_sim.scenario.roles import roles
 
 #: Simulated seconds for the copies after one injection; in a run of years the value hardly matters.

@@ -12,20 +12,24 @@ from dataclasses import dataclass, replace
 
 from feitian_sim.experiments.estimate.batched import batched_repairs
 from feitian_sim.experiments.estimate.pilot import OF_LATE, Pilot, pilot_run, resident_bytes
-from feitian_sim.experiments.estimate.repairs import Repairs, foreseen_repairs, piece_count
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.batched_limits import batched_bytes, chunk_count
+from feitian_sim.scenario.lint.expected_repairs import (
+    PER_PLACEMENT_S,
+    PER_REPAIR_S,
+    Repairs,
+    foreseen_repairs,
+    piece_count,
+)
 
 #: CPU time of the pilot run, without building the platform.
 PILOT_S = 8.0
 #: The dataset of a pilot run has at most so many chunks for each of its seconds.
 _PILOT_CHUNKS_PER_S = 1_000_000
 
-# Orders of magnitude, in CPU seconds: to start and draw the figures; to place a replica; to repair one.
+# Orders of magnitude, in CPU seconds: to start and draw the figures; to repair a replica in the batched model.
 _OVERHEAD_S = 2.5
-_PER_PLACEMENT_S = 0.3e-6
-_PER_REPAIR_S = 0.6e-3
 _PER_BATCHED_REPAIR_S = 1e-6
 # Bytes: for drawing figures; of the facts that a second of simulation leaves.
 _FIGURES_BYTES = 140 << 20
@@ -61,10 +65,10 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
 
     repairs = sum(burst.replicas for burst in _repairs(loaded))
     run_s, covered_repairs = _extrapolate(pilot, scenario, _repairs(small))
-    run_s += max(0.0, repairs - covered_repairs) * (_PER_BATCHED_REPAIR_S if scenario.is_batched else _PER_REPAIR_S)
-    build_s = pilot.build_s + (1 - kept_ratio) * piece_count(scenario) * _PER_PLACEMENT_S
+    run_s += max(0.0, repairs - covered_repairs) * (_PER_BATCHED_REPAIR_S if scenario.is_batched else PER_REPAIR_S)
+    build_s = pilot.build_s + (1 - kept_ratio) * piece_count(scenario) * PER_PLACEMENT_S
     if scenario.is_batched and kept_ratio < 1:
-        memory_bytes = batched_bytes(scenario)
+        memory_bytes = batched_bytes(scenario, 1 + (scenario.shares_layout and scenario.runs > 1))
     else:
         memory_bytes = before_bytes + round((pilot.built_bytes - before_bytes) / kept_ratio) + _kept_bytes(pilot, run_s)
     return Estimated(
@@ -72,14 +76,14 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
         chunks=chunks,
         repairs=round(repairs),
         runs=scenario.runs,
-        cpu_seconds=_OVERHEAD_S + runs * (build_s + run_s),
+        cpu_seconds=_OVERHEAD_S + (1 if scenario.shares_layout else runs) * build_s + runs * run_s,
         memory_bytes=memory_bytes + _FIGURES_BYTES,
         pilot_ratio=1.0 if pilot.is_whole else pilot.samples[-1][0] * SECOND / scenario.duration,
     )
 
 
 def _repairs(loaded: Loaded) -> list[Repairs]:
-    return list(batched_repairs(loaded.scenario)) if loaded.scenario.is_batched else foreseen_repairs(loaded)
+    return list(batched_repairs(loaded.scenario)) if loaded.scenario.is_batched else foreseen_repairs(loaded.scenario)
 
 
 def _extrapolate(pilot: Pilot, scenario: Scenario, repairs: list[Repairs]) -> tuple[float, float]:

@@ -13,9 +13,10 @@ import signal
 import sys
 import threading
 from collections import Counter, deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Executor, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
+from itertools import chain
 from multiprocessing import forkserver
 from multiprocessing.connection import wait as wait_for
 from multiprocessing.context import ForkServerContext, ForkServerProcess
@@ -64,10 +65,13 @@ class LocalEngine:
         deaths: Counter[int] = Counter()
         pools = [one_process() for _ in range(min(self._jobs, len(waiting)))]
         running: dict[Future[Outcome], tuple[int, int]] = {}
+        last_hashes = [""] * len(pools)
 
         def start(slot: int) -> None:
             if waiting:
-                number = waiting.popleft()
+                number = next_task(tasks, waiting, last_hashes, slot)
+                waiting.remove(number)
+                last_hashes[slot] = tasks[number].run_hash
                 running[pools[slot].submit(run_task, tasks[number])] = (slot, number)
 
         try:
@@ -90,6 +94,19 @@ class LocalEngine:
         finally:
             for pool in pools:
                 _kill(pool)
+
+
+def next_task(tasks: Tasks, waiting: Sequence[int], last_hashes: Sequence[str], slot: int) -> int:
+    """Choose the next of the ``waiting`` tasks for process ``slot``, given each process's last ``Task.run_hash``.
+
+    That is the first, unless it shares a layout. Then a process keeps to its variant, and joins that of another process
+    only if no other is left.
+    """
+    if not tasks[waiting[0]].shares_layout:
+        return waiting[0]
+    own = (number for number in waiting if tasks[number].run_hash == last_hashes[slot])
+    untouched = (number for number in waiting if tasks[number].run_hash not in last_hashes)
+    return next(chain(own, untouched, waiting))
 
 
 class DaskEngine:

@@ -41,6 +41,8 @@ class Task:
     folder: Path
     #: The trust level of the process that created the task; it applies in the worker, too.
     trust: Trust = field(default_factory=trust_level)
+    #: Whether a process that has executed another run with this ``run_hash`` saves the time to build its layout.
+    shares_layout: bool = False
 
     @property
     def run_folder(self) -> Path:

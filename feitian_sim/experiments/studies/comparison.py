@@ -5,7 +5,7 @@ from __future__ import annotations
 import csv
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 from typing import Any
@@ -26,6 +26,8 @@ from feitian_sim.scenario.metrics import MetricTable, declared
 _LOST = "pangu.chunks_lost"
 #: What kind of bound a difference is, by whether the variant's value and the baseline's are lower bounds.
 _BOUNDS = {(True, False): "lower", (False, True): "upper", (True, True): "unknown"}
+#: The relative error of a difference between two surveys: each samples bursts until its interval is within 1 %.
+_SURVEY_ERROR = 0.02
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +66,8 @@ class Comparison:
     axes: tuple[str, ...] = ()
     #: All metrics, in the order of their declaration.
     declarations: Sequence[Metric] = field(default_factory=declared)
+    #: The variants whose runs share one layout and survey (``pangu.share_layout``).
+    sharing_layout: tuple[str, ...] = ()
 
     @cached_property
     def metrics(self) -> tuple[str, ...]:
@@ -123,7 +127,15 @@ class Comparison:
             return None
         values = list(ours.values())
         estimate = Estimate(metric, self.units.get(metric, ""), mean(values), interval_of(metric, values), len(values))
+        if self._is_of_one_layout(metric, label):
+            estimate = replace(estimate, interval=None)
         return Cell(estimate, None if label == self.baseline else self._difference(metric, label, self.baseline))
+
+    def _is_of_one_layout(self, metric: str, label: str) -> bool:
+        """Whether a variant's runs only repeat the one value of their shared survey."""
+        if label not in self.sharing_layout or len({values.get(metric) for values in self.runs[label].values()}) > 1:
+            return False
+        return any(known.id == metric and "pangu.survey" in known.needs for known in self.declarations)
 
     @cached_property
     def _differences(self) -> dict[tuple[str, str, str], Difference | None]:
@@ -136,7 +148,11 @@ class Comparison:
             ours, theirs = self.runs[label], self.runs[other]
             both = [run for run, values in ours.items() if metric in values and metric in theirs.get(run, ())]
             pairs = [ours[run][metric] for run in both], [theirs[run][metric] for run in both]
-            self._differences[key] = difference(metric, *pairs, len(self.labels) - 1) if both else None
+            found = difference(metric, *pairs, len(self.labels) - 1) if both else None
+            if found and found.method == "equal" and found.value and self._is_of_one_layout(metric, label):
+                error = _SURVEY_ERROR * max(abs(values[0]) for values in pairs)
+                found = replace(found, low=found.value - error, high=found.value + error, method="one layout")
+            self._differences[key] = found
         return self._differences[key]
 
     def is_bound(self, goal: Goal, label: str) -> bool:
@@ -186,10 +202,11 @@ class Comparison:
     def document(self, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
         """Return the content of comparison.json; ``only_goals`` saves time by omitting non-headline metrics."""
         answer, goals = answer_of(self), [goal.metric for goal in self.goals]
+        bottlenecks = compare_bottlenecks({label: self._means(label) for label in self.labels})
         return {
             "schema_version": SCHEMA_VERSION,
             "question": self.question,
-            "answer": [*answer.sentences, *compare_bottlenecks({label: self._means(label) for label in self.labels})],
+            "answer": [*answer.sentences, *bottlenecks, *self._layout_note()],
             "recommended": list(answer.recommended),
             "baseline": self.baseline,
             "variants": list(self.labels),
@@ -201,6 +218,16 @@ class Comparison:
             "cited": list(dict.fromkeys((*self.shown_first, *answer.cited))),
             "metrics": [self._row(metric, definitions) for metric in (goals if only_goals else self.metrics)],
         }
+
+    def _layout_note(self) -> list[str]:
+        if not any(len(self.runs[label]) > 1 for label in self.sharing_layout):
+            return []
+        who = "each variant" if len(self.sharing_layout) == len(self.labels) else "; ".join(self.sharing_layout)
+        note = (
+            f"The runs of {who} share one layout and survey (pangu.share_layout): intervals cover faults, requests and "
+            f"repairs, but not placement, and surveyed values within {100 * _SURVEY_ERROR:g} % count as equal."
+        )
+        return [note]
 
     def _means(self, label: str) -> dict[str, float]:
         runs = self.runs[label].values()

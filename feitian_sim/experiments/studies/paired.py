@@ -20,7 +20,7 @@ import numpy as np
 from feitian_sim.experiments.results.statistics import CONFIDENCE, interval, mean
 from feitian_sim.kernel.metric import AtLeast, upper_bound
 
-Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "none"]
+Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "one layout", "none"]
 #: Minimum number of runs for a bootstrap: with fewer, the resamples hardly differ.
 _FEWEST_FOR_BOOTSTRAP = 8
 _RESAMPLES = 2000

@@ -100,6 +100,8 @@ class Study:
     until: str = ""
     #: The listed points that give no valid scenario and are not run, each with the reason.
     rejected: Mapping[Point, str] = field(default_factory=dict)
+    #: The points whose runs share one layout of the dataset.
+    sharing_layout: tuple[Point, ...] = ()
 
     @property
     def is_grid(self) -> bool:
@@ -142,6 +144,7 @@ class Study:
                 hashes[point],
                 run,
                 confined(folder, "runs", point.folder),
+                shares_layout=point in self.sharing_layout,
             )
             for number, (point, run) in enumerate(self.todo)
         }
@@ -242,6 +245,9 @@ def study_of(
         resolved_overrides=tuple(resolved_overrides(stored, variant.scenario) for variant in loaded),
         baseline=_position(points, baseline),
         rejected=rejected,
+        sharing_layout=tuple(
+            point for point, variant in zip(points, loaded, strict=True) if variant.scenario.shares_layout
+        ),
     )
 
 

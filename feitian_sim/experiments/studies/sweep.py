@@ -393,6 +393,7 @@ def compared(study: Study, found: Outcomes) -> Comparison:
         question=study.base.scenario.question or "",
         show=study.base.scenario.show,
         axes=tuple(study.axes),
+        sharing_layout=tuple(point.label for point in study.sharing_layout),
     )
 
 

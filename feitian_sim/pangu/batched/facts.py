@@ -55,7 +55,7 @@ class Audit(Fact):
 
     ``rebuilt_bytes`` replaced destroyed replicas or fragments; ``replaced_bytes`` replaced intact ones on dead servers.
     ``gone_bytes`` comes from a full table scan. ``miscounted``: the number of chunks or stripes by which that scan
-    differs from the running counts.
+    differs from the running counts. ``cross_rack_bytes``: what repairs have read from other racks.
     """
 
     destroyed_bytes: int
@@ -63,6 +63,7 @@ class Audit(Fact):
     replaced_bytes: int
     gone_bytes: int
     miscounted: int
+    cross_rack_bytes: int
 
 
 @fact("pangu.unavailable", canonical=False)

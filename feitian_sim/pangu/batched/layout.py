@@ -7,12 +7,13 @@ fits in one batch gets the same disks in both models. The namespace is not store
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from copy import deepcopy
+from dataclasses import dataclass, replace
 
 import numpy as np
 
-from feitian_sim.hardware import DataCenter
-from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
+from feitian_sim.hardware import ClusterConfig, DataCenter
+from feitian_sim.kernel import Fact, ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.group_table import MAX_GROUPS, GroupTable
@@ -22,6 +23,8 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.redundancy import Redundancy
+from feitian_sim.pangu.survey import layout as surveyed_layout
+from feitian_sim.pangu.survey.survey import survey
 
 #: Pieces that are placed in one step, and files that are drawn in one.
 _BLOCK = 3 << 20
@@ -70,7 +73,23 @@ class Layout:
 
     def servers(self) -> Numbers:
         """Return a new array with the server of each replica or fragment: int32[chunks or stripes, width]."""
-        return self.server_of[self.disks]
+        servers = np.empty(self.disks.shape, dtype=np.int32)
+        for block in surveyed_layout.blocks(len(servers)):
+            for piece, disks in enumerate(self.disks[block].T):
+                servers[block, piece] = self.server_of.take(disks)
+        return servers
+
+    def copy(self) -> Layout:
+        """A copy with a table and a policy of its own, which a run may change."""
+        return replace(self, table=self.table.copy(), policy=deepcopy(self.policy))
+
+
+def surveyed(sim: Simulation, layout: Layout, cluster: ClusterConfig, config: PanguConfig) -> tuple[Fact, ...]:
+    """Return the facts of ``pangu.survey`` for a layout that no run has changed; none if there is no survey or data."""
+    if config.survey is None or not layout.chunks:
+        return ()
+    counted = surveyed_layout.Layout(layout.view, layout.servers(), layout.lengths.ravel()[: layout.chunks], config.code)
+    return tuple(survey(sim, counted, layout.policy, cluster, config, config.survey, disk_rows=layout.disks).facts())
 
 
 def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, config: PanguConfig) -> Layout:

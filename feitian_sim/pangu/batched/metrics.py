@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest
@@ -91,6 +93,16 @@ METRICS: tuple[Metric, ...] = (
         "The part of pangu.repaired_bytes that took the place of pieces that still existed, on servers that were "
         "declared dead: the cost of not waiting for them",
         of_repair=True,
+    ),
+    replace(
+        _audited(
+            "cross_rack_bytes",
+            "cross-rack repair traffic",
+            "Bytes that repairs read from other racks, each counted once and without the traffic of clients",
+            of_repair=True,
+        ),
+        id="pangu.repair_cross_rack_bytes",
+        better="lower",
     ),
     Metric(
         "pangu.unaccounted_bytes",

@@ -80,7 +80,8 @@ class Observer:
         )
         rebuilt_bytes = int(cell.scheduler.copies.counts[a.REFILLED_BYTES])
         replaced_bytes = cell.scheduler.total(a.REPAIR, a.BYTES) - rebuilt_bytes
-        self._sim.emit(Audit(table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes, miscounted))
+        totals = table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes
+        self._sim.emit(Audit(*totals, miscounted, cell.scheduler.total(a.REPAIR, a.CROSS_RACK_BYTES)))
         chunks = self._chunks + cell.ingest.chunks
         self._sim.emit(Survival(chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
         emit_limits(self._sim, cell.scheduler.limit_durations_s())

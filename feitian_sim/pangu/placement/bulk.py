@@ -107,7 +107,7 @@ def draw_fitting(free: Ints, chosen: Ints, stream: Stream, fits: Fits) -> Ints:
 def draw_within(free: Ints, group: npt.NDArray[np.integer], near: Ints, chosen: Ints, stream: Stream, fits: Fits) -> Ints:
     """Like :func:`draw_fitting`, but only among the servers in the same ``group`` as the row's server in ``near``."""
     by_group = free[np.argsort(group[free], kind="stable")]
-    first, after = (np.searchsorted(group[by_group], group[near], side=side) for side in ("left", "right"))
+    first, after = (np.searchsorted(group[by_group], group, side=side)[near] for side in ("left", "right"))
     counts = after - first
     return draw_again_until(lambda rows: by_group[first[rows] + _below(stream, len(rows), counts[rows])], chosen, fits)
 

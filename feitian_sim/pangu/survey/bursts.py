@@ -16,7 +16,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import lru_cache
+from functools import lru_cache, reduce
 from itertools import combinations
 
 import numpy as np
@@ -24,7 +24,7 @@ import numpy.typing as npt
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.redundancy import Redundancy
-from feitian_sim.pangu.survey.layout import Layout
+from feitian_sim.pangu.survey.layout import Layout, blocks
 
 Ints = npt.NDArray[np.int64]
 #: S2 is counted while S1 is below this, and P taken as counted when S2 is less than this share of S1.
@@ -229,8 +229,11 @@ def _passed(layout: Layout, bursts: Ints) -> Ints:
     bits = np.zeros(layout.view.count, dtype=np.uint64)
     for number, burst in enumerate(bursts):
         bits[burst] |= np.uint64(1) << np.uint64(number)
-    lost = bits[layout.sets[:, 0]]
-    for column in range(1, layout.replicas):
-        lost &= bits[layout.sets[:, column]]
-    lost = lost[lost != 0]
-    return np.array([int((lost >> np.uint64(number) & np.uint64(1)).sum()) for number in range(len(bursts))])
+    # For each of the eight bytes of a mask, how often each value occurs.
+    values = np.zeros((8, 256), dtype=np.int64)
+    for block in blocks(len(layout.sets)):
+        lost = reduce(np.bitwise_and, map(bits.take, layout.sets[block].T))
+        for counts, column in zip(values, lost[lost != 0].astype("<u8").view(np.uint8).reshape(-1, 8).T, strict=True):
+            counts += np.bincount(column, minlength=256)
+    found: Ints = (values @ (np.arange(256)[:, None] >> np.arange(8) & 1)).ravel()[: len(bursts)]
+    return found

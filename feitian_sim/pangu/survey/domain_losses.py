@@ -6,7 +6,7 @@ Domains may differ in size and hold several pieces of a stripe. The last stripe 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import reduce
 from itertools import combinations
@@ -16,10 +16,8 @@ import numpy.typing as npt
 
 from feitian_sim.pangu.placement.policy import Ints, all_differ
 from feitian_sim.pangu.redundancy import Masks, Redundancy
-from feitian_sim.pangu.survey.layout import Layout, distinct_rows
+from feitian_sim.pangu.survey.layout import Layout, blocks, distinct_rows
 
-#: Rows that are examined at once, which bounds the memory.
-_BLOCK_ROWS = 1 << 15
 #: Up to this many pieces, the chunks lost with each set of pieces are looked up in a table.
 _TABLE_WIDTH = 16
 
@@ -59,17 +57,16 @@ def domain_losses(
         lost_counts = scheme.lost_counts(np.arange(1 << scheme.width)).take
     fewest, one_chunks, two_chunks = min(scheme.fewest_fatal, count), 0, 0
     is_fatal, pairs = np.zeros(count, dtype=np.bool_), [np.zeros(0, dtype=np.int64)]
-    domain = domain.astype(np.int32)
-    for start in range(0, len(rows), _BLOCK_ROWS):
-        where = domain[rows[start : start + _BLOCK_ROWS].T].T
+    for where, times in _placements(rows, domain.astype(np.int32), count):
         if scheme.fewest_fatal > 2:
-            where = where[~all_differ(where)]
+            shares = np.flatnonzero(~all_differ(where))
+            where, times = where[shares], times[shares]
         if not len(where):
             continue
         where, masks, needed = by_domain(where, scheme)
         fewest = next((k for k in range(int(needed.min()), fewest) if _destroy(k, masks[needed <= k], scheme)), fewest)
-        where, masks = where[needed <= 2], masks[needed <= 2]
-        alone = lost_counts(masks).astype(np.int64)
+        where, masks, times = where[needed <= 2], masks[needed <= 2], times[needed <= 2]
+        alone = lost_counts(masks) * times[:, None]
         is_fatal[where[alone > 0]] = True
         one_chunks += int(alone.sum())
         # The other domain of a pair holds no piece of the row, or it holds some.
@@ -77,7 +74,7 @@ def domain_losses(
         found = [pairs[0][:0]]
         for first, second in combinations(range(masks.shape[1] if len(masks) else 0), 2):
             both = lost_counts(masks[:, first] | masks[:, second]) * (masks[:, second] != 0)
-            two_chunks += int(both.sum())
+            two_chunks += int(both @ times)
             a, b = where[both > 0, first].astype(np.int64), where[both > 0, second]
             found.append(np.minimum(a, b) * count + np.maximum(a, b))
         pairs.append(distinct_rows(np.concatenate(found)[:, None])[0][:, 0])
@@ -89,6 +86,23 @@ def domain_losses(
         total - math.comb(int((~is_fatal).sum()), 2) + int((~is_fatal[codes // count] & ~is_fatal[codes % count]).sum())
     )
     return fewest - 1, one, DomainRisk(count, 2, fatal / total, two_chunks / total)
+
+
+def _placements(
+    rows: npt.NDArray[np.integer], domain: npt.NDArray[np.int32], count: int
+) -> Iterator[tuple[npt.NDArray[np.integer], Ints]]:
+    """Yield blocks of rows of domains, and how often each row occurs. With few domains, equal rows are merged."""
+    shape = (count,) * rows.shape[1]
+    parts = (domain.take(rows[block].T).T for block in blocks(len(rows)))
+    if count == 1 or math.prod(shape) > len(rows) // 8:
+        yield from ((where, np.ones(len(where), dtype=np.int64)) for where in parts)
+        return
+    times = np.zeros(math.prod(shape), dtype=np.int64)
+    for where in parts:
+        np.add.at(times, reduce(lambda code, column: code * count + column, where.T), 1)
+    codes = np.flatnonzero(times)
+    for block in blocks(len(codes)):
+        yield np.array(np.unravel_index(codes[block], shape)).T, times[codes[block]]
 
 
 def by_domain(where: npt.NDArray[np.integer], scheme: Redundancy) -> tuple[npt.NDArray[np.integer], Ints, Ints]:

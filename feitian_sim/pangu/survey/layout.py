@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import combinations
 
 import numpy as np
 import numpy.typing as npt
@@ -17,6 +19,22 @@ from feitian_sim.pangu.redundancy.reed_solomon import Punctured
 Ints = npt.NDArray[np.int64]
 #: Up to this many servers, partners are marked in a boolean matrix; beyond, pairs are sorted.
 _SQUARE_SERVERS = 20_000
+#: Rows that are processed at once, so that temporary arrays stay in the processor's cache.
+_BLOCK_ROWS = 1 << 15
+
+
+def blocks(rows: int) -> Iterator[slice]:
+    """Cut ``rows`` rows into consecutive blocks."""
+    return (slice(first, first + _BLOCK_ROWS) for first in range(0, rows, _BLOCK_ROWS))
+
+
+def _sorted_rows(rows: npt.NDArray[np.integer]) -> npt.NDArray[np.integer]:
+    """Sort each row by exchanging whole columns, which for a few columns is faster than sorting row by row."""
+    columns = list(np.ascontiguousarray(rows.T))
+    for last in range(1, len(columns)):
+        for at in range(last, 0, -1):
+            columns[at - 1 : at + 1] = np.minimum(columns[at - 1], columns[at]), np.maximum(columns[at - 1], columns[at])
+    return np.array(columns).T
 
 
 def distinct_rows(rows: npt.NDArray[np.integer]) -> tuple[Ints, Ints]:
@@ -64,7 +82,7 @@ class Layout:
     @cached_property
     def shares_servers(self) -> bool:
         """Whether some server holds several pieces of one stripe."""
-        return not all_differ(np.asfortranarray(self.rows)).all()
+        return not all(all_differ(np.asfortranarray(self.rows[block])).all() for block in blocks(len(self.rows)))
 
     @cached_property
     def distinct(self) -> tuple[Ints, Ints]:
@@ -96,13 +114,11 @@ class Layout:
     def bytes_on(self, rows: Servers, count: int) -> Ints:
         """Bytes on each of ``count`` servers or disks, given the one of each piece in the shape of ``rows``."""
         # Sums of whole bytes below 2**53, so the floats of bincount are exact.
-        weights = self.lengths.astype(np.float64)
-        pieces = None if self.code is None else piece_lengths(self.lengths, self.code)
-        used = np.zeros(count, dtype=np.int64)
-        for place in range(self.replicas):
-            if pieces is not None:
-                weights = pieces[:, place].astype(np.float64)
-            used += np.bincount(rows[:, place], weights=weights, minlength=count).astype(np.int64)
+        pieces = self.lengths[:, None] if self.code is None else piece_lengths(self.lengths, self.code)
+        pieces, used = np.broadcast_to(pieces, rows.shape), np.zeros(count, dtype=np.int64)
+        for block in blocks(len(rows)):
+            for column, sizes in zip(rows[block].T, pieces[block].T, strict=True):
+                used += np.bincount(column, weights=sizes, minlength=count).astype(np.int64)
         return used
 
     @cached_property
@@ -115,7 +131,10 @@ class Layout:
     @cached_property
     def codes(self) -> Ints:
         """The distinct copysets, each encoded as one integer, in ascending order."""
-        codes = np.sort(self.encoded(np.sort(self.rows, axis=1)))
+        codes = np.empty(len(self.rows), dtype=np.int64)
+        for block in blocks(len(codes)):
+            codes[block] = self.encoded(_sorted_rows(self.rows[block]))
+        codes.sort()
         return codes[np.r_[True, codes[1:] != codes[:-1]]] if len(codes) else codes
 
     def encoded(self, sets: npt.NDArray[np.integer]) -> Ints:
@@ -131,9 +150,11 @@ class Layout:
     def decoded(self, codes: Ints) -> Ints:
         """Decode integers from :meth:`encoded` back into rows of ``replicas`` servers."""
         sets = np.empty((len(codes), self.replicas), dtype=np.int64)
-        left = codes
-        for column in reversed(range(self.replicas)):
-            left, sets[:, column] = np.divmod(left, self.view.count)
+        for block in blocks(len(codes)):
+            left = codes[block]
+            for column in reversed(range(self.replicas)):
+                rest = left // self.view.count
+                left, sets[block, column] = rest, left - rest * self.view.count
         return sets
 
     @cached_property
@@ -150,10 +171,9 @@ class Layout:
             codes = np.unique(pairs[:, 0] * count + pairs[:, 1])
             return np.bincount(np.concatenate([codes // count, codes % count]), minlength=count)[self.servers]
         together = np.zeros((count, count), dtype=np.bool_)
-        columns = np.ascontiguousarray(self.sets.T)
-        for column in range(self.replicas):
-            for other in range(column):
-                together.reshape(-1)[columns[column] * count + columns[other]] = True
+        for block in blocks(len(self.sets)):
+            for one, other in combinations(np.ascontiguousarray(self.sets[block].T), 2):
+                together.reshape(-1)[one * count + other] = True
         together |= together.T
         np.fill_diagonal(together, val=False)
         widths: Ints = together.sum(axis=1)[self.servers]

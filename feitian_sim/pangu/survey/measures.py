@@ -20,7 +20,8 @@ import numpy.typing as npt
 
 from feitian_sim.hardware.config import ClusterConfig, MachineConfig
 from feitian_sim.hardware.power_models import watts_at
-from feitian_sim.pangu.survey.layout import Layout
+from feitian_sim.pangu.placement.policy import all_differ
+from feitian_sim.pangu.survey.layout import Layout, blocks
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,8 +69,8 @@ def apart_ratio(layout: Layout, domain: npt.NDArray[np.int32]) -> float:
     """Return the fraction of chunks whose copies are all in different failure domains; 1 if there are none."""
     if not layout.chunks:
         return 1.0
-    where = np.sort(domain[layout.rows], axis=1)
-    return float((where[:, 1:] != where[:, :-1]).all(axis=1).mean())
+    rows = layout.rows
+    return sum(int(np.count_nonzero(all_differ(domain.take(rows[block].T).T))) for block in blocks(len(rows))) / len(rows)
 
 
 def spare_domains(layout: Layout, domain: npt.NDArray[np.int32], most: int = 1) -> int:
@@ -110,7 +111,8 @@ def removal_optimum(layout: Layout, removed: npt.NDArray[np.int64]) -> float:
     """Return the minimum fraction of replicas to move when removing servers: those stored on ``removed``."""
     gone = np.zeros(layout.view.count, dtype=np.bool_)
     gone[removed] = True
-    return float(gone[layout.rows].mean()) if layout.chunks else 0.0
+    pieces = sum(int(np.count_nonzero(gone.take(layout.rows[block]))) for block in blocks(len(layout.rows)))
+    return pieces / layout.rows.size if layout.chunks else 0.0
 
 
 _TB = 10**12

@@ -19,7 +19,7 @@ from feitian_sim.pangu.dataset import Dataset, by_server, laid_out
 from feitian_sim.pangu.facts import BurstSurveyed, LayoutSurveyed
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import disks_by_rank
-from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy
+from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, Servers
 from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
 from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.layout import Layout
@@ -132,17 +132,19 @@ def survey(
     config: PanguConfig,
     requested: SurveyConfig,
     service: Service | None = None,
+    disk_rows: Servers | None = None,
 ) -> Survey:
     """Compute all measures of a layout produced by ``policy``.
 
-    Without ``service``, availability means that ``policy`` can place a new chunk or stripe. Raises ValueError if a
-    requested burst has more failures than there are servers.
+    Without ``service``, availability means that ``policy`` can place a new chunk or stripe. ``disk_rows``: the disk
+    of each piece, shaped as ``layout.rows``, if the caller has assigned them. Raises ValueError if a requested burst has
+    more failures than there are servers.
     """
     full = full_capacity(sim, layout.view, policy, layout.replicas, layout.lengths, layout.bytes_per_data_byte)
     holds_tb = usable_tb(cluster, full.usable_ratio)
     widths = layout.scatter_widths
     raw_tb, limit = int(layout.view.capacity_bytes[layout.servers].sum()) / 1e12, requested.fill_limit
-    disks, full_tb = _disks_of(layout, policy, cluster), raw_tb * full.usable_ratio
+    disks, full_tb = _disks_of(layout, policy, cluster, disk_rows), raw_tb * full.usable_ratio
     service = service or Service(policy, layout.replicas, {})
     levels = levels_of(layout, disks, policy, service, full_tb=full_tb, fill_limit=limit)
     rebuilt = {name: level.usable_tb for name, level in levels.items() if level.usable_tb}
@@ -190,10 +192,13 @@ def _burst_risk(layout: Layout, failures: int, stream: Stream) -> BurstRisk:
     return stripe_burst_risk(layout, layout.code, failures, stream)
 
 
-def _disks_of(layout: Layout, policy: PlacementPolicy, cluster: ClusterConfig) -> Disks:
-    """Assign each piece to its disk, as the models do for preloaded data."""
+def _disks_of(layout: Layout, policy: PlacementPolicy, cluster: ClusterConfig, rows: Servers | None) -> Disks:
+    """Assign each piece to its disk, as the models do for preloaded data, unless ``rows`` has the disks."""
     capacities = [[disk.capacity for disk in kind.machine.disk_configs] for _, kind in cluster.inventory.named()]
     counts = [len(of_server) for of_server in capacities]
+    disks = np.repeat(np.arange(len(counts)), counts), np.array(list(chain(*capacities)), dtype=np.int64)
+    if rows is not None:
+        return Disks(*disks, rows)
     ranks, flat = policy.group_ranks(layout.view, layout.rows), layout.rows.ravel()
     rows, first = np.empty(layout.rows.shape, dtype=np.int32), np.cumsum(counts) - counts
     for server, pieces in enumerate(by_server(flat[:, None], len(counts))):
@@ -202,7 +207,7 @@ def _disks_of(layout: Layout, policy: PlacementPolicy, cluster: ClusterConfig) -
             rank = np.where(ranks.ravel()[pieces] < 0, rank, ranks.ravel()[pieces])
         stripes = pieces // layout.replicas if layout.shares_servers else None
         rows.reshape(-1)[pieces] = first[server] + disks_by_rank(server, rank, capacities[server], stripes)
-    return Disks(np.repeat(np.arange(len(counts)), counts), np.array(list(chain(*capacities)), dtype=np.int64), rows)
+    return Disks(*disks, rows)
 
 
 def made_layout(

@@ -34,7 +34,7 @@ _SIMULATED = (
 IGNORED_KEYS = (
     "pangu.log", "pangu.election", "pangu.coding", "pangu.lease", "pangu.writer_lease", "pangu.reclaim_after",
     "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.hot",
-    "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.survey", "pangu.client",
+    "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.client",
     "pangu.snapshot_bytes_per_chunk", "cluster.sharing", "cluster.network.latency", "cluster.network.rate_delay",
     "cluster.network.stall_timeout", "cluster.sample_machines", "kuafu", "zhongkui",
 )  # fmt: skip

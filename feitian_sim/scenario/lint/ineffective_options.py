@@ -143,6 +143,8 @@ RULES: tuple[Rule[Scenario], ...] = (
     Rule(PanguConfig, "repair heartbeat", lambda _, scenario: scenario.durability and scenario.durability.repair,
          "in `feitian durability` when durability.repair states the repair time: remove that to simulate repairs"),
     Rule(PanguConfig, "survey", lambda pangu, _: pangu.dataset is None, "without pangu.dataset: add one"),
+    Rule(PanguConfig, "share_layout", lambda pangu, _: pangu.model != "batched",
+         "in the explicit model: set pangu.model: batched"),
     Rule(PanguConfig, "scrub", _scrub_is_costly,
          f"on the loads: its reads would take over {_SCRUB_SHARE:.0%} of the disks' bandwidth, but are not simulated; "
          "add a read load of class background to see their cost"),

@@ -33,6 +33,7 @@ from feitian_sim.scenario.lint.ineffective_options import (
 from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.members import members_can_change
+from feitian_sim.scenario.lint.run_time import batched_model_would_be_faster
 from feitian_sim.scenario.lint.sizes import drawn_sizes_are_within_limits, sizes_are_within_limits
 from feitian_sim.scenario.lint.spread import rule_can_be_kept, rule_of, rule_survives_a_domain
 from feitian_sim.scenario.lint.stalls import (
@@ -625,6 +626,7 @@ WARNINGS: tuple[Check, ...] = (
     replicas_are_not_overridden,
     move_slots_can_be_filled,
     files_are_there,
+    batched_model_would_be_faster,
 )
 
 

@@ -18,7 +18,7 @@ from feitian_sim.faults import wiring as faults
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.traces import read_trace
 from feitian_sim.hardware import Daemon, DataCenter
-from feitian_sim.kernel import SECOND, ScenarioError, Simulation, no_collection
+from feitian_sim.kernel import SECOND, Fact, ScenarioError, Simulation, no_collection
 from feitian_sim.kernel.units import YEAR
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.batched import arrays, loops
@@ -26,7 +26,7 @@ from feitian_sim.pangu.batched.arrays import Column, Ints
 from feitian_sim.pangu.batched.cell import CHUNK_SERVER_ROLE, BatchedCell
 from feitian_sim.pangu.batched.facts import DataLost, Unavailable
 from feitian_sim.pangu.batched.group_table import GroupTable
-from feitian_sim.pangu.batched.layout import Layout, laid_out
+from feitian_sim.pangu.batched.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -88,19 +88,37 @@ class Outcome:
         return sum(chunks for _, chunks, _ in self.losses)
 
 
+@dataclass(frozen=True, slots=True)
+class _Shared:
+    """The layout and survey of a scenario with ``pangu.share_layout``, placed without the ``absent`` machines."""
+
+    loaded: Loaded
+    absent: tuple[str, ...]
+    layout: Layout
+    survey: tuple[Fact, ...]
+
+
+#: At most one entry, since a layout takes gigabytes. It only saves time: a run gives the same result without it.
+_kept: list[_Shared] = []
+
+
 class BatchedRuns:
     """Runs a scenario repeatedly in Pangu's batched model, reusing the data layout of run ``run``.
 
     The machines that operations choose at random are also taken from that run. ``tables`` is the number of placement
     tables that will be in memory at once. Raises ScenarioError if the scenario has no Pangu, or if the dataset cannot be
     placed or does not fit in memory.
+
+    With ``sim``, the layout is for that one run (:meth:`observed`): it is surveyed, and follows ``pangu.share_layout``.
     """
 
     def __init__(self, loaded: Loaded, run: int = 0, *, sim: Simulation | None = None, tables: int = 2) -> None:
         scenario = loaded.scenario
         if scenario.pangu is None:
             raise ScenarioError(f"{loaded.path}: the scenario has no Pangu: add a section pangu with a dataset")
-        check_memory(scenario, tables)
+        is_observed = sim is not None
+        is_shared = is_observed and scenario.shares_layout
+        check_memory(scenario, tables + (is_shared and scenario.runs > 1))
         # A bad trace is rejected before minutes are spent on the dataset.
         for fault in scenario.faults:
             if (trace := getattr(fault, "trace", None)) is not None:
@@ -120,7 +138,26 @@ class BatchedRuns:
             chosen = self._own("pangu.placement") or placement_from(config.placement)
             servers = ClusterView.of(self.datacenter.machines)
             policy = self._rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
-            self.layout: Layout = laid_out(sim, self.datacenter, policy, config)
+
+            def placed(streams: Simulation) -> tuple[Layout, tuple[Fact, ...]]:
+                _kept.clear()
+                layout = laid_out(streams, self.datacenter, policy, config)
+                return layout, surveyed(streams, layout, scenario.cluster, config) if is_observed else ()
+
+            self.layout, self._survey = self._shared(sim.run_number, placed) if is_shared else placed(sim)
+
+    def _shared(
+        self, run: int, placed: Callable[[Simulation], tuple[Layout, tuple[Fact, ...]]]
+    ) -> tuple[Layout, tuple[Fact, ...]]:
+        """Return the layout and survey that the random streams of run 0 give, and keep them for the later runs."""
+        loaded, absent = self._loaded, tuple(self._planned.absent)
+        if not any(kept.loaded is loaded and kept.absent == absent for kept in _kept):
+            layout, survey = placed(Simulation(loaded.scenario.seed, 0))
+            if loaded.scenario.runs == 1:
+                return layout, survey
+            _kept.append(_Shared(loaded, absent, layout, survey))
+        kept = _kept[0] if run + 1 < loaded.scenario.runs else _kept.pop()
+        return kept.layout.copy(), kept.survey
 
     def _own(self, key: str) -> Any:
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
@@ -132,6 +169,8 @@ class BatchedRuns:
         sim.probes.clear()
         sim.final_probes.clear()
         sim.final_probes.append(self.datacenter.emit_zones)
+        for surveyed_fact in self._survey:
+            sim.emit(surveyed_fact)
         cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
         Observer(sim, cell, self.layout.chunks)
         self._start(self.datacenter, cell, scenario.faults, scenario.duration)

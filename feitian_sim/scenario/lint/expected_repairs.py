@@ -11,13 +11,15 @@ from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import SECOND, Simulation, Stream
-from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.batched_limits import chunk_count
+from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.roles import roles
 
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Injections of a failure trace.
 _ROWS = 10
+#: Orders of magnitude in the explicit model, in CPU seconds: to place a replica, and to repair one.
+PER_PLACEMENT_S, PER_REPAIR_S = 0.3e-6, 0.6e-3
 
 
 class Repairs(NamedTuple):
@@ -38,9 +40,8 @@ def piece_count(scenario: Scenario) -> int:
     return pangu.scheme.groups_for(chunk_count(pangu)) * pangu.scheme.width if pangu else 0
 
 
-def foreseen_repairs(loaded: Loaded) -> list[Repairs]:
+def foreseen_repairs(scenario: Scenario) -> list[Repairs]:
     """Estimate the repairs after each fault in the non-batched model, assuming repair runs at full capacity."""
-    scenario = loaded.scenario
     replicas = piece_count(scenario)
     if scenario.pangu is None or scenario.pangu.dataset is None or not replicas or not scenario.faults:
         return []
