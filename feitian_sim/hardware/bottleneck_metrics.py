@@ -1,4 +1,4 @@
-"""Metrics of the busiest resource of each type (:mod:`.utilization`). They are absent from batched runs."""
+"""Metrics of the busiest resource of each type (:mod:`.utilization`). Batched runs have them only with loads."""
 
 from __future__ import annotations
 

@@ -478,8 +478,15 @@ class PanguConfig(StrictModel):
     model: Literal["explicit", "batched"] = Field(
         default="explicit",
         description="How the cell is simulated: explicit, with all its processes and messages; or batched, for years and "
-        "petabytes: the dataset, failures, repairs and moves without messages, loads or other subsystems; default "
-        "explicit. Source: design rule 5.",
+        "petabytes: the dataset, failures, repairs, moves and open read and write loads, without messages or other "
+        "subsystems; default explicit. Source: design rule 5.",
+    )
+    request_budget: int = Field(
+        default=5_000_000,
+        ge=1000,
+        description="Batched model: about how many requests of a run are simulated one by one (count). If the loads have "
+        "more, windows are simulated and weighted by time. A request of more than 16 disk accesses counts in proportion; "
+        "default 5000000. Source: chosen; about 8,000 requests for each sampling interval, and a few CPU seconds.",
     )
     masters: int = Field(
         default=3,

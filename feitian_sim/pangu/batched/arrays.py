@@ -48,7 +48,9 @@ LANE, SOURCES, STARTED_NS, SIZE, CROSSING, LEFT, LINKS, READ = range(3, 11)
 BOUND_BY, BOUND_BY_QUEUED = range(11, 13)
 # The bytes that it reads from other zones, and from other servers.
 FROM_ZONES, SENT = range(13, 15)
-COPY_COLUMNS = 15
+# How long it writes after it has read everything; 0 if it does both at once.
+WRITE_NS = 15
+COPY_COLUMNS = 16
 # Columns of a row of the log.
 LOG_LANE, LOG_GROUP, LOG_LEFT, LOG_QUEUED_NS, LOG_STARTED_NS, LOG_FIRST_NS, LOG_LAST_NS, LOG_PIECES, LOG_BYTES = range(9)
 LOG_COLUMNS = 9
@@ -158,6 +160,9 @@ class Copies(NamedTuple):
     capacity: Floats
     on_link: Numbers
     taken_until_ns: Ints
+    #: The share of each link that clients leave to copies, and the time that copies have taken of it in all.
+    left: Floats
+    carried_ns: Floats
     #: Positioning of each disk, and of each link as the bytes that it could carry meanwhile (0: it is no head).
     seek_ns: Ints
     positioning_bytes: Ints

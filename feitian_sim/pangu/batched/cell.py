@@ -58,6 +58,11 @@ class BatchedCell:
         self._datacenter = datacenter
         self._config = config
         self._reachability = Reachability(datacenter, masters)
+        #: Whether a machine and the master can reach each other.
+        self.reaches = self._reachability.reaches
+        #: Called before and after servers or pieces change their state.
+        self.before_change: list[Callable[[], object]] = []
+        self.after_change: list[Callable[[], object]] = []
         self.table = table
         #: The servers; ``alive`` are those that are serving.
         self.view = view = layout.view.copy()
@@ -83,8 +88,8 @@ class BatchedCell:
         self.damage_found_ns: dict[int, int] = {}
         # Servers that have not served yet or have retired.
         self._out = dict.fromkeys(np.flatnonzero(~view.alive).tolist())
-        # Groups that have lost a piece on a silent server.
-        self._unreported: dict[int, list[Numbers]] = {}
+        #: By silent server: the groups that have lost a piece on it.
+        self.unreported: dict[int, list[Numbers]] = {}
         # What is to be settled at this instant: servers that may have changed, and steps.
         self._changed: dict[int, None] = {}
         self._steps: list[Callable[[], object]] = []
@@ -184,6 +189,8 @@ class BatchedCell:
     # Settling them
 
     def _settle(self) -> None:
+        for callback in self.before_change:
+            callback()
         self._is_settling = False
         changed, self._changed = self._changed, {}
         steps, self._steps = self._steps, []
@@ -198,6 +205,8 @@ class BatchedCell:
         self._emit_risk()
         if self.scheduler.open_count or self._has_gained:
             self._balancing.wake()
+        for callback in self.after_change:
+            callback()
         has_gained, self._has_gained = self._has_gained, False
         self.scheduler.resume(has_gained=has_gained)
         if has_gained and self.respreading:
@@ -244,7 +253,7 @@ class BatchedCell:
             return
         self._set_state(server, a.DEAD)
         latent = self._latent.take_on(self.table.disks_of(server))
-        groups = np.concatenate([self.table.pieces_on(server), latent, *self._unreported.pop(server, ())])
+        groups = np.concatenate([self.table.pieces_on(server), latent, *self.unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], len(groups)))
         self._report(server, "silent", groups)
 
@@ -263,7 +272,7 @@ class BatchedCell:
             self._sim.emit(ServerJoined(name, int(self.view.capacity_bytes[server])))
             return
         self._sim.emit(ServerReturned(name, self.table.held_by(server), 0, 0))
-        for groups in self._unreported.pop(server, ()):
+        for groups in self.unreported.pop(server, ()):
             self._report(server, "not on its disks any more", groups)
 
     def _report(self, server: int, cause: str, groups: Numbers) -> None:
@@ -293,7 +302,7 @@ class BatchedCell:
         if self.view.alive[server]:
             self._report(server, f"{self.disks[disk].name} has failed", groups)
         elif server in self.silent:
-            self._unreported.setdefault(server, []).append(groups)
+            self.unreported.setdefault(server, []).append(groups)
 
     def _damage(self, disk: int, group: int) -> None:
         table = self.table.arrays
@@ -335,7 +344,7 @@ class BatchedCell:
         """Count of replicas or fragments that the master knows are missing, including unrecoverable ones."""
         table = self.table.arrays
         gone = self.table.count(a.DESTROYED_PIECES) - int(self.scheduler.copies.counts[a.REFILLED_PIECES])
-        unknown = len(self._latent) + sum(len(groups) for parts in self._unreported.values() for groups in parts)
+        unknown = len(self._latent) + sum(len(groups) for parts in self.unreported.values() for groups in parts)
         return gone - unknown + int(table.held[table.disk_states == a.DEAD].sum())
 
     def dissolve(self) -> None:

@@ -40,6 +40,13 @@ class Layout:
     files: int
     chunks: int
     data_bytes: int
+    #: An unused copy of the random stream from which the files were drawn.
+    file_stream: Stream
+
+    def file_sizes(self, config: PanguConfig) -> Ints:
+        """Draw the sizes of the dataset's files again, in bytes: int64[files]."""
+        parts = _file_sizes(deepcopy(self.file_stream), config.dataset) if config.dataset else ()
+        return np.concatenate([np.zeros(0, dtype=np.int64), *parts])
 
     @property
     def scheme(self) -> Redundancy:
@@ -98,6 +105,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
     view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
     prepare(sim, view, policy, scheme)
+    file_stream = deepcopy(sim.stream("pangu.dataset"))
     files, chunks, lengths = _drawn(sim.stream("pangu.dataset"), config)
     shares_servers = policy.rule is not None and policy.rule.machine > 1
     table = GroupTable.empty(scheme, np.r_[0, np.cumsum(view.disks)].astype(np.int32), lengths, shares_servers)
@@ -107,7 +115,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
         _place(table, datacenter, view.copy(), policy, config, sim.stream("pangu.placement", "dataset"))
     except SimulatedError as error:
         raise ScenarioError(f"the dataset cannot be placed: {error}") from error
-    return Layout(table, view, policy, files, chunks, config.dataset.bytes if config.dataset else 0)
+    return Layout(table, view, policy, files, chunks, config.dataset.bytes if config.dataset else 0, file_stream)
 
 
 def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:

@@ -577,10 +577,10 @@ def _works(c: Copies, disk: int) -> bool:
 def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: np.int64) -> int:
     """Reserve a link for a copy and return the copy's duration on that link.
 
-    ``alone_ns``: the duration at the copy's own rate limit. Copies that are transferring data share the link equally. A
-    copy cannot finish before the link has carried all earlier copies, so no link exceeds its capacity. A disk head also
-    seeks once per replica or fragment, as for a bulk transfer in the explicit model. ``limit``: the bottleneck to record
-    if this link is the copy's slowest or busiest.
+    ``alone_ns``: the duration at the copy's own rate limit. Copies that are transferring data share equally what clients
+    leave of the link. A copy cannot finish before the link has carried all earlier copies, so no link exceeds its
+    capacity. A disk head also seeks once per replica or fragment, as for a bulk transfer in the explicit model.
+    ``limit``: the bottleneck to record if this link is the copy's slowest or busiest.
     """
     if link < 0 or c.capacity[link] <= 0:
         return 0
@@ -589,6 +589,10 @@ def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, 
         c.counts[a.CLOCK_NS] + dispatch_ns,
         (size_bytes + c.positioning_bytes[link]) * 1e9 / c.capacity[link],
     )
+    c.carried_ns[link] += whole_ns
+    if whole_ns > c.counts[a.ALONE_NS]:
+        c.counts[a.ALONE_NS], c.counts[a.SLOWEST] = int(whole_ns), limit
+    whole_ns /= c.left[link]
     c.taken_until_ns[link] = max(c.taken_until_ns[link], from_ns) + int(whole_ns)
     takes_ns: int = c.taken_until_ns[link] - from_ns
     others = c.on_link[link]
@@ -599,11 +603,15 @@ def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, 
         # The solution of t = whole (1 + others t / (t + dispatch)).
         half = ((others + 1) * whole_ns - dispatch_ns) / 2
         takes_ns = max(takes_ns, int(half + np.sqrt(half * half + whole_ns * dispatch_ns)))
-    if whole_ns > c.counts[a.ALONE_NS]:
-        c.counts[a.ALONE_NS], c.counts[a.SLOWEST] = int(whole_ns), limit
     if takes_ns > c.counts[a.SHARED_NS]:
-        c.counts[a.SHARED_NS], c.counts[a.BUSIEST] = takes_ns, limit
+        c.counts[a.SHARED_NS], c.counts[a.BUSIEST] = takes_ns, _contended(c, link, limit)
     return takes_ns
+
+
+@_inlined
+def _contended(c: Copies, link: np.int32, limit: np.int64) -> np.int64:
+    """Return the limit to name for a wait on a link: the clients if they take more of it than other copies do."""
+    return np.int64(limits.CLIENTS) if c.left[link] * c.on_link[link] < 1 else limit
 
 
 @_inlined
@@ -670,12 +678,14 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
     alone_ns = c.counts[a.ALONE_NS]
     if is_serial:
         slowest = disks if alone_ns > read_ns else slowest
-        busiest = disks if write_ns - alone_ns > takes_ns - read_ns else busiest
+        if write_ns - alone_ns > takes_ns - read_ns:
+            busiest = _contended(c, max(c.disk_links[disk, 1], c.disk_links[disk, 2]), disks)
         takes_ns, alone_ns = takes_ns + write_ns, alone_ns + read_ns
     else:
         takes_ns, slowest, busiest = max(takes_ns, write_ns), c.counts[a.SLOWEST], c.counts[a.BUSIEST]
     bound_by = _copy_limits(c.counts[a.DISPATCH_NS], takes_ns, alone_ns, read_bytes, slowest, busiest)
     c.running[row, a.BOUND_BY], c.running[row, a.BOUND_BY_QUEUED] = bound_by
+    c.running[row, a.WRITE_NS] = write_ns if is_serial else 0
     return takes_ns
 
 
@@ -763,6 +773,8 @@ def _prefetch_link(c: Copies, link: int) -> None:
     _prefetch(c.capacity, link)
     _prefetch(c.on_link, link)
     _prefetch(c.taken_until_ns, link)
+    _prefetch(c.left, link)
+    _prefetch(c.carried_ns, link)
 
 
 @_inlined
