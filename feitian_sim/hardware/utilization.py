@@ -6,6 +6,7 @@ Busy time is integrated as the work is done, and read twice: at the end of the w
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple
 
 from feitian_sim.hardware.facts import Busiest
@@ -42,9 +43,10 @@ RESOURCE_TYPES = (
 
 
 class Utilization:
-    """Finds the busiest resources of a data centre."""
+    """Finds the busiest resources of a data centre. ``by_link()``: the busy seconds of links, if not the network's."""
 
-    def __init__(self, datacenter: DataCenter) -> None:
+    def __init__(self, datacenter: DataCenter, by_link: Callable[[], defaultdict[int, float]] | None = None) -> None:
+        self._by_link = by_link or datacenter.network.link_busy_now_s
         self._datacenter = datacenter
         self._since_ns = 0
         self._before_s: dict[tuple[str, str, int], float] = {}
@@ -75,7 +77,7 @@ class Utilization:
         """
         datacenter = self._datacenter
         network, clients = datacenter.network, f"{datacenter.client_rack.name}/"
-        by_link = network.link_busy_now_s()
+        by_link = self._by_link()
         found: defaultdict[tuple[str, str, int], float] = defaultdict(float)
         for machine in (*datacenter.machines, *datacenter.client_machines):
             sent_ns, received_ns, thread_ns = network.messenger.busy_ns(machine)

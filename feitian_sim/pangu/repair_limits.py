@@ -4,7 +4,7 @@ Both models of Pangu use this rule. A limit is binding if relaxing it would shor
 among the running copies, and each copy's share is attributed as follows:
 
 - A copy that loses a quarter of its time to other transfers on a disk or link is bound by that disk or link. More slots
-  would only lengthen the queue there.
+  would only lengthen the queue there. The batched model names the clients instead if they take most of that time.
 - Otherwise, while other chunks wait for a slot, the copy is bound by the cluster's slots if all are taken, else by the
   servers' slots. If the transfer takes nearly all of a slot's time, doubling its speed gains as much as doubling the
   slots; this tie goes to the rate limit, disk or link if that is unusually slow.
@@ -41,6 +41,7 @@ LIMITS = (
     Limit("core", "network core", "cluster.network.core"),
     Limit("fabric", "fat-tree links", "cluster.network.link"),
     Limit("zone_links", "zone links", "cluster.zones.bandwidth"),
+    Limit("clients", "client requests", "cluster.sharing.background"),
     Limit("no_target", "no legal target", "cluster.racks"),
     Limit("delay", "repair delay", "pangu.repair.delay"),
     Limit("retries", "failed copies", "pangu.repair.retry_after"),
@@ -48,8 +49,8 @@ LIMITS = (
 )
 #: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``RETRIES``: the pause after a failed
 #: copy. ``OTHER``: no source can be read, or the chunk is being written.
-CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, ZONE_LINKS, NO_TARGET = range(11)
-DELAY, RETRIES, OTHER = range(11, 14)
+CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, ZONE_LINKS, CLIENTS = range(11)
+NO_TARGET, DELAY, RETRIES, OTHER = range(11, 15)
 #: No chunk waits.
 NONE = -1
 #: In the verdict on a copy: whichever slots are exhausted.

@@ -10,6 +10,7 @@ from __future__ import annotations
 from bisect import bisect_right
 
 import numpy as np
+import numpy.typing as npt
 
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.workloads.popularity_config import Popularity, ZipfPopularity
@@ -35,6 +36,14 @@ class Chooser:
             self._grow(self._popularity.exponent, count)
         sums = self._sums.data
         return min(bisect_right(sums, uniform * sums[count - 1], 0, count), count - 1)
+
+    def positions(self, uniforms: steady.FloatArray, count: int) -> npt.NDArray[np.int64]:
+        """Apply :meth:`position` to each element."""
+        if not isinstance(self._popularity, ZipfPopularity):
+            return np.minimum((uniforms * count).astype(np.int64), count - 1)
+        if count > len(self._sums):
+            self._grow(self._popularity.exponent, count)
+        return np.minimum(np.searchsorted(self._sums[:count], uniforms * self._sums[count - 1], side="right"), count - 1)
 
     def _grow(self, exponent: float, count: int) -> None:
         # Running sums of a longer list start with those of the shorter: growing changes no earlier choice.

@@ -23,6 +23,7 @@ from feitian_sim.pangu.batched.layout import Layout
 from feitian_sim.pangu.batched.moves import Balancing, Drains, Respreading
 from feitian_sim.pangu.batched.scheduler import Scheduler
 from feitian_sim.pangu.batched.targets import Targets
+from feitian_sim.pangu.batched.writes import Ingest
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import AtRisk, CorruptionFound, ReplicasLost, ServerDead, ServerReturned, Unserved
 from feitian_sim.pangu.master.membership import Action
@@ -57,6 +58,11 @@ class BatchedCell:
         self._datacenter = datacenter
         self._config = config
         self._reachability = Reachability(datacenter, masters)
+        #: Whether a machine and the master can reach each other.
+        self.reaches = self._reachability.reaches
+        #: Called before and after servers or pieces change their state.
+        self.before_change: list[Callable[[], object]] = []
+        self.after_change: list[Callable[[], object]] = []
         self.table = table
         #: The servers; ``alive`` are those that are serving.
         self.view = view = layout.view.copy()
@@ -71,6 +77,9 @@ class BatchedCell:
         self._balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)
         #: None without a spread rule.
         self.respreading = rule and Respreading(sim, config.drain, table, view, rule, targets, self.scheduler)
+        stream = sim.stream("pangu.placement")
+        #: Adds written files to the table.
+        self.ingest = Ingest(table, view, layout.policy, self.scheduler, config.chunk_size, stream, self._note_written)
         self._latent = LatentDamage(sim, config.scrub, table, self._scrubbed)
         self._beats = BeatTimes(sim, config.heartbeat.every, config.heartbeat.scan)
         #: Servers that are silent and not dead yet: since when, and the timer of their death.
@@ -79,8 +88,8 @@ class BatchedCell:
         self.damage_found_ns: dict[int, int] = {}
         # Servers that have not served yet or have retired.
         self._out = dict.fromkeys(np.flatnonzero(~view.alive).tolist())
-        # Groups that have lost a piece on a silent server.
-        self._unreported: dict[int, list[Numbers]] = {}
+        #: By silent server: the groups that have lost a piece on it.
+        self.unreported: dict[int, list[Numbers]] = {}
         # What is to be settled at this instant: servers that may have changed, and steps.
         self._changed: dict[int, None] = {}
         self._steps: list[Callable[[], object]] = []
@@ -92,7 +101,7 @@ class BatchedCell:
         self._at_risk = False
         # Pieces that the master found missing, less those that came back with a dead server.
         self._reported_missing = 0
-        # Disks that the hardware reports as empty, and the number of finished copies at their last check.
+        # Disks that the hardware reports as empty, and the number of finished copies and groups at their last check.
         self._empty = np.ones(len(self.disks), dtype=np.bool_)
         self._copied = -1
         self.daemons = self._hosted()
@@ -129,7 +138,7 @@ class BatchedCell:
 
     def _update_filled(self) -> None:
         """Update the used space of disks that are no longer empty, so that data faults can target them."""
-        copied = sum(self.scheduler.copies.lanes[:, a.PIECES].tolist())
+        copied = len(self.table) + sum(self.scheduler.copies.lanes[:, a.PIECES].tolist())
         if copied != self._copied:
             self._copied, empty = copied, np.flatnonzero(self._empty)
             self.set_disk_use(empty[self.table.arrays.used_bytes[empty] > 0])
@@ -156,6 +165,12 @@ class BatchedCell:
             self._changed[machine.index] = None
         self._settle_soon()
 
+    def _note_written(self, groups: Numbers) -> None:
+        self._update_filled()
+        self._balancing.wake()
+        if self.respreading:
+            self.respreading.note(groups)
+
     def _note_destroyed(self, disk: int, group: int | None) -> None:
         self._later(self._lose_disk, disk) if group is None else self._later(self._damage, disk, group)
 
@@ -174,6 +189,8 @@ class BatchedCell:
     # Settling them
 
     def _settle(self) -> None:
+        for callback in self.before_change:
+            callback()
         self._is_settling = False
         changed, self._changed = self._changed, {}
         steps, self._steps = self._steps, []
@@ -188,6 +205,8 @@ class BatchedCell:
         self._emit_risk()
         if self.scheduler.open_count or self._has_gained:
             self._balancing.wake()
+        for callback in self.after_change:
+            callback()
         has_gained, self._has_gained = self._has_gained, False
         self.scheduler.resume(has_gained=has_gained)
         if has_gained and self.respreading:
@@ -234,7 +253,7 @@ class BatchedCell:
             return
         self._set_state(server, a.DEAD)
         latent = self._latent.take_on(self.table.disks_of(server))
-        groups = np.concatenate([self.table.pieces_on(server), latent, *self._unreported.pop(server, ())])
+        groups = np.concatenate([self.table.pieces_on(server), latent, *self.unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], len(groups)))
         self._report(server, "silent", groups)
 
@@ -253,7 +272,7 @@ class BatchedCell:
             self._sim.emit(ServerJoined(name, int(self.view.capacity_bytes[server])))
             return
         self._sim.emit(ServerReturned(name, self.table.held_by(server), 0, 0))
-        for groups in self._unreported.pop(server, ()):
+        for groups in self.unreported.pop(server, ()):
             self._report(server, "not on its disks any more", groups)
 
     def _report(self, server: int, cause: str, groups: Numbers) -> None:
@@ -283,7 +302,7 @@ class BatchedCell:
         if self.view.alive[server]:
             self._report(server, f"{self.disks[disk].name} has failed", groups)
         elif server in self.silent:
-            self._unreported.setdefault(server, []).append(groups)
+            self.unreported.setdefault(server, []).append(groups)
 
     def _damage(self, disk: int, group: int) -> None:
         table = self.table.arrays
@@ -325,7 +344,7 @@ class BatchedCell:
         """Count of replicas or fragments that the master knows are missing, including unrecoverable ones."""
         table = self.table.arrays
         gone = self.table.count(a.DESTROYED_PIECES) - int(self.scheduler.copies.counts[a.REFILLED_PIECES])
-        unknown = len(self._latent) + sum(len(groups) for parts in self._unreported.values() for groups in parts)
+        unknown = len(self._latent) + sum(len(groups) for parts in self.unreported.values() for groups in parts)
         return gone - unknown + int(table.held[table.disk_states == a.DEAD].sum())
 
     def dissolve(self) -> None:

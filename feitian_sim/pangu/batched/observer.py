@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import numpy as np
 
@@ -40,6 +40,8 @@ class Observer:
         self._sim = sim
         self._cell = cell
         self._chunks = chunks
+        #: Returns the bytes that clients have moved, by class of link.
+        self.client_bytes: Callable[[], dict[str, int]] = dict
         sim.probes.append(self._sample)
         sim.final_probes += [self._account, self._emit_unfinished]
 
@@ -48,7 +50,7 @@ class Observer:
         by_missing, lost = cell.table.by_missing().tolist(), cell.table.count(a.LOST_GROUPS)
         for missing, groups in enumerate(by_missing):
             emit(Redundancy(missing, groups))
-        emit(Health(by_missing[0], sum(by_missing[1:]) - lost, lost))
+        emit(Health(by_missing[0], sum(by_missing[1:]) - lost, lost, cell.ingest.groups))
         lanes = cell.scheduler.copies.lanes
         moving = int((lanes[:, a.ACTIVE] + lanes[:, a.END] - lanes[:, a.NEXT])[a.REPAIR + 1 :].sum())
         running = cell.scheduler.total(a.REPAIR, a.ACTIVE)
@@ -60,8 +62,9 @@ class Observer:
         carried |= {NIC: 2 * total[a.SENT_BYTES], RACK: 2 * total[a.CROSS_RACK_BYTES]}
         if cell.scheduler.copies.zone_links[0, 0] >= 0:
             carried[ZONE] = 2 * total[a.CROSS_ZONE_BYTES]
+        of_clients = self.client_bytes()
         for link_class, size_bytes in carried.items():
-            emit(Traffic(link_class, size_bytes))
+            emit(Traffic(link_class, size_bytes + of_clients.get(link_class, 0)))
         self._sample_balance()
 
     def _sample_balance(self) -> None:
@@ -80,8 +83,10 @@ class Observer:
         )
         rebuilt_bytes = int(cell.scheduler.copies.counts[a.REFILLED_BYTES])
         replaced_bytes = cell.scheduler.total(a.REPAIR, a.BYTES) - rebuilt_bytes
-        self._sim.emit(Audit(table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes, miscounted))
-        self._sim.emit(Survival(self._chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
+        totals = table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes
+        self._sim.emit(Audit(*totals, miscounted, cell.scheduler.total(a.REPAIR, a.CROSS_RACK_BYTES)))
+        chunks = self._chunks + cell.ingest.chunks
+        self._sim.emit(Survival(chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
         emit_limits(self._sim, cell.scheduler.limit_durations_s())
         cell.set_disk_use(np.arange(len(cell.disks)))
 

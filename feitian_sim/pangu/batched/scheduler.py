@@ -65,7 +65,10 @@ class Scheduler:
         self.accepting = view.accepting.copy()
         #: By lane of moves: gives it another batch, or sets its ``WANTS_MORE`` to 0.
         self.feeds: dict[int, Callable[[], object]] = {}
-        #: Called each time the loop has run.
+        #: Whether clients use the links, so that even an ample network can limit copies.
+        self.has_clients = False
+        #: Called each time before and after the loop runs.
+        self.before_run: list[Callable[[], object]] = []
         self.after_run: list[Callable[[], object]] = []
         #: Called with groups that have lost a piece or are about to be copied.
         self.on_change: Callable[[Numbers], object] = lambda _: None
@@ -315,7 +318,9 @@ class Scheduler:
         if self._wake is not None:
             self._wake.cancel()
         self.copies.counts[a.CLOCK_NS] = self.clock_ns
-        self.copies.counts[a.NETWORK_LIMITS] = self._links.any_degraded or not self._is_network_ample
+        self.copies.counts[a.NETWORK_LIMITS] = self._links.any_degraded or self.has_clients or not self._is_network_ample
+        for callback in self.before_run:
+            callback()
         until_ns = max(sim.now + 1, int(min(sim.peek(), _NEVER_NS)))
         if any(self._queues) and self.total(a.REPAIR, a.NEXT) == self.total(a.REPAIR, a.END):
             self._plan_repairs()
@@ -437,6 +442,8 @@ def _copies(
         capacity=network.links.capacity,
         on_link=np.zeros(len(network.links.capacity), dtype=np.int32),
         taken_until_ns=np.zeros(len(network.links.capacity), dtype=np.int64),
+        left=np.ones(len(network.links.capacity)),
+        carried_ns=np.zeros(len(network.links.capacity)),
         seek_ns=np.array([disk.config.seek for disk in disks], dtype=np.int64),
         positioning_bytes=positioning_bytes,
     )

@@ -15,6 +15,8 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import changed_keys
 from feitian_sim.scenario.lint.ineffective_options import builtin_rebalancer
+from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
+from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 
 # Bytes at the peak of a run, measured: of a process with its libraries, of a disk, and of a piece in the explicit model.
@@ -30,11 +32,19 @@ _SIMULATED = (
     "network-partition", "network-flap", "disk-fail", "disk-slow", "disk-hang", "disk-sector-error", "disk-bitrot",
     "disk-lost-write", "disk-misdirect", "disk-wiped", "zone-loss", "zone-partition",
 )  # fmt: skip
-#: The keys that the batched model does not read: it has no clients, messages, master processes or foreground traffic.
+#: The keys that the batched model reads only if it has loads.
+LOAD_KEYS = (
+    "pangu.repair.weight", "pangu.request", "pangu.request_budget", "pangu.client.data_deadline",
+    "pangu.client.operation_deadline", "pangu.client.avoid", "pangu.client.location_cache_ttl", "pangu.client.backoff",
+    "pangu.client.backoff_max", "cluster.sharing.classes", "cluster.sharing.online", "cluster.sharing.normal",
+    "cluster.sharing.background", "cluster.sharing.disk_quantum", "cluster.network.latency.nic",
+    "cluster.network.latency.rack", "cluster.network.stall_timeout", "kuafu.keepalive", "kuafu.cpu_per_message",
+)  # fmt: skip
+#: The keys that the batched model does not read, but for :data:`LOAD_KEYS`: it has no messages or master processes.
 IGNORED_KEYS = (
     "pangu.log", "pangu.election", "pangu.coding", "pangu.lease", "pangu.writer_lease", "pangu.reclaim_after",
     "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.hot",
-    "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.survey", "pangu.client",
+    "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.request_budget", "pangu.client",
     "pangu.snapshot_bytes_per_chunk", "cluster.sharing", "cluster.network.latency", "cluster.network.rate_delay",
     "cluster.network.stall_timeout", "cluster.sample_machines", "kuafu", "zhongkui",
 )  # fmt: skip
@@ -94,6 +104,16 @@ def check_memory(scenario: Scenario, tables: int | None = None) -> None:
     )
 
 
+def simulated_loads(scenario: Scenario) -> dict[str, ReadLoad | WriteLoad]:
+    """Return the loads that the batched model runs, by name: open writes, and open reads of the dataset or of those."""
+    found = {
+        name: load
+        for name, load in zip(load_names(scenario.load), scenario.load, strict=True)
+        if isinstance(load, ReadLoad | WriteLoad) and load.arrival is not None
+    }
+    return {name: load for name, load in found.items() if getattr(load, "over", "dataset") in ("dataset", *found)}
+
+
 def left_out(scenario: Scenario) -> tuple[str, ...]:
     """Describe the parts of a scenario that the batched model ignores, in one sentence per category."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
@@ -106,7 +126,9 @@ def left_out(scenario: Scenario) -> tuple[str, ...]:
         if subsystem.name in scenario.configured() and not subsystem.automatic
     ]
     parts: dict[str, list[Any]] = {
-        "the loads": ["no client reads or writes"] if scenario.load else [],
+        "these loads, since it runs only read and write loads with an arrival rate": [
+            name for name in load_names(scenario.load) if name not in simulated_loads(scenario)
+        ],
         "the other subsystems": [name for name in others if name not in ("pangu", "nuwa")],
         "these faults": kinds,
         "the servers of these roles, so that a fault stops nothing but their machines": [
@@ -125,10 +147,12 @@ def _ignored_keys(scenario: Scenario, pangu: PanguConfig) -> list[str]:
     """The keys that differ from their defaults although the batched model does not read them."""
     keys = list(IGNORED_KEYS)
     if pangu.code is not None:
-        # The dataset is coded from the start, and nothing is written later.
+        # The dataset is coded from the start, and so is what is written later.
         keys.append("pangu.replicas")
     if scenario.nuwa is not None:
         keys += [f"nuwa.{name}" for name in type(scenario.nuwa).model_fields]
     found = [dotted(path) for key in keys for path in changed_keys(scenario, key)]
+    if simulated_loads(scenario):
+        found = [key for key in found if key != "cluster.sharing" and not f"{key}.".startswith(tuple(f"{k}." for k in LOAD_KEYS))]
     rebalancer = builtin_rebalancer(pangu)
     return found + ["pangu.rebalance.disks"] * (rebalancer is not None and rebalancer.disks is not None)

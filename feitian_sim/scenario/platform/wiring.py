@@ -50,7 +50,7 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, building_order, resolved
 from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.invariants import invariants_for
-from feitian_sim.scenario.lint.batched_limits import check_memory
+from feitian_sim.scenario.lint.batched_limits import check_memory, simulated_loads
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.load_kinds import KINDS, load_kinds
 from feitian_sim.scenario.metrics import library
@@ -312,7 +312,7 @@ class Platform:
                 for found in resolved(subsystem.stalled)(tables):
                     self.sim.emit(found)
         digests = self.sim.facts.digest(), self.sim.event_digest()
-        loads = scenario.load if self.loads else ()
+        loads = scenario.load if self.loads or len(simulated_loads(scenario)) == len(scenario.load) else ()
         kinds = load_kinds(scenario.used)
         return RunResult(
             self.facts,
@@ -447,6 +447,12 @@ class BatchedPlatform(Platform):
         #: The cell.
         self.pangu = runs.observed()
         self.daemons = self.pangu.daemons
+        #: The clients; None without loads.
+        self.requests = runs.requests
+
+    def _simulate(self) -> None:
+        super()._simulate()
+        self.left_out += tuple(self.requests.warnings if self.requests else ())
 
     def dissolve(self) -> None:
         """Free the large tables of a run that is over."""
