@@ -14,6 +14,9 @@ from itertools import pairwise
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.columns import blocks
+from feitian_sim.kernel.metric import Column, Durations
+
 Floats = npt.NDArray[np.float64]
 
 #: Shortest duration of an operation, so that one without duration has a finite rate.
@@ -45,8 +48,14 @@ def edges(duration_s: float, window_s: float) -> Floats:
 
 def spread_rate(start_s: Floats, end_s: Floats, amounts: Floats, window_edges: Floats) -> Floats:
     """Amount per second in each window, each amount spread evenly from its start to its end."""
-    if not len(start_s):
-        return np.zeros(len(window_edges) - 1)
+    at_edges = np.zeros(len(window_edges))
+    for block in blocks(len(start_s)):
+        at_edges += _moved_until(start_s[block], end_s[block], amounts[block], window_edges)
+    rates_shown: Floats = np.maximum(np.round(np.diff(at_edges) / np.diff(window_edges), 3), 0.0)
+    return rates_shown
+
+
+def _moved_until(start_s: Floats, end_s: Floats, amounts: Floats, at_s: Floats) -> Floats:
     end_s = np.maximum(end_s, start_s + _SHORTEST_S)
     rates = amounts / (end_s - start_s)
     times = np.concatenate([start_s, end_s])
@@ -54,14 +63,13 @@ def spread_rate(start_s: Floats, end_s: Floats, amounts: Floats, window_edges: F
     times = times[order]
     slopes = np.cumsum(np.concatenate([rates, -rates])[order])
     moved = np.concatenate([[0.0], np.cumsum(slopes[:-1] * np.diff(times))])
-    at_edges = np.interp(window_edges, times, moved)
-    rates_shown: Floats = np.maximum(np.round(np.diff(at_edges) / np.diff(window_edges), 3), 0.0)
-    return rates_shown
+    found: Floats = np.interp(at_s, times, moved)
+    return found
 
 
-def counts(times_s: Floats, window_edges: Floats) -> Floats:
-    """Count the timestamps that fall in each window."""
-    return np.histogram(times_s, bins=window_edges)[0].astype(np.float64)
+def counts(times_s: Floats, window_edges: Floats, weights: Column | None = None) -> Floats:
+    """Count the timestamps that fall in each window, each as often as its entry in ``weights``."""
+    return np.histogram(times_s, bins=window_edges, weights=weights)[0].astype(np.float64)
 
 
 def peaks(times_s: Floats, steps: Floats, window_edges: Floats) -> Floats:
@@ -79,20 +87,26 @@ def window_of(times_s: Floats, window_edges: Floats) -> npt.NDArray[np.int64]:
     return np.clip(index, 0, len(window_edges) - 2).astype(np.int64)
 
 
-def window_percentiles(times_s: Floats, values: Floats, window_edges: Floats, percent: float) -> Floats:
+def window_percentiles(
+    times_s: Floats, values: Floats, window_edges: Floats, percent: float, weights: Column | None = None
+) -> Floats:
     """The percentile of the values in each window; NaN where there are too few values.
 
-    A percentile p needs at least 1/(1-p) values: one hundred for p99.
+    A percentile p needs at least 1/(1-p) values: one hundred for p99. Each value counts as often as its entry in
+    ``weights``.
     """
     needed = max(2, round(100 / (100 - percent)))
     result = np.full(len(window_edges) - 1, np.nan)
-    order = np.argsort(times_s, kind="stable")
-    times_s, values = times_s[order], values[order]
+    weights = np.broadcast_to(np.int64(1), len(values)) if weights is None else weights
+    if np.any(times_s[1:] < times_s[:-1]):
+        order = np.argsort(times_s, kind="stable")
+        times_s, values, weights = times_s[order], values[order], weights[order]
     bounds = np.searchsorted(times_s, window_edges, side="left")
     bounds[-1] = len(times_s)
     for window, (first, last) in enumerate(pairwise(bounds)):
-        if last - first >= needed:
-            result[window] = np.percentile(values[first:last], percent)
+        sample = Durations(values[first:last]).repeated(weights[first:last])
+        if len(sample) >= needed:
+            result[window] = sample.quantile(percent / 100)
     return result
 
 

@@ -15,6 +15,16 @@ class OperationDropped(Fact):
     reason: str
 
 
+@fact("workloads.dropped_batch")
+class ArrivalsDropped(Fact):
+    """An open-loop load of the batched model has dropped ``count`` arrivals since the last sample or fault."""
+
+    load: str
+    op: str
+    reason: str
+    count: int
+
+
 @fact("workloads.request", canonical=False)
 class RequestEnded(Fact):
     """A request has ended. Emitted by job, flow and CPU request loads, whose other facts do not name the load."""

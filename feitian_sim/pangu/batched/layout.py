@@ -7,26 +7,27 @@ fits in one batch gets the same disks in both models. The namespace is not store
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from copy import deepcopy
+from dataclasses import dataclass, replace
 
 import numpy as np
 
-from feitian_sim.hardware import DataCenter
-from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation, Stream
+from feitian_sim.hardware import ClusterConfig, DataCenter
+from feitian_sim.kernel import Fact, ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
-from feitian_sim.pangu.batched.group_table import GroupTable
+from feitian_sim.pangu.batched.group_table import MAX_GROUPS, GroupTable
 from feitian_sim.pangu.config import DatasetConfig, PanguConfig
 from feitian_sim.pangu.dataset import cut, preloaded, prepare
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.redundancy import Redundancy
+from feitian_sim.pangu.survey import layout as surveyed_layout
+from feitian_sim.pangu.survey.survey import survey
 
 #: Pieces that are placed in one step, and files that are drawn in one.
 _BLOCK = 3 << 20
-#: Groups are numbered with 32 bits.
-_MAX_GROUPS = (1 << 31) - 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +40,13 @@ class Layout:
     files: int
     chunks: int
     data_bytes: int
+    #: An unused copy of the random stream from which the files were drawn.
+    file_stream: Stream
+
+    def file_sizes(self, config: PanguConfig) -> Ints:
+        """Draw the sizes of the dataset's files again, in bytes: int64[files]."""
+        parts = _file_sizes(deepcopy(self.file_stream), config.dataset) if config.dataset else ()
+        return np.concatenate([np.zeros(0, dtype=np.int64), *parts])
 
     @property
     def scheme(self) -> Redundancy:
@@ -72,7 +80,23 @@ class Layout:
 
     def servers(self) -> Numbers:
         """Return a new array with the server of each replica or fragment: int32[chunks or stripes, width]."""
-        return self.server_of[self.disks]
+        servers = np.empty(self.disks.shape, dtype=np.int32)
+        for block in surveyed_layout.blocks(len(servers)):
+            for piece, disks in enumerate(self.disks[block].T):
+                servers[block, piece] = self.server_of.take(disks)
+        return servers
+
+    def copy(self) -> Layout:
+        """A copy with a table and a policy of its own, which a run may change."""
+        return replace(self, table=self.table.copy(), policy=deepcopy(self.policy))
+
+
+def surveyed(sim: Simulation, layout: Layout, cluster: ClusterConfig, config: PanguConfig) -> tuple[Fact, ...]:
+    """Return the facts of ``pangu.survey`` for a layout that no run has changed; none if there is no survey or data."""
+    if config.survey is None or not layout.chunks:
+        return ()
+    counted = surveyed_layout.Layout(layout.view, layout.servers(), layout.lengths.ravel()[: layout.chunks], config.code)
+    return tuple(survey(sim, counted, layout.policy, cluster, config, config.survey, disk_rows=layout.disks).facts())
 
 
 def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, config: PanguConfig) -> Layout:
@@ -81,6 +105,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
     view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
     prepare(sim, view, policy, scheme)
+    file_stream = deepcopy(sim.stream("pangu.dataset"))
     files, chunks, lengths = _drawn(sim.stream("pangu.dataset"), config)
     shares_servers = policy.rule is not None and policy.rule.machine > 1
     table = GroupTable.empty(scheme, np.r_[0, np.cumsum(view.disks)].astype(np.int32), lengths, shares_servers)
@@ -90,7 +115,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
         _place(table, datacenter, view.copy(), policy, config, sim.stream("pangu.placement", "dataset"))
     except SimulatedError as error:
         raise ScenarioError(f"the dataset cannot be placed: {error}") from error
-    return Layout(table, view, policy, files, chunks, config.dataset.bytes if config.dataset else 0)
+    return Layout(table, view, policy, files, chunks, config.dataset.bytes if config.dataset else 0, file_stream)
 
 
 def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
@@ -101,8 +126,8 @@ def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
         files += len(sizes)
         parts.append(cut(sizes, config.chunk_size).lengths.astype(kind))
     chunks, k = sum(map(len, parts)), config.scheme.data_count
-    if chunks > _MAX_GROUPS * k:
-        raise ScenarioError(f"the dataset has {chunks:,} chunks, and at most {_MAX_GROUPS * k:,} can be simulated")
+    if chunks > MAX_GROUPS * k:
+        raise ScenarioError(f"the dataset has {chunks:,} chunks, and at most {MAX_GROUPS * k:,} can be simulated")
     return files, chunks, np.concatenate([*parts, np.zeros(-chunks % k, dtype=kind)]).reshape(-1, k)
 
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest
+from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest, total
 from feitian_sim.pangu.metrics import repair_total
 
 _PLACED, _AUDIT, _LOST = "pangu.placed", "pangu.audit", "pangu.data_lost"
+_BIN, _WINDOW = "pangu.operation_bin", "pangu.request_window"
 
 
 def groups_unaccounted(tables: Tables) -> float | None:
@@ -15,7 +18,7 @@ def groups_unaccounted(tables: Tables) -> float | None:
     groups, health = tables.last(_PLACED, "groups"), tables.columns("pangu.health")
     if groups is None or not health:
         return None
-    gap = np.abs(health["healthy"] + health["degraded"] + health["lost"] - groups).max()
+    gap = np.abs(health["healthy"] + health["degraded"] + health["lost"] - health["written"] - groups).max()
     return float(gap) + tables.total(_AUDIT, "miscounted")
 
 
@@ -37,6 +40,18 @@ def unavailable_s(tables: Tables) -> float | None:
         return 0.0
     total_s = float(np.sum(np.diff(changes["time_s"], append=tables.duration_s)[changes["groups"] > 0]))
     return AtLeast(total_s) if changes["groups"][-1] else total_s
+
+
+def simulated_ratio(tables: Tables) -> float | None:
+    """Return the share of the time with requests that was simulated request by request; None without requests."""
+    if not tables.count(_WINDOW):
+        return None
+    if tables.total(_BIN, "count") == tables.total(_BIN, "simulated"):
+        # Nothing was scaled. A span in which no request arrived has no window, but was not skipped either.
+        return 1.0
+    from_s, until_s = (np.append(tables.column(_WINDOW, end), tables.column(_BIN, end)) for end in ("from_s", "time_s"))
+    simulated_s = float(np.sum(tables.column(_WINDOW, "time_s") - tables.column(_WINDOW, "from_s")))
+    return min(1.0, simulated_s / float(until_s.max() - from_s.min()))
 
 
 def _audited(column: str, label: str, text: str, *, of_repair: bool = False) -> Metric:
@@ -65,6 +80,24 @@ METRICS: tuple[Metric, ...] = (
         category="level",
     ),
     Metric(
+        "pangu.simulated_time_ratio",
+        "ratio",
+        f"Time in which the requests of loads were simulated one by one ({_WINDOW}), over the time from the first "
+        "request to the last. For the rest, the nearest window stands in, so percentiles are weighted by time.",
+        simulated_ratio,
+        label="time simulated request by request",
+        category="share",
+    ),
+    Metric(
+        "pangu.requests_simulated_count",
+        "",
+        f"Requests of loads that were simulated one by one ({_WINDOW}: sum of requests). The count of a latency "
+        "metric is the number of requests that they stand for.",
+        total(_WINDOW, "requests"),
+        label="requests simulated",
+        category="total",
+    ),
+    Metric(
         "pangu.groups_unaccounted_count",
         "",
         "Groups (chunks, or stripes of a code) by which healthy + degraded + lost differs from all groups, in the worst "
@@ -91,6 +124,16 @@ METRICS: tuple[Metric, ...] = (
         "The part of pangu.repaired_bytes that took the place of pieces that still existed, on servers that were "
         "declared dead: the cost of not waiting for them",
         of_repair=True,
+    ),
+    replace(
+        _audited(
+            "cross_rack_bytes",
+            "cross-rack repair traffic",
+            "Bytes that repairs read from other racks, each counted once and without the traffic of clients",
+            of_repair=True,
+        ),
+        id="pangu.repair_cross_rack_bytes",
+        better="lower",
     ),
     Metric(
         "pangu.unaccounted_bytes",
