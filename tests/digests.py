@@ -46,6 +46,8 @@ OVERRIDES = {
     "nuwa/partition": "duration=8s faults[0].at=3s",
     "nuwa/read-write-mix": "duration=40ms sample_every=20ms",
     "pangu/burst": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB",
+    "pangu/coding": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB duration=40m load[1].arrival.rate=50/s "
+    "pangu.survey.bursts=[4]",
     "pangu/corruption": "faults[0].rate=200/h",
     "pangu/disk-year": "duration=2d sample_every=1h pangu.dataset.bytes=200GB "
     "faults[0].trace.start=2019-01-09T12:11:20-0500",
@@ -53,7 +55,7 @@ OVERRIDES = {
     "pangu/first-year": "duration=30d pangu.dataset.bytes=100GB cluster.machines_per_rack=2",
     "pangu/mixed-machines": "pangu.dataset.bytes=20GB pangu.heartbeat.timeout=5s",
     "pangu/online-beside-repair": "pangu.heartbeat.timeout=5s",
-    "pangu/placement": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=5s",
+    "pangu/placement": "cluster.machines_per_rack=2 pangu.dataset.bytes=100GB duration=20m load[0].arrival.rate=100/s",
     "pangu/rack-power-loss": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=5s",
     "pangu/scale-out": "duration=5s",
     "pangu/ten-petabytes-year": "duration=30d pangu.dataset.bytes=1TB cluster.machines_per_rack=2",

@@ -8,7 +8,7 @@ description: >-
   once. What a burst of four machines would destroy is counted from the layout (pangu.survey).
 seed: 42
 runs: 3
-duration: 30h
+duration: 36h
 sample_every: 10m
 
 cluster:

@@ -9,7 +9,7 @@ description: >-
   `random` keeps some chunks on the lost rack alone. They are never restored, so its time at risk is a lower bound.
 seed: 42
 runs: 3
-duration: 12h
+duration: 16h
 sample_every: 5m
 
 cluster:
