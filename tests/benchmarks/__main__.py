@@ -9,7 +9,7 @@ from tests.benchmarks.line import Line
 
 PARTS = (
     "kernel", "messages", "calls", "flows", "datasets", "studies", "pangu", "histories", "scheduling",
-    "tasks", "checks", "sizes", "logs", "tables", "placement", "years", "console",
+    "tasks", "checks", "sizes", "logs", "tables", "placement", "years", "full_disks", "console",
 )  # fmt: skip
 
 

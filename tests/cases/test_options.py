@@ -14,7 +14,7 @@ from pydantic import BaseModel
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, left_out
 from feitian_sim.scenario.lint.ineffective_options import RULES as GENERAL_RULES
@@ -79,6 +79,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("pangu.repair.per_cluster_share", "pangu.repair={per_cluster: 5, per_cluster_share: 10%}"),
     ("pangu.repair.rate", "pangu.repair.rate=1MB/s", "durability={repair: {time: 1h}}"),
     ("pangu.survey", "pangu={survey: {}}"),
+    ("pangu.share_layout", "pangu.share_layout=true"),
     # 30 GB in 10 s are 3 GB/s, 8 % of 240 disks of 150 MB/s.
     ("pangu.scrub", "pangu.scrub={every: 10s}", READ),
     ("pangu.rebalance.bandwidth", "pangu.rebalance={kind: lazy, bandwidth: 1MB/s}"),
@@ -231,7 +232,8 @@ BATCHED_KEYS = (
     "heartbeat.every heartbeat.timeout heartbeat.scan repair.order repair.per_server repair.per_cluster "
     "repair.per_cluster_share repair.rate repair.dispatch_cost repair.delay repair.lazy_below repair.source "
     "repair.target repair.spread repair.retry_after drain.bandwidth drain.per_server drain.per_cluster "
-    "drain.retry_after drain.linger spread.zone spread.power_domain spread.rack spread.machine"
+    "drain.retry_after drain.linger spread.zone spread.power_domain spread.rack spread.machine share_layout "
+    "survey.bursts survey.fill_limit survey.racks_added survey.kind_added"
 )
 #: Fields that no code reads by their literal name, with the reason.
 READ_INDIRECTLY = {
@@ -268,6 +270,7 @@ def test_every_pangu_key_is_either_read_or_reported_by_the_batched_model():
     assert unreported == set(BATCHED_KEYS.split())
     # These are read on the model's behalf: by the wiring, the roles, and PanguConfig.scheme.
     indirect = {"model", "masters", "replicas", "redundancy", "placement", "rebalance"}
+    indirect |= {"share_layout", *_leaves(SurveyConfig, "")}
     assert {key.rpartition(".")[2] for key in unreported} - indirect <= _names_read(PACKAGE / "pangu" / "batched")
 
 

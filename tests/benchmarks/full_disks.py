@@ -1,0 +1,56 @@
+"""Full disks and production request rates in one run of the batched model: a rack is lost and repaired under reads."""
+
+from __future__ import annotations
+
+import resource
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ProcessPoolExecutor
+from multiprocessing import get_context
+from time import process_time
+
+from feitian_sim.scenario.load import load_text
+from feitian_sim.scenario.platform.wiring import build
+from tests.benchmarks.line import Line
+
+#: 60 % of a rack's 480 TB is 96 TB of data in three replicas.
+SCENARIO = """
+name: full-disks
+duration: {duration}
+cluster: {{racks: {racks}, machines_per_rack: 20, machine: {{disks: 12, disk: hdd-2tb}}}}
+pangu:
+  model: batched
+  dataset: {{bytes: {data_tb}TB, file_size: 1GiB}}
+load:
+  - {{kind: read, read_size: 1MiB, arrival: {{kind: poisson, rate: {rate}/s}}, max_in_flight: 1000000}}
+faults:
+  - {{kind: machine-loss, at: 10m, target: {{rack: r3, mode: all}}}}
+"""
+
+
+def lines() -> Iterator[Line]:
+    """1,000 servers of 12 x 2 TB, 60 % full, with 20,000 reads a second."""
+    # In a process of its own, whose peak of memory is that of this run.
+    with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
+        spent_s, peak_bytes, reads = pool.submit(measured).result()
+    yield Line("1,000 full servers lose a rack under reads", spent_s, "s", "processor time", at_most=240)
+    yield Line("its memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=6)
+    yield Line("its simulated reads", reads / 1e6, "million", "count", at_least=20)
+
+
+def scenario(racks: int = 50) -> str:
+    """The scenario, with the same fill and the same reads for each disk at any number of racks."""
+    # A rack holds 4.3 million replicas, and each other rack copies 48 at once, each in 3.24 s.
+    minutes = 30 + round(1.3 * 4.3e6 * 3.24 / (48 * (racks - 1)) / 60)
+    return SCENARIO.format(racks=racks, data_tb=96 * racks, rate=400 * racks, duration=f"{minutes}m")
+
+
+def measured(racks: int = 50) -> tuple[float, int, float]:
+    """Processor seconds of building, running and measuring; the most bytes of memory; and the simulated reads."""
+    started_s = process_time()
+    ran = build(load_text(scenario(racks))).run()
+    metrics = ran.metrics
+    spent_s, maximum = process_time() - started_s, resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    assert metrics["pangu.under_replicated_chunks_count"] == 0 < metrics["pangu.replicas_repaired_count"]
+    reads = ran.tables.total("pangu.request_window", "requests")
+    return spent_s, maximum if sys.platform == "darwin" else maximum * 1024, reads

@@ -1,0 +1,146 @@
+"""Studies in the batched model: the survey, layouts that runs share, and the suggestion to use the model."""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from itertools import combinations
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pytest
+
+from feitian_sim.experiments.runs.executors import next_task
+from feitian_sim.experiments.studies.compare import compare
+from feitian_sim.experiments.studies.comparison import Comparison
+from feitian_sim.experiments.studies.study import study_of
+from feitian_sim.experiments.studies.sweep import SweepOptions
+from feitian_sim.pangu.redundancy.reed_solomon import Punctured
+from feitian_sim.pangu.survey.domain_losses import domain_losses
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.load import load_text
+from feitian_sim.scenario.platform import batched
+from feitian_sim.scenario.platform.wiring import build
+
+CLUSTER = {"racks": 6, "machines_per_rack": 3, "machine": {"disks": 2, "disk": {"capacity": "10GB"}}}
+LOSS = {"kind": "machine-loss", "at": "1m", "target": {"role": "pangu.chunkserver", "mode": "one"}}
+SURVEYS = ("pangu.layout_surveyed", "pangu.burst_surveyed")
+
+
+def text(pangu: dict[str, Any], **more: Any) -> str:
+    dataset = {"bytes": "70GB", "file_size": "100MB"}
+    own = {"model": "batched", "dataset": dataset, "survey": {"bursts": [4, 9]}, **pangu}
+    return json.dumps({"name": "t", "duration": "1h", "sample_every": "20m", "cluster": CLUSTER, "pangu": own, **more})
+
+
+def loaded(pangu: dict[str, Any], **more: Any) -> Loaded:
+    return load_text(text(pangu, **more), Path())
+
+
+def surveyed(scenario: Loaded, run: int = 0) -> list[dict[str, list[Any]]]:
+    facts = build(scenario, run).facts
+    assert facts is not None
+    return [{name: column.tolist() for name, column in facts.columns(kind).items()} for kind in SURVEYS]
+
+
+@pytest.fixture
+def layouts(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+    """The runs whose random streams have placed a dataset."""
+    runs, laid_out = [], batched.laid_out
+    monkeypatch.setattr(batched, "laid_out", lambda sim, *more: runs.append(sim.run_number) or laid_out(sim, *more))
+    return runs
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "pangu", [{"placement": "hdfs"}, {"placement": "crush"}, {"placement": "rack-spread", "redundancy": "rs-4-2"}]
+)
+def test_both_models_give_the_same_survey(pangu):
+    found = surveyed(loaded(pangu))
+    assert found[0]["chunks"] == [1400]
+    assert found == surveyed(loaded({**pangu, "model": "explicit"}))
+
+
+def test_merging_equal_rows_of_domains_keeps_the_counts_of_losses():
+    rows, domain = np.random.default_rng(1).integers(0, 12, (40_000, 3)), np.arange(12) // 2
+    held = Counter(frozenset(row) for row in domain[rows].tolist())
+    lost = [sum(count for some, count in held.items() if some <= set(pair)) for pair in combinations(range(6), 2)]
+    tolerated, one, two = domain_losses(rows, Punctured(3, 2), domain, 6)
+    assert (tolerated, two.expected_chunks) == (0, sum(lost) / 15)
+    assert one.expected_chunks == sum(count for some, count in held.items() if len(some) == 1) / 6
+
+
+@pytest.mark.slow
+def test_a_shared_layout_is_built_once_and_no_digest_depends_on_the_order_of_runs(layouts):
+    def digests(*runs: int, shares: bool = True) -> dict[int, str]:
+        scenario = loaded({"share_layout": shares, "placement": "crush"}, runs=3, faults=[LOSS])
+        return {run: build(scenario, run).run().digest for run in runs}
+
+    in_order = digests(0, 1, 2)
+    assert (layouts, batched._kept) == ([0], [])
+    assert len(set(in_order.values())) == 3
+    assert digests(1, 0, 2) == digests(2, 1) | digests(0) == in_order
+    own = digests(0, 1, shares=False)
+    assert own[0] == in_order[0]
+    assert own[1] != in_order[1]
+
+
+@pytest.mark.slow
+def test_a_comparison_says_that_runs_share_a_layout_and_gives_no_interval_for_its_survey(tmp_path, layouts):
+    path = tmp_path / "t.yaml"
+    path.write_text(text({"share_layout": True}, runs=3, faults=[LOSS], sweep={"pangu.placement": ["hdfs", "copyset"]}))
+    found = compare(path, SweepOptions(output=tmp_path)).comparison
+    assert layouts == [0, 0]
+    assert "The runs of each variant share one layout and survey" in found.document({}, only_goals=True)["answer"][-1]
+    assert found.cell("pangu.burst_loss_ratio", "copyset").estimate.interval is None
+    assert found.cell("pangu.time_at_risk_s", "copyset").estimate.interval is not None
+    assert found.best(found.goal("pangu.burst_loss_ratio")) == ("copyset",)
+
+
+def test_one_survey_does_not_win_by_less_than_its_sampling_error():
+    name = "pangu.burst_loss_ratio"
+    runs = {label: {run: {name: value} for run in range(3)} for label, value in (("a", 0.99), ("b", 0.98), ("c", 0.9))}
+    found = Comparison(tuple(runs), "a", runs, {}, sharing_layout=tuple(runs))
+    assert [found.beats(found.goal(name), label, "a") for label in "bc"] == [False, True]
+
+
+@pytest.mark.parametrize(("shares", "expected"), [(True, [0, 2, 1, 3, 4, 5]), (False, [0, 1, 2, 3, 4, 5])])
+def test_a_process_keeps_to_the_variant_whose_layout_it_has(tmp_path, shares, expected):
+    path = tmp_path / "t.yaml"
+    path.write_text(text({"share_layout": shares}, runs=2, sweep={"pangu.placement": ["hdfs", "copyset", "random"]}))
+    tasks = study_of("compare", path, (), {}, None, None, ()).tasks(tmp_path)
+    waiting, last, order = list(tasks), ["", ""], []
+    for slot in (0, 1) * 3:
+        order.append(next_task(tasks, waiting, last, slot))
+        waiting.remove(order[-1])
+        last[slot] = tasks[order[-1]].run_hash
+    assert order == expected
+
+
+def reads(rate: str) -> list[dict[str, Any]]:
+    return [{"kind": "read", "read_size": "4KiB", "arrival": {"kind": "poisson", "rate": rate}}]
+
+
+BIG = {"racks": 6, "machines_per_rack": 20, "machine": {"disks": 12}}
+RACK = {**LOSS, "target": {"rack": "r1", "mode": "all"}}
+
+
+@pytest.mark.parametrize(
+    ("pangu", "more", "minutes"),
+    [
+        # 3,600 s x 2,000 reads x 0.15 ms are 18 minutes.
+        ({}, {"load": reads("2000/s")}, 20),
+        ({}, {"load": reads("200/s")}, None),
+        ({}, {"load": reads("200/s"), "runs": 10, "sweep": {"pangu.placement": ["hdfs", "random"]}}, 40),
+        # A sixth of 3 x 400 TB / 64 MiB are 3 million repairs of 0.6 ms.
+        ({"dataset": {"bytes": "400TB"}}, {"cluster": BIG, "faults": [RACK], "duration": "1d"}, 30),
+        ({"model": "batched"}, {"load": reads("2000/s")}, None),
+        ({"hot": {}}, {"load": reads("2000/s")}, None),
+        ({}, {"load": [*reads("2000/s"), {"kind": "read", "clients": 2}]}, None),
+    ],
+)
+def test_lint_suggests_the_batched_model_for_slow_scenarios_that_it_can_run(pangu, more, minutes):
+    found = [str(warning) for warning in loaded({"model": "explicit", **pangu}, **more).warnings]
+    suggested = [warning for warning in found if "set pangu.model: batched" in warning]
+    assert [f"about {minutes} CPU minutes" in warning for warning in suggested] == [True] * (minutes is not None)
