@@ -14,7 +14,7 @@ from feitian_sim.experiments.estimate.batched import batched_repairs
 from feitian_sim.experiments.estimate.pilot import OF_LATE, Pilot, pilot_run, resident_bytes
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import Loaded, Scenario
-from feitian_sim.scenario.lint.batched_limits import batched_bytes, chunk_count
+from feitian_sim.scenario.lint.batched_limits import batched_bytes, chunk_count, tables_of_run
 from feitian_sim.scenario.lint.expected_repairs import (
     PER_PLACEMENT_S,
     PER_REPAIR_S,
@@ -68,7 +68,7 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     run_s += max(0.0, repairs - covered_repairs) * (_PER_BATCHED_REPAIR_S if scenario.is_batched else PER_REPAIR_S)
     build_s = pilot.build_s + (1 - kept_ratio) * piece_count(scenario) * PER_PLACEMENT_S
     if scenario.is_batched and kept_ratio < 1:
-        memory_bytes = batched_bytes(scenario, 1 + (scenario.shares_layout and scenario.runs > 1))
+        memory_bytes = batched_bytes(scenario, tables_of_run(scenario))
     else:
         memory_bytes = before_bytes + round((pilot.built_bytes - before_bytes) / kept_ratio) + _kept_bytes(pilot, run_s)
     return Estimated(

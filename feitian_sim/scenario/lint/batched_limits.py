@@ -62,6 +62,12 @@ def batched_bytes(scenario: Scenario, tables: int = 1) -> int:
     return round(_PROCESS_BYTES + tables * (table_bytes + disks * _DISK_BYTES))
 
 
+def tables_of_run(scenario: Scenario) -> int:
+    """The memory of one recorded run in placement tables. A survey takes about as much as a shared layout's copy."""
+    is_surveyed = scenario.pangu is not None and scenario.pangu.survey is not None
+    return 2 if is_surveyed or (scenario.shares_layout and scenario.runs > 1) else 1
+
+
 def machine_bytes() -> int:
     """The memory of this machine, or of the container in which this process runs if that has less."""
     physical_bytes = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")

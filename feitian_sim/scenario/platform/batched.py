@@ -118,7 +118,7 @@ class BatchedRuns:
             raise ScenarioError(f"{loaded.path}: the scenario has no Pangu: add a section pangu with a dataset")
         is_observed = sim is not None
         is_shared = is_observed and scenario.shares_layout
-        check_memory(scenario, tables + (is_shared and scenario.runs > 1))
+        check_memory(scenario, tables)
         # A bad trace is rejected before minutes are spent on the dataset.
         for fault in scenario.faults:
             if (trace := getattr(fault, "trace", None)) is not None:

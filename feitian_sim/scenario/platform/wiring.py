@@ -50,7 +50,7 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, building_order, resolved
 from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.invariants import invariants_for
-from feitian_sim.scenario.lint.batched_limits import check_memory
+from feitian_sim.scenario.lint.batched_limits import check_memory, tables_of_run
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.load_kinds import KINDS, load_kinds
 from feitian_sim.scenario.metrics import library
@@ -442,7 +442,7 @@ class BatchedPlatform(Platform):
         self.facts = FactTables(self.sim.facts)
         if subscribe is not None:
             subscribe(self.sim.facts)
-        runs = BatchedRuns(loaded, sim=self.sim, tables=1)
+        runs = BatchedRuns(loaded, sim=self.sim, tables=tables_of_run(loaded.scenario))
         self.datacenter, self.left_out = runs.datacenter, runs.left_out
         #: The cell.
         self.pangu = runs.observed()
