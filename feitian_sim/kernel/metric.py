@@ -27,10 +27,14 @@ from typing import Any, Literal
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.columns import BLOCK_ROWS, among, peek, row_count, select, view
+
 Column = npt.NDArray[Any]
 Floats = npt.NDArray[np.float64]
 #: Open operations of a running load are a backlog beyond this number and this share of all. Source: own assumption.
 _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
+#: The most values of a long sample that are weighted as one group.
+_GROUP = 1024
 
 
 class AtLeast(float):
@@ -107,7 +111,12 @@ class Durations:
         """Return the mean; if the longest durations are censored, the mean restricted to the observed time."""
         if len(self) == self.ended_count:
             return float(np.average(self.ended, weights=self.weights))
-        values, times, weights, known = _weighted(np.concatenate([self.ended, self.open]), self.recurring, self.weights)
+        values, repeats = np.concatenate([self.ended, self.open]), self.weights
+        if repeats is None and len(values) > BLOCK_ROWS:
+            cuts = _sort_into_groups(values, self.recurring)
+            repeats = np.diff(cuts)
+            values = np.clip(np.add.reduceat(values, cuts[:-1]) / repeats, values[cuts[:-1]], values[cuts[1:] - 1])
+        values, times, weights, known = _weighted(values, self.recurring, repeats)
         found = float(np.sum(values * weights * times))
         if len(self.open):
             return AtLeast(found)
@@ -158,9 +167,19 @@ _OF_DURATIONS = ("open",)
 
 
 def _quantile(values: Floats, censored: Floats, repeats: Column | None, share: float) -> tuple[float, bool]:
-    """Return a quantile of a censored sample, and whether it lies at or before the last uncensored value."""
+    """Return a quantile of a censored sample, and whether it lies at or before the last uncensored value.
+
+    Reorders ``values``.
+    """
     if not len(censored) and repeats is None:
-        return float(np.quantile(values, share)), True
+        return float(np.quantile(values, share, overwrite_input=True)), True
+    if repeats is None and len(values) > BLOCK_ROWS:
+        # With each group as its largest value, find the group of the quantile. Only that one needs its single values.
+        cuts = _sort_into_groups(values, censored)
+        largest = values[cuts[1:] - 1]
+        group = min(int(np.searchsorted(largest, _quantile(largest, censored, np.diff(cuts), share)[0])), len(cuts) - 2)
+        cuts = np.union1d(cuts, np.arange(cuts[group], cuts[group + 1]))
+        values, repeats = values[cuts[1:] - 1], np.diff(cuts)
     found, times, weights, known = _weighted(values, censored, repeats)
     kept = weights > 0
     last = int(np.count_nonzero(kept[:known])) - 1
@@ -178,6 +197,16 @@ def _quantile(values: Floats, censored: Floats, repeats: Column | None, share: f
     if places[min(position, len(places) - 1)] == share or position == 0:
         return float(found[min(position, len(places) - 1)]), is_known
     return float(np.interp(share, places, found)), is_known
+
+
+def _sort_into_groups(values: Floats, censored: Floats) -> Column:
+    """Sort ``values`` in place, and return the edges of groups of them that have no censored value in between.
+
+    The values of a group have equal weights, so :func:`_weighted` needs one row for it, and little memory.
+    """
+    values.sort()
+    regular = np.append(np.arange(0, len(values), _GROUP), len(values))
+    return np.union1d(regular, np.searchsorted(values, censored, side="right"))
 
 
 def _weighted(values: Floats, censored: Floats, repeats: Column | None) -> tuple[Floats, Column, Floats, int]:
@@ -202,17 +231,17 @@ def _weighted(values: Floats, censored: Floats, repeats: Column | None) -> tuple
     return found, times, weights, known
 
 
-def rows(columns: Mapping[str, Column], /, **values: object) -> dict[str, Column]:
+def rows(columns: Mapping[str, Column], /, **values: object) -> Mapping[str, Column]:
     """Filter rows by column values; a tuple matches any of its elements, as in ``op=("write", "append")``."""
     if not columns or not values:
-        return dict(columns)
+        return view(columns)
     keep = np.logical_and.reduce(
         [
-            np.isin(columns[name].astype(str), value) if isinstance(value, tuple) else columns[name] == value
+            among(peek(columns, name), value) if isinstance(value, tuple) else peek(columns, name) == value
             for name, value in values.items()
         ]
     )
-    return {name: column[keep] for name, column in columns.items()}
+    return select(columns, keep)
 
 
 def ratio(part: float, whole: float) -> float | None:
@@ -223,7 +252,8 @@ def ratio(part: float, whole: float) -> float | None:
 class Tables:
     """The facts of one run as one table per fact kind, with the simulated time span that they cover.
 
-    ``read`` returns the columns of a fact kind, or ``{}`` if it never occurred; each kind is read once.
+    ``read`` returns the columns of a fact kind, or ``{}`` if it never occurred; each kind is read once. If they
+    are :class:`~feitian_sim.kernel.columns.Columns`, a long column stays in memory only while a caller uses it.
     """
 
     def __init__(
@@ -245,7 +275,7 @@ class Tables:
         """Return the columns of one fact kind by name; empty if it never occurred. Times are float seconds."""
         if kind not in self._seen:
             self._seen[kind] = self._read(kind)
-        return self._seen[kind]
+        return view(self._seen[kind])
 
     def column(self, kind: str, name: str) -> Column:
         """Return one column of a fact kind; empty if it never occurred. Raises KeyError for an unknown column."""
@@ -259,7 +289,7 @@ class Tables:
 
     def count(self, kind: str, /, **values: object) -> int:
         """Count the facts of a kind, optionally filtered by column ``values`` as in :func:`rows`."""
-        return len(rows(self.columns(kind), **values).get("time_s", ()))
+        return row_count(rows(self.columns(kind), **values))
 
     def of_machines(self, machines: Iterable[str]) -> Tables:
         """Return tables restricted to these machines; facts without a ``machine`` column are kept."""
@@ -298,13 +328,12 @@ class Tables:
             times, totals = np.insert(times, 0, 0.0), np.insert(totals, 0, 0.0)
         return float(totals[-1] - np.interp(self.warmup_s, times, totals))
 
-    def settled(self, kind: str, /, **values: object) -> dict[str, Column]:
+    def settled(self, kind: str, /, **values: object) -> Mapping[str, Column]:
         """Return the columns of the facts of a kind published after the warm-up, filtered by ``values``."""
         columns = self.columns(kind)
         if not columns:
             return {}
-        keep = columns["time_s"] >= self.warmup_s
-        return rows({name: column[keep] for name, column in columns.items()}, **values)
+        return rows(select(columns, peek(columns, "time_s") >= self.warmup_s), **values)
 
     def per_s(self, amount: float) -> float:
         """Divide ``amount`` by the run's duration after the warm-up, in seconds."""

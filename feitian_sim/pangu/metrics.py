@@ -7,6 +7,7 @@ from functools import partial
 
 import numpy as np
 
+from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import (
     AtLeast,
     Column,
@@ -53,10 +54,10 @@ def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False
                 is_other_work = ~np.isin(columns["ends_as"].astype(str), (_OPERATION, _PAUSED))
                 keep = is_other_work | ((columns["load"] == SERVICES) == services)
             else:
-                keep = (columns["load"] == "") == services
+                keep = (peek(columns, "load") == "") == services
             if keep.all():
                 return columns
-            return {name: column[keep] for name, column in columns.items()} if keep.any() else {}
+            return select(columns, keep) if keep.any() else {}
 
         return compute(Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s))
 
@@ -139,8 +140,7 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
     from_s = float(np.min(queued_s))
     done = with_bins(tables, (from_s, until_s)).settled(_OPERATION, op=op, ok=True)
     if done:
-        meanwhile = (done["time_s"] >= from_s) & (done["time_s"] <= until_s)
-        done = {name: done[name][meanwhile] for name in ("time_s", "start_s", "weight") if name in done}
+        done = select(done, (peek(done, "time_s") >= from_s) & (peek(done, "time_s") <= until_s))
     if still is not None:
         # While chunks are still being repaired, the open operations count too.
         return latencies(done, tables, _OPERATION, op)

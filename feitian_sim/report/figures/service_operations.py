@@ -5,8 +5,11 @@ The parameter ``fact`` names the kind of fact that reports an operation. It must
 
 from __future__ import annotations
 
+from collections import Counter
+
 import numpy as np
 
+from feitian_sim.kernel.columns import among
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import FigureBuilder
@@ -23,9 +26,10 @@ _MAXIMUM, _MINIMUM = 4, 0.01
 
 def kinds_by_frequency(data: RunData, fact: str) -> list[str]:
     """The kinds of operations, the most frequent first; without those that are less than 1 % of all."""
-    names = np.concatenate([run.column(fact, "op").astype(str) for run in data.runs])
-    found, times = np.unique(names, return_counts=True)
-    return [str(found[place]) for place in np.argsort(-times, kind="stable") if times[place] >= _MINIMUM * len(names)]
+    times = Counter(str(name) for run in data.runs for name in run.column(fact, "op"))
+    return [
+        name for name in sorted(times, key=lambda name: (-times[name], name)) if times[name] >= _MINIMUM * times.total()
+    ]
 
 
 def rates_panel(builder: FigureBuilder, data: RunData, fact: str, maximum: int = _MAXIMUM) -> None:
@@ -46,5 +50,5 @@ def rates_panel(builder: FigureBuilder, data: RunData, fact: str, maximum: int =
 
 
 def _failed_s(run: Tables, fact: str) -> Floats:
-    failed_s: Floats = run.column(fact, "time_s")[run.column(fact, "error").astype(str) != ""]
+    failed_s: Floats = run.column(fact, "time_s")[~among(run.column(fact, "error"), ("",))]
     return failed_s
