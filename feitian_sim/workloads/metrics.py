@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.metric import Metric, count
+from feitian_sim.kernel.metric import Metric
 
 METRICS: tuple[Metric, ...] = (
     Metric(
         "workloads.dropped_count",
         "",
-        "Number of workloads.dropped facts: arrivals of open loads that were not started.",
-        count("workloads.dropped"),
+        "Arrivals of open loads that were not started: workloads.dropped facts, and the counts of workloads.dropped_batch.",
+        lambda tables: tables.count("workloads.dropped") + float(tables.total("workloads.dropped_batch", "count")),
         label="arrivals dropped by loads",
         category="failure",
         better="lower",

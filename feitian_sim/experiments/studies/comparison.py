@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.goals import Goal, goal_of, ranked, value_names
+from feitian_sim.experiments.answer.simulated_share import simulated_sentences
 from feitian_sim.experiments.bottleneck import compare_bottlenecks
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord
@@ -206,7 +207,12 @@ class Comparison:
         return {
             "schema_version": SCHEMA_VERSION,
             "question": self.question,
-            "answer": [*answer.sentences, *bottlenecks, *self._layout_note()],
+            "answer": [
+                *answer.sentences,
+                *bottlenecks,
+                *simulated_sentences(map(self._means, self.labels)),
+                *self._layout_note(),
+            ],
             "recommended": list(answer.recommended),
             "baseline": self.baseline,
             "variants": list(self.labels),

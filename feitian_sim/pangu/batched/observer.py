@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import numpy as np
 
@@ -40,6 +40,8 @@ class Observer:
         self._sim = sim
         self._cell = cell
         self._chunks = chunks
+        #: Returns the bytes that clients have moved, by class of link.
+        self.client_bytes: Callable[[], dict[str, int]] = dict
         sim.probes.append(self._sample)
         sim.final_probes += [self._account, self._emit_unfinished]
 
@@ -60,8 +62,9 @@ class Observer:
         carried |= {NIC: 2 * total[a.SENT_BYTES], RACK: 2 * total[a.CROSS_RACK_BYTES]}
         if cell.scheduler.copies.zone_links[0, 0] >= 0:
             carried[ZONE] = 2 * total[a.CROSS_ZONE_BYTES]
+        of_clients = self.client_bytes()
         for link_class, size_bytes in carried.items():
-            emit(Traffic(link_class, size_bytes))
+            emit(Traffic(link_class, size_bytes + of_clients.get(link_class, 0)))
         self._sample_balance()
 
     def _sample_balance(self) -> None:

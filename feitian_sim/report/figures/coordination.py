@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import partial
 
 import numpy as np
 
+from feitian_sim.kernel.columns import among, peek, select
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column
@@ -68,24 +70,23 @@ def _open_s(data: RunData, name: str) -> float:
     return longest_open_s(data.runs, _OPERATION, *_REQUESTED[name])
 
 
-def of_loads(run: Tables) -> dict[str, Column]:
+def of_loads(run: Tables) -> Mapping[str, Column]:
     """Return the ended operations of workload clients, excluding the platform's internal clients."""
     columns = run.columns(_OPERATION)
     loads = [f"{load}-" for load in run.column("nuwa.account", "load").astype(str)]
     if not columns or not loads:
         return {}
-    owners = columns["owner"].astype(str)
-    chosen = np.logical_or.reduce([np.char.startswith(owners, load) for load in loads])
-    return {column: values[chosen] for column, values in columns.items()}
+    owners = peek(columns, "owner")
+    return select(columns, among(owners, [owner for owner in dict.fromkeys(owners) if owner.startswith(tuple(loads))]))
 
 
-def _requested(run: Tables, name: str) -> dict[str, Column]:
+def _requested(run: Tables, name: str) -> Mapping[str, Column]:
     """Return the ended reads or writes of workload clients. ``name`` is "reads" or "writes"."""
     columns = of_loads(run)
     if not columns:
         return {}
-    chosen = np.isin(columns["op"].astype(str), _WRITES) == (name == "writes")
-    return {column: values[chosen] for column, values in columns.items()}
+    chosen = among(peek(columns, "op"), _WRITES) == (name == "writes")
+    return select(columns, chosen)
 
 
 def _succeeded(name: str, run: Tables) -> tuple[Floats, Floats]:

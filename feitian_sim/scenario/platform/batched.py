@@ -28,11 +28,13 @@ from feitian_sim.pangu.batched.facts import DataLost, Unavailable
 from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.batched.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
+from feitian_sim.pangu.batched.request_hardware import MeanLoad, demands
+from feitian_sim.pangu.batched.requests import Requests
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
-from feitian_sim.scenario.lint.batched_limits import check_memory, left_out
+from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, simulated_loads
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import MASTER_ROLE, roles
@@ -129,6 +131,9 @@ class BatchedRuns:
         self._roles = roles(scenario)
         #: The parts of the scenario that have no effect in this model, in sentences.
         self.left_out = left_out(scenario)
+        self._loads = simulated_loads(scenario)
+        #: The clients of the observed run, if it has loads.
+        self.requests: Requests | None = None
         sim = sim or Simulation(scenario.seed, run)
         with no_collection(), blaming(tuple(part.own for part in loaded.policies)):
             #: The hardware on which the dataset was placed.
@@ -172,7 +177,12 @@ class BatchedRuns:
         for surveyed_fact in self._survey:
             sim.emit(surveyed_fact)
         cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
-        Observer(sim, cell, self.layout.chunks)
+        if self._loads:
+            given = self._config, scenario.kuafu, self._loads, scenario.warmup, scenario.duration
+            self.requests = Requests(self.datacenter, cell, self.layout, *given)
+        observer = Observer(sim, cell, self.layout.chunks)
+        if self.requests is not None:
+            observer.client_bytes = self.requests.hardware.carried_bytes
         self._start(self.datacenter, cell, scenario.faults, scenario.duration)
         return cell
 
@@ -190,7 +200,8 @@ class BatchedRuns:
         """Simulate the failures of run ``run`` on a copy of the layout, without recording samples or facts.
 
         ``faults`` and ``duration_ns`` override the scenario's values. With ``until_loss``, the run ends at the first data
-        loss. ``table`` overrides the layout's placement table (see :meth:`table_on`).
+        loss. ``table`` overrides the layout's placement table (see :meth:`table_on`). No requests are simulated;
+        loads without an end slow the copies by their mean use of the disks.
         """
         with no_collection():
             outcome = self._simulated(run, faults, duration_ns, until_loss, keep_repairs, keep_table, table)
@@ -229,6 +240,8 @@ class BatchedRuns:
                 datacenter.machine(name).switch_off("not added yet")
             start = self.layout.table if table is None else table
             cell = self._cell(datacenter, start.copy(), logs.append if keep_repairs else None, merges=False)
+            if lasting := {name: load for name, load in self._loads.items() if load.stop is None and load.limit is None}:
+                MeanLoad(datacenter, cell).expect(demands(lasting, self._config, datacenter.network.disk_piece_bytes))
             self._start(datacenter, cell, scenario.faults if faults is None else faults, duration_ns)
             sim.run_until(duration_ns)
         outcome = _outcome(cell, sim.now, losses, unavailable, np.concatenate(logs) if keep_repairs else None, keep_table)

@@ -1,0 +1,170 @@
+"""Draws the arrivals of open ``read`` and ``write`` loads in blocks, from the same random streams as the explicit model.
+
+Request n of a load takes the n-th draw of each stream, so all variants of a scenario meet the same sequence of requests.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import numpy as np
+
+from feitian_sim.kernel import SECOND, Simulation, SizeDistribution, Stream
+from feitian_sim.kernel import portable_math as steady
+from feitian_sim.pangu.batched import request_loop as r
+from feitian_sim.pangu.batched.arrays import Floats, Ints
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
+from feitian_sim.workloads.paced_config import PoissonArrival
+from feitian_sim.workloads.popularity import Chooser
+
+#: Arrivals that are drawn in one step; few enough for the CPU cache.
+BLOCK = 1 << 13
+_QUANTILES = (np.arange(1024) + 0.5) / 1024
+
+
+class Files:
+    """Files that can be read: their sizes in bytes, and the number of each one's first chunk in the group table."""
+
+    def __init__(self) -> None:
+        self.sizes = self.first_chunks = np.zeros(0, dtype=np.int64)
+
+    def add(self, sizes: Ints, first_chunks: Ints) -> None:
+        """Append files."""
+        self.sizes = np.concatenate([self.sizes, sizes])
+        self.first_chunks = np.concatenate([self.first_chunks, first_chunks])
+
+
+def first_chunks(sizes: Ints, chunk_size_bytes: int) -> Ints:
+    """Return the first chunk of each of n consecutive files, and then the number of all their chunks: int64[n + 1]."""
+    return np.concatenate([[0], np.cumsum(-(-sizes // chunk_size_bytes))])
+
+
+def typical_sizes(config: ReadLoad | WriteLoad, file_size: SizeDistribution | None) -> Floats:
+    """Return equally likely sizes of a load's requests in bytes. ``file_size``: that of the files that it reads."""
+    if isinstance(config, WriteLoad):
+        return np.maximum(config.file_size.quantiles(_QUANTILES), 1.0)
+    files = np.ones(len(_QUANTILES)) if file_size is None else np.maximum(file_size.quantiles(_QUANTILES), 1.0)
+    # A stride that pairs each part of one distribution with all parts of the other.
+    others = _QUANTILES[np.arange(len(files)) * 633 % len(files)]
+    return files if config.read_size is None else np.clip(config.read_size.quantiles(others), 1.0, files)
+
+
+class OpenLoad:
+    """The arrivals of one load. ``clients``: the indices of the client machines.
+
+    ``store(sizes)`` places written files and returns the first chunk of each, or -1 where there was no room.
+    """
+
+    def __init__(
+        self,
+        sim: Simulation,
+        name: str,
+        config: ReadLoad | WriteLoad,
+        files: Files | None,
+        clients: range,
+        chunk_size_bytes: int,
+        store: Callable[[Ints], Ints],
+    ) -> None:
+        assert config.arrival is not None, "only open loads are simulated"
+        self.name = name
+        self.config = config
+        self.rate = config.arrival.rate
+        #: The files that it reads; or those that it has written, if another load reads them.
+        self.files = files
+        #: No request arrives from this time on.
+        self.stop_ns = config.stop or (1 << 62)
+        #: Requests that may still arrive.
+        self.left = config.limit or (1 << 62)
+        #: Arrivals that found no file to read.
+        self.without_file = 0
+        self._sim = sim
+        self._clients = clients
+        self._chunk_size_bytes = chunk_size_bytes
+        self._store = store
+        self._chooser = Chooser(config.popularity) if isinstance(config, ReadLoad) else None
+        # Arrival times that have been drawn and not used, counted from the start of the load.
+        self._times_ns = np.zeros(0, dtype=np.int64)
+        self._drawn = self._last_ns = self._elapsed_ns = self._number = 0
+        self._skipped = 0.0
+
+    def _stream(self, purpose: str) -> Stream:
+        return self._sim.stream(f"load.{self.name}", "arrivals", purpose)
+
+    def _times(self, span_ns: int) -> Ints:
+        mean_ns, until_ns = SECOND / self.rate, self._elapsed_ns + span_ns
+        while self._last_ns < until_ns:
+            if isinstance(self.config.arrival, PoissonArrival):
+                gaps = -steady.logs(1.0 - self._stream("arrival").uniforms(BLOCK)) * mean_ns
+                more = self._last_ns + np.cumsum(np.minimum(gaps, 2.0**61).astype(np.int64))
+            else:
+                more = np.minimum((self._drawn + np.arange(1, BLOCK + 1)) * mean_ns, 2.0**62).astype(np.int64)
+            # At very low rates, later times would overflow.
+            more = more[: int(np.argmax(np.append(more >= 1 << 62, True))) + 1]
+            self._times_ns = np.concatenate([self._times_ns, more])
+            self._drawn, self._last_ns = self._drawn + len(more), int(more[-1])
+        count = int(np.searchsorted(self._times_ns, until_ns))
+        times_ns, self._times_ns = self._times_ns[:count] - self._elapsed_ns, self._times_ns[count:]
+        self._elapsed_ns = until_ns
+        return times_ns[: self.left]
+
+    def arrivals(self, number: int, clock_ns: int, span_ns: int) -> Ints:
+        """Return the arrivals of the next ``span_ns`` as rows for :func:`.request_loop.advance`, as load ``number``."""
+        times_ns = self._times(span_ns)
+        count, config = len(times_ns), self.config
+        rows = np.empty((count, r.ARRIVAL_COLUMNS), dtype=np.int64)
+        if not count:
+            return rows
+        rows[:, r.START_NS], rows[:, r.LOAD] = clock_ns + times_ns, number
+        rows[:, r.CLIENT] = self._clients.start + (self._number + np.arange(count)) % len(self._clients)
+        rows[:, r.DRAW] = self._stream("replica").uniforms(count) * (1 << 31)
+        self._number, self.left = self._number + count, self.left - count
+        if isinstance(config, WriteLoad):
+            rows[:, r.SIZE] = sizes = np.maximum(config.file_size.samples(self._stream("write size"), count), 1)
+            rows[:, r.CHUNK], rows[:, r.OFFSET] = self._write(sizes), 0
+            return rows
+        assert self.files is not None
+        assert self._chooser is not None
+        uniforms, wanted, shares = self._stream("read file").uniforms(count), None, None
+        if config.read_size is not None:
+            wanted = np.maximum(config.read_size.samples(self._stream("read size"), count), 1)
+            shares = self._stream("read offset").uniforms(count)
+        if not len(self.files.sizes):
+            self.without_file += count
+            return rows[:0]
+        files = self._chooser.positions(uniforms, len(self.files.sizes))
+        whole = self.files.sizes[files]
+        rows[:, r.SIZE] = sizes = whole if wanted is None else np.minimum(wanted, whole)
+        offsets = np.zeros(count, dtype=np.int64) if shares is None else (shares * (whole - sizes)).astype(np.int64)
+        chunks = offsets // self._chunk_size_bytes
+        rows[:, r.CHUNK], rows[:, r.OFFSET] = self.files.first_chunks[files] + chunks, offsets - chunks * self._chunk_size_bytes
+        return rows
+
+    def _write(self, sizes: Ints) -> Ints:
+        chunks = self._store(sizes)
+        if self.files is not None:
+            self.files.add(sizes[chunks >= 0], chunks[chunks >= 0])
+        return chunks
+
+    def skip(self, gap_ns: int) -> None:
+        """Account for the mean number of arrivals in a time between windows, and store the files that they write."""
+        self._skipped += self.rate * gap_ns / SECOND
+        count = min(int(self._skipped), self.left)
+        self._skipped, self.left = self._skipped - count, self.left - count
+        while count and isinstance(self.config, WriteLoad):
+            sizes = self.config.file_size.samples(self._stream("skipped size"), min(count, 16 * BLOCK))
+            count = 0 if self._write(np.maximum(sizes, 1))[-1] < 0 else count - len(sizes)
+
+
+def disk_work(config: ReadLoad | WriteLoad, sizes: Floats, pangu: PanguConfig, quantum: int) -> tuple[float, float, float]:
+    """Return the mean disk work of a request of ``sizes``: accesses that need positioning, small ones of these, bytes."""
+    step = min(pangu.chunk_size, getattr(config, "write_size", None) or pangu.chunk_size)
+    steps = np.ceil(sizes / step)
+    count, small, size_bytes = (
+        steady.plain_sum(values.tolist()) / len(sizes) for values in (steps, steps * (sizes / steps <= quantum), sizes)
+    )
+    if isinstance(config, ReadLoad):
+        return count, small, size_bytes
+    k, width = pangu.scheme.data_count, pangu.scheme.width
+    # Each disk also syncs.
+    return 2 * count * (width - k + 1), (small + count) * (width - k + 1), size_bytes * width / k

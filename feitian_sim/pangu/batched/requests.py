@@ -1,0 +1,345 @@
+"""Runs open ``read`` and ``write`` loads in the batched model, in windows if they exceed ``pangu.request_budget``.
+
+The run is cut into *segments*: at each sample, at each change (a fault, a detection, the end of a repair, the start or
+stop of a load), and at growing intervals after a change. The request loop follows behind the simulation and catches up at
+the end of each segment. It simulates a share of the segment, the *window*, and weights its requests by the inverse.
+
+The loop's clock stands still between windows. So each window starts from the queues that the last one left: it needs no
+warm-up, and a backlog is kept. Part of the budget is reserved for longer windows after each change, and while a backlog
+grows or shrinks.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+
+import numpy as np
+
+from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.facts import Busiest
+from feitian_sim.hardware.utilization import Utilization
+from feitian_sim.kernel import LATE, MILLISECOND, SECOND, LoadComplete, Timer, Unfinished
+from feitian_sim.kernel import portable_math as steady
+from feitian_sim.kuafu import KuafuConfig
+from feitian_sim.pangu.batched import arrays as a
+from feitian_sim.pangu.batched import request_loop as r
+from feitian_sim.pangu.batched.arrays import Ints
+from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.layout import Layout
+from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
+from feitian_sim.pangu.batched.request_hardware import RequestHardware, demands
+from feitian_sim.pangu.batched.request_loads import BLOCK, Files, OpenLoad, first_chunks
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.facts import Operation
+from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
+from feitian_sim.workloads.facts import ArrivalsDropped
+
+#: The utilisation of disks at queue depth 1 up to which ``tests.pangu.agreement`` compares the models: without repair,
+#: and with it.
+TESTED_BUSY, TESTED_BUSY_IN_REPAIR = 0.85, 0.6
+#: The share of the budget for longer windows, and the part of what is left of it that one change gets.
+_RESERVE, _PER_CHANGE = 0.3, 1 / 8
+#: A request with more disk accesses than this takes more of the budget, in proportion.
+_ACCESSES = 16
+#: The first segment after a change, well below the time in which a call to a silent server fails.
+_FIRST_SEGMENT_NS = SECOND
+_ERRORS = {r.UNAVAILABLE: "too few replicas or pieces can be reached", r.TIMED_OUT: "timed out", r.FULL: "the cluster is full"}
+_CLASSES = {"online": r.ONLINE, "normal": r.NORMAL, "background": r.BACKGROUND}
+
+
+class Requests:
+    """The clients of a batched cell. ``loads``: open loads by name. Create it before the cell's observer."""
+
+    def __init__(
+        self,
+        datacenter: DataCenter,
+        cell: BatchedCell,
+        layout: Layout,
+        config: PanguConfig,
+        kuafu: KuafuConfig,
+        loads: Mapping[str, ReadLoad | WriteLoad],
+        warmup_ns: int,
+        duration_ns: int,
+    ) -> None:
+        self._sim = sim = datacenter.sim
+        self._cell = cell
+        self._config = config
+        self._warmup_ns, self._duration_ns = warmup_ns, duration_ns
+        files = {load.over: Files() for load in loads.values() if isinstance(load, ReadLoad)}
+        if "dataset" in files:
+            sizes = layout.file_sizes(config)
+            files["dataset"].add(sizes, first_chunks(sizes, config.chunk_size)[:-1])
+        clients = range(len(datacenter.machines), len(datacenter.machines) + len(datacenter.client_machines))
+        self._loads = [
+            OpenLoad(sim, name, load, files.get(getattr(load, "over", name)), clients, config.chunk_size, self._store)
+            for name, load in loads.items()
+        ]
+        quantum = datacenter.network.disk_piece_bytes
+        self._demands = demands(loads, config, quantum)
+        self._costs = [max(1.0, (each.accesses + each.size_bytes / quantum) / _ACCESSES) for each in self._demands]
+        rows = np.array([_load_row(load, datacenter, config, kuafu) for load in self._loads], dtype=np.int64)
+        self.hardware = RequestHardware(datacenter, cell, config, kuafu, rows)
+        self._utilization = Utilization(datacenter, self.hardware.busy_s)
+        #: Sentences about results outside the tested range; complete at the end of the run.
+        self.warnings: list[str] = []
+        # A little more, so that chance does not leave a run short of its budget.
+        self._budget = config.request_budget + 4 * math.sqrt(config.request_budget)
+        self._is_windowed = self._expected(0) > self._budget
+        self._reserve, self._extra = _RESERVE * self._budget, 0.0
+        # Real times: the end of the last segment, of the last histogram, the last change, the last look at the copies.
+        self._done_ns = self._emitted_ns = self._changed_ns = self._noted_ns = 0
+        self._noted_clock_ns = self._noted_copies = 0
+        # The span that has been simulated without a gap and not reported: its start and its requests.
+        self._window = 0, 0
+        self._dropped = np.zeros((len(loads), 2))
+        self._rounding = np.zeros((len(loads), r.OUTCOMES))
+        self._tick: Timer | None = None
+        self._is_repairing = False
+        self._offered = self._max_offered = self._max_offered_in_repair = 0.0
+        for load in self._loads:
+            if self._is_windowed and load.config.limit is not None:
+                load.stop_ns = min(load.stop_ns, load.config.start + int(load.config.limit / load.rate * SECOND))
+        for time_ns in sorted({time_ns for load in self._loads for time_ns in (load.config.start, load.stop_ns)}):
+            if time_ns < duration_ns:
+                sim.call_at(time_ns, self._change_loads)
+        self.hardware.note_speeds()
+        cell.scheduler.has_clients = True
+        cell.before_change.append(self._emit)
+        cell.after_change.append(self._note_change)
+        cell.scheduler.before_run.append(self._watch_copies)
+        cell.scheduler.after_run.append(self._watch_repair)
+        for kind in ("faults.started", "faults.ended"):
+            # Not every fault changes the cell: a slow disk only changes the speed of its links.
+            sim.facts.subscribe(kind, lambda *_: sim.call_with_priority(LATE, 0, self._change))
+        sim.facts.subscribe(Busiest, self._note_busiest)
+        sim.probes.append(self._sample)
+        sim.final_probes.append(self._finish)
+
+    def _store(self, sizes: Ints) -> Ints:
+        table, chunks = self._cell.table, first_chunks(sizes, self._config.chunk_size)
+        first, k = len(table), table.scheme.data_count
+        return np.where(chunks[1:] <= k * len(self._cell.ingest.place(sizes)), k * first + chunks[:-1], -1)
+
+    # Segments and windows
+
+    def _active(self) -> list[int]:
+        """The loads that run in the present segment."""
+        return [n for n, load in enumerate(self._loads) if load.config.start <= self._done_ns < load.stop_ns and load.left]
+
+    def _expected(self, from_ns: int) -> float:
+        """The budget that it would take to simulate all requests from ``from_ns`` on."""
+        spans_ns = [min(load.stop_ns, self._duration_ns) - max(from_ns, load.config.start) for load in self._loads]
+        return steady.plain_sum(
+            cost * min(load.left, load.rate * max(0, span_ns) / SECOND)
+            for load, cost, span_ns in zip(self._loads, self._costs, spans_ns, strict=True)
+        )
+
+    def _share(self) -> float:
+        """The share of the remaining time that the remaining budget covers."""
+        if not self._is_windowed or not self._active():
+            return 1.0
+        return min(1.0, max(self._budget, self._config.request_budget / 1000) / max(1.0, self._expected(self._done_ns)))
+
+    def _catch_up(self) -> None:
+        """End the present segment now."""
+        span_ns, active = self._sim.now - self._done_ns, self._active()
+        if not span_ns:
+            return
+        window_ns = span_ns
+        if (share := self._share()) < 1.0:
+            whole = steady.plain_sum(self._costs[n] * self._loads[n].rate for n in active) * span_ns / SECOND
+            extra = min(self._extra / 4, (1.0 - share) * whole, max(0.0, self._budget - share * whole))
+            self._extra, self._reserve = self._extra - extra, self._reserve - extra
+            window_ns = min(span_ns, max(1, int(span_ns * (share + extra / whole))))
+        if window_ns < span_ns:
+            self._emit_window(self._done_ns)
+            self._window = self._sim.now - window_ns, 0
+            r.skip(self.hardware.traffic, span_ns - window_ns)
+            for number in active:
+                self._loads[number].skip(span_ns - window_ns)
+        loads, weight = self.hardware.traffic.loads, span_ns / window_ns
+        self.hardware.traffic.weights[-1], in_flight = weight, int(loads[:, r.IN_FLIGHT].sum())
+        count = self._simulate(active, window_ns)
+        self.hardware.account(window_ns, count, weight)
+        self._dropped += weight * np.c_[loads[:, r.DROPPED], [load.without_file for load in self._loads]]
+        for number, load in enumerate(self._loads):
+            loads[number, r.DROPPED] = load.without_file = 0
+        if abs(int(loads[:, r.IN_FLIGHT].sum()) - in_flight) > 3 * math.sqrt(count + 9):
+            self._extra = _PER_CHANGE * self._reserve
+        self._window = self._window[0], self._window[1] + count
+        self._done_ns = self._sim.now
+        if self._offered > self._max_offered_in_repair and self._cell.scheduler.total(a.REPAIR, a.ACTIVE):
+            self._max_offered_in_repair = self._offered
+
+    def _simulate(self, active: list[int], span_ns: int) -> int:
+        """Run the loop for ``span_ns``, and return the number of arrivals."""
+        hardware, count = self.hardware, 0
+        rate = steady.plain_sum(self._loads[number].rate for number in active)
+        clock_ns = int(hardware.traffic.counts[r.CLOCK_NS])
+        end_ns, step_ns = clock_ns + span_ns, max(1, int(BLOCK * SECOND / rate)) if rate else span_ns
+        for from_ns in range(clock_ns, end_ns, step_ns):
+            until_ns = min(from_ns + step_ns, end_ns)
+            parts = [self._loads[number].arrivals(number, from_ns, until_ns - from_ns) for number in active]
+            self._budget -= steady.plain_sum(self._costs[n] * len(part) for n, part in zip(active, parts, strict=True))
+            rows = parts[0] if len(parts) == 1 else np.concatenate([np.zeros((0, r.ARRIVAL_COLUMNS), np.int64), *parts])
+            if len(parts) > 1:
+                rows = rows[np.argsort(rows[:, r.START_NS], kind="stable")]
+            count += len(rows)
+            while (taken := r.advance(self._cell.table.arrays, hardware.traffic, rows, until_ns)) >= 0:
+                rows = rows[taken:]
+                hardware.grow()
+        return count
+
+    def _change_loads(self) -> None:
+        self._change()
+        self._offered = self.hardware.mean.expect([self._demands[number] for number in self._active()])
+        self._max_offered = max(self._max_offered, self._offered)
+
+    def _change(self) -> None:
+        self._emit()
+        self._note_change()
+
+    def _note_change(self) -> None:
+        self._changed_ns, self._extra = self._sim.now, _PER_CHANGE * self._reserve
+        self.hardware.note_cluster()
+        self._note_copies()
+        self._set_tick()
+
+    def _copy_tick_ns(self) -> int:
+        """How long the list of running copies is valid: a copy transfers nothing while it is being dispatched."""
+        repair = self._config.repair
+        return max(repair.dispatch_cost, self._config.chunk_size * SECOND // repair.rate, 10 * MILLISECOND)
+
+    def _note_copies(self) -> None:
+        self.hardware.note_copies()
+        self._noted_ns, self._noted_clock_ns = self._sim.now, int(self.hardware.traffic.counts[r.CLOCK_NS])
+        self._noted_copies = int(self._cell.scheduler.copies.counts[a.HEAP])
+
+    def _set_tick(self) -> None:
+        """Set the latest end of the present segment. It also keeps the copies from running further ahead."""
+        if self._tick is not None:
+            self._tick.cancel()
+        self._tick, delays_ns = None, []
+        if not self._active() and not self.hardware.traffic.counts[r.HEAP]:
+            return
+        # Without a reserve, more segments would only split the same requests.
+        if (self._is_windowed and self._extra > _ACCESSES) or self._cell.silent:
+            delays_ns.append(max(_FIRST_SEGMENT_NS, (self._sim.now - self._changed_ns) // 3))
+        if self._cell.scheduler.open_count or self._noted_copies:
+            delays_ns.append(int(min(self._copy_tick_ns() / self._share(), self._duration_ns)))
+        if delays_ns:
+            self._tick = self._sim.timer(min(delays_ns), self._end_segment)
+
+    def _end_segment(self) -> None:
+        self._catch_up()
+        running, now_ns = int(self._cell.scheduler.copies.counts[a.HEAP]), self._sim.now
+        # In short windows the copies advance with the loop's clock, so that queues have time to build up behind them.
+        is_stale = (
+            self.hardware.traffic.weights[-1] == 1.0
+            or 2 * (self.hardware.traffic.counts[r.CLOCK_NS] - self._noted_clock_ns) >= self._copy_tick_ns()
+            or now_ns - self._noted_ns > self._noted_ns - self._changed_ns
+            or 4 * abs(running - self._noted_copies) > self._noted_copies
+        )
+        if is_stale and (running or self._noted_copies):
+            self._note_copies()
+        else:
+            self.hardware.note_speeds()
+        self._set_tick()
+
+    def _watch_copies(self) -> None:
+        if self._tick is None or (self._cell.scheduler.open_count and not self._is_repairing):
+            self._set_tick()
+
+    def _watch_repair(self) -> None:
+        scheduler = self._cell.scheduler
+        was_repairing, self._is_repairing = self._is_repairing, bool(scheduler.copies.counts[a.HEAP])
+        if was_repairing and not self._is_repairing:
+            self._sim.call_at(scheduler.clock_ns, self._change)
+
+    # Facts
+
+    def _sample(self) -> None:
+        self._end_segment()
+        self._emit()
+        if self._sim.now == self._warmup_ns:
+            self._utilization.reset()
+
+    def _emit_window(self, until_ns: int) -> None:
+        """Report the simulated span that ends at ``until_ns``. If that has passed, the span is moved to end now."""
+        from_ns, count = self._window
+        if count:
+            self._sim.emit(RequestWindow(from_ns + self._sim.now - until_ns, count))
+        self._window = until_ns, 0
+
+    def _emit(self) -> None:
+        """End the segment, and emit the histograms since the last call."""
+        self._catch_up()
+        emit, histogram = self._sim.emit, self.hardware.traffic.histogram
+        if self._emitted_ns == self._sim.now:
+            return
+        self._emit_window(self._sim.now)
+        for number, outcome in np.argwhere(histogram[..., r.SIMULATED].any(axis=2)).tolist():
+            load, bins = self._loads[number], histogram[number, outcome]
+            used = np.flatnonzero(bins[:, r.SIMULATED])
+            simulated, weights, latencies_ns, sizes = bins[used].T
+            # Rounded so that the errors do not add up.
+            totals = self._rounding[number, outcome] + np.cumsum(weights)
+            counts = np.diff(np.floor(totals), prepend=0.0)
+            self._rounding[number, outcome], bins[used] = totals[-1] % 1.0, 0.0
+            error, columns = _ERRORS.get(outcome, ""), (latencies_ns / weights, simulated, counts, sizes / weights * counts)
+            for row in np.rint(columns).astype(np.int64).T.tolist():
+                emit(OperationBin(load.name, load.config.kind, not error, error, outcome == r.DEGRADED, *row, self._emitted_ns))
+        for number, cause in np.argwhere(self._dropped >= 1.0).tolist():
+            load, count = self._loads[number], int(self._dropped[number, cause])
+            reason = "there was no file yet" if cause else f"{load.config.max_in_flight} were in flight"
+            emit(ArrivalsDropped(load.name, load.config.kind, reason, count))
+            self._dropped[number, cause] -= count
+        self._emitted_ns = self._sim.now
+
+    def _note_busiest(self, _time_ns: int, busiest: Busiest) -> None:
+        if busiest.busy_ratio > 0.95:
+            self._warn(f"{busiest.resource} ({busiest.resource_type}) is {busiest.busy_ratio:.0%} busy", TESTED_BUSY, "")
+
+    def _warn(self, found: str, tested: float, when: str) -> None:
+        if not self.warnings:
+            self.warnings.append(
+                f"{found}, but the batched model's latencies are tested only up to {tested:.0%}{when}: lower the "
+                "arrival rate, or confirm the result with pangu.model: explicit"
+            )
+
+    def _finish(self) -> None:
+        sim, traffic = self._sim, self.hardware.traffic
+        self._emit()
+        for offered, tested, when in (
+            (self._max_offered, TESTED_BUSY, ""),
+            (self._max_offered_in_repair, TESTED_BUSY_IN_REPAIR, " during a repair"),
+        ):
+            if offered > tested + 0.01:
+                self._warn(f"the loads ask for {offered:.0%} of the disks' time", tested, when)
+        self._utilization.emit()
+        for number, load in enumerate(self._loads):
+            rows = traffic.requests[traffic.requests[:, r.LOAD] == number]
+            ages_ms = (traffic.counts[r.CLOCK_NS] - rows[:, r.START_NS] + rows[:, r.EXTRA_NS]) // MILLISECOND
+            for age_ms, count in np.transpose(np.unique(ages_ms, return_counts=True)).tolist():
+                sim.emit(Unfinished(Operation.kind, load.config.kind, load.name, max(0, sim.now - age_ms * MILLISECOND), count))
+            if sim.now >= load.stop_ns or not load.left:
+                sim.emit(LoadComplete(load.name))
+
+
+def _load_row(load: OpenLoad, datacenter: DataCenter, config: PanguConfig, kuafu: KuafuConfig) -> list[int]:
+    """Return a load's row of ``Traffic.loads``. Messages take the time that they need between idle machines."""
+    given, network = load.config, datacenter.network
+    call_ns = 2 * (2 * network.latency.nic + 2 * network.latency.rack + 2 * kuafu.cpu_per_message)
+    kind = _CLASSES[given.traffic_class] if network.sharing is not None and network.sharing.classes else r.ONLINE
+    if isinstance(given, WriteLoad):
+        # The master logs the start and the end of a file. The client and the primary make two calls each.
+        disk = next(disk.config for machine in datacenter.machines for disk in machine.disks)
+        log_ns = call_ns + (0 if disk.nonvolatile_cache else disk.seek + disk.sync_latency)
+        step_ns = 4 * call_ns + config.request.write_cost
+        return [1, kind, given.write_size or config.chunk_size, step_ns, 2 * (call_ns + log_ns), given.max_in_flight, 0, 0]
+    # A client asks the master unless it has located the file lately.
+    assert load.files is not None
+    pairs = max(1, len(load.files.sizes)) * len(datacenter.client_machines)
+    locate_ns = int(call_ns / (1.0 + load.rate * config.client.location_cache_ttl / SECOND / pairs))
+    return [0, kind, config.chunk_size, call_ns + config.request.read_cost, locate_ns, given.max_in_flight, 0, 0]
