@@ -22,6 +22,7 @@ cluster:
 pangu:
   model: batched
   share_layout: true
+  request_budget: 5000000
   replicas: 3
   chunk_size: 64MiB
   heartbeat: {timeout: 1m}
