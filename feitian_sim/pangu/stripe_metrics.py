@@ -13,6 +13,7 @@ from feitian_sim.runtime.request_bins import request_count, with_bins
 
 _REPAIR, _REBUILT, _DEGRADED = "pangu.repair", "pangu.piece_rebuilt", "pangu.degraded_read"
 _CODED, _EXPOSURE, _SPACE = "pangu.stripe_coded", "pangu.exposure", "pangu.space"
+_BIN = "pangu.operation_bin"
 
 
 def repair_read_bytes(tables: Tables) -> float:
@@ -44,16 +45,18 @@ def _lasted_s(kind: str, since: str) -> Callable[[Tables], Measured]:
 
 def _degraded_reads(tables: Tables) -> Mapping[str, Column]:
     """Return the degraded reads as weighted rows; the batched model marks them in its histograms."""
-    if not tables.count("pangu.operation_bin"):
+    if not tables.count(_BIN):
         return tables.columns(_DEGRADED)
     return rows(with_bins(tables).columns("pangu.operation"), degraded=True, ok=True)
 
 
 def _where_configured(metric: Metric) -> Metric:
+    # Of these metrics, the batched model measures only the degraded reads.
+    kinds = (_SPACE, _BIN) if metric.id.startswith(_DEGRADED) else (_SPACE,)
     return replace(
         metric,
         definition=f"{metric.definition} Measured where pangu.redundancy is set.",
-        compute=lambda tables: metric.compute(tables) if tables.count(_SPACE) else None,
+        compute=lambda tables: metric.compute(tables) if any(map(tables.count, kinds)) else None,
         needs=("pangu.redundancy",),
     )
 

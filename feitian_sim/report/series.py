@@ -88,25 +88,30 @@ def window_of(times_s: Floats, window_edges: Floats) -> npt.NDArray[np.int64]:
 
 
 def window_percentiles(
-    times_s: Floats, values: Floats, window_edges: Floats, percent: float, weights: Column | None = None
+    times_s: Floats,
+    values: Floats,
+    window_edges: Floats,
+    percent: float,
+    weights: Column | None = None,
+    samples: Column | None = None,
 ) -> Floats:
     """The percentile of the values in each window; NaN where there are too few values.
 
     A percentile p needs at least 1/(1-p) values: one hundred for p99. Each value counts as often as its entry in
-    ``weights``.
+    ``weights``. If these are extrapolated, ``samples`` are the numbers of observations behind them, which must suffice.
     """
     needed = max(2, round(100 / (100 - percent)))
     result = np.full(len(window_edges) - 1, np.nan)
     weights = np.broadcast_to(np.int64(1), len(values)) if weights is None else weights
+    samples = weights if samples is None else samples
     if np.any(times_s[1:] < times_s[:-1]):
         order = np.argsort(times_s, kind="stable")
-        times_s, values, weights = times_s[order], values[order], weights[order]
+        times_s, values, weights, samples = times_s[order], values[order], weights[order], samples[order]
     bounds = np.searchsorted(times_s, window_edges, side="left")
     bounds[-1] = len(times_s)
     for window, (first, last) in enumerate(pairwise(bounds)):
-        sample = Durations(values[first:last]).repeated(weights[first:last])
-        if len(sample) >= needed:
-            result[window] = sample.quantile(percent / 100)
+        if np.sum(samples[first:last]) >= needed:
+            result[window] = Durations(values[first:last]).repeated(weights[first:last]).quantile(percent / 100)
     return result
 
 

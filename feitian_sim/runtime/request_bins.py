@@ -30,6 +30,7 @@ def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
     The requests of a bin are taken to end evenly over its interval. A bin is divided at the end of the warm-up and at
     each time in ``cuts_s``, so pass the edges of all windows by which rows will be selected. A row has the bin's other
     columns, and ``time_s`` (the middle of its interval), ``start_s``, ``weight`` and ``spread_s`` (half its interval).
+    Its ``size_bytes`` and ``simulated`` are its share of the bin's.
     """
 
     def read(kind: str) -> Mapping[str, Column]:
@@ -88,10 +89,11 @@ def _divided(bins: Mapping[str, Column], cuts_s: Floats) -> dict[str, Column]:
     weight = np.where(high_s == until_s, count, through) - before
     kept = weight > 0
     row, middle_s = row[kept], (low_s + high_s)[kept] / 2
-    return {name: bins[name][row] for name in bins if name not in ("count", "simulated", "from_s", "latency_s")} | {
+    return {name: bins[name][row] for name in bins if name not in ("count", "from_s", "latency_s")} | {
         "time_s": middle_s,
         "start_s": middle_s - bins["latency_s"][row],
         "size_bytes": bins["size_bytes"][row] * (weight[kept] / count[kept]),
         "weight": weight[kept],
+        "simulated": bins["simulated"][row] * (weight[kept] / count[kept]),
         "spread_s": (high_s - low_s)[kept] / 2,
     }

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from types import SimpleNamespace
 
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.answer.requests import requests_of, window_stats
+from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.answer.answer import Answer, LoadResult
+from feitian_sim.experiments.answer.requests import WindowStats, requests_of, window_stats
 from feitian_sim.experiments.answer.simulated_share import simulated_sentences
+from feitian_sim.experiments.answer.text import load_rows
 from feitian_sim.experiments.answer.timeline import timeline
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
@@ -69,7 +73,7 @@ def test_weighted_statistics_are_those_of_the_expanded_sample(seed, finite, recu
 
 def test_metrics_count_the_requests_that_bins_stand_for():
     repair = {"time_s": [70.0], "queued_s": [50.0]}
-    tables = _tables(warmup_s=10.0, pangu__repair=repair, pangu__space={"time_s": [0.0]})
+    tables = _tables(warmup_s=10.0, pangu__repair=repair)
     found = _measured(tables, "pangu.read_", "pangu.repair_read_lat", "pangu.operations", "pangu.degraded_read")
     sample = np.repeat([0.01, 0.02, 0.03, 0.5], [29_250 + 20_000, 750, 30_000, 9_600])
     expected = {
@@ -144,6 +148,17 @@ def test_figures_do_not_depend_on_how_their_windows_meet_the_intervals():
     assert throughput(runs, "read", windows).y[:-1] == pytest.approx([1e4] * 4 + [9900] * 4 + [1e4] * 2, rel=0.015)
 
 
+def test_a_percentile_needs_enough_simulated_requests_however_many_they_stand_for():
+    runs, windows = (_tables([(0.0, 100.0, 0.01, 240, True, False)]),), np.array([0.0, 100.0])
+    assert list(percentile_curves(runs, latencies("pangu.operation"), windows)) == [50, 95]
+
+
+def test_errors_before_and_during_an_incident_both_keep_their_share():
+    before, during = (WindowStats(1.0, 100 - errors, errors, 0, None, None, None) for errors in (7, 12))
+    answer = Answer(incident_s=(1.0, 2.0), loads=(LoadResult("web", before, during),))
+    assert load_rows(answer)[0][2] == "7 (7 %) → 12 (12 %)"
+
+
 def test_the_warm_up_is_detected_from_the_counts_of_bins():
     tables = _tables([(0.0, 20.0, 0.01, 20_000, True, False), (20.0, 100.0, 0.01, 8_000_000, True, False)])
     assert detect_warmup_s(tables, 0.0) == pytest.approx(20, abs=1)
@@ -157,6 +172,36 @@ def test_the_simulated_share_is_measured_and_said():
         "weighted by time."
     ]
     assert simulated_sentences([{}]) == []
+
+
+@pytest.mark.slow
+def test_a_batched_run_has_its_summary_figures_and_console(tmp_path, capsys):
+    scenario = {
+        "name": "windows",
+        "duration": "10m",
+        "cluster": {"racks": 12, "machines_per_rack": 2, "machine": {"disks": 1}},
+        "pangu": {"model": "batched", "request_budget": 20_000, "redundancy": "rs-6-3", "dataset": {"bytes": "60GB"}},
+        "load": [{"kind": "read", "name": "web", "read_size": "1MiB", "arrival": {"kind": "poisson", "rate": "200/s"}}],
+        "faults": [{"kind": "rack-power-loss", "at": "2m", "target": {"rack": "r7"}}],
+        # 200 reads a second for 600 s; for 480 s, two of 24 disks are down.
+        "expect": [
+            "pangu.read_latency_s.count > 114000",
+            "pangu.read_latency_s.count < 126000",
+            "pangu.degraded_reads_count > 4000",
+            "pangu.degraded_reads_count < 12000",
+            "pangu.simulated_time_ratio > 15%",
+            "pangu.simulated_time_ratio < 19%",
+        ],
+    }
+    (tmp_path / "windows.yaml").write_text(json.dumps(scenario), encoding="utf-8")
+    assert invoke(["run", str(tmp_path / "windows.yaml"), "-q", "-o", str(tmp_path / "results")]) == 0
+    assert "Requests were simulated one by one for 1" in capsys.readouterr().out
+    (report,) = tmp_path.glob("results/*/report.html")
+    page = report.read_text(encoding="utf-8")
+    assert "Requests were simulated one by one for 1" in page
+    assert "Stripes by missing pieces" in page
+    assert (report.parent / "figures" / "latency.svg").is_file()
+    assert invoke(["explore", str(report.parent), "--no-open"]) == 0
 
 
 def test_why_says_that_binned_requests_cannot_be_traced(tmp_path):

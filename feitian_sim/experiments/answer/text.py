@@ -116,7 +116,7 @@ def _load_row(load: LoadResult, *, compared: bool) -> Row:
 
 def _change(texts: Sequence[str]) -> str:
     """Format a before and after pair such as ``12 → 15 ms``, writing a shared unit only once."""
-    if len(texts) == 2:
+    if len(texts) == 2 and not texts[1].endswith(")"):
         for unit in ("/s", " " + texts[1].rpartition(" ")[2]):
             if all(text.endswith(unit) for text in texts):
                 return f"{texts[0].removesuffix(unit)} → {texts[1]}"

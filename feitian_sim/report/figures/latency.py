@@ -18,7 +18,7 @@ from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, edges, over_runs, window_largest, window_percentiles
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, baseline, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
-from feitian_sim.runtime.request_bins import request_count, weights, with_bins
+from feitian_sim.runtime.request_bins import weights, with_bins
 
 #: Style of each percentile; p99 is heavier and dotted, so that it is visible in grey print, too.
 _PERCENTILES = {
@@ -28,8 +28,9 @@ _PERCENTILES = {
 }
 _OPERATION = "pangu.operation"
 _PANELS = 3
-#: Returns for a run the times at which operations ended, their durations, in seconds, and their weights.
-Latencies = Callable[[Tables], tuple[Floats, Floats, Column]]
+#: Returns for a run the times at which operations ended, their durations, in seconds, and for each row how many
+#: operations it stands for and how many of them were simulated.
+Latencies = Callable[[Tables], tuple[Floats, Floats, Column, Column]]
 #: Curves with their styles, by label.
 _Curves = Mapping[str, tuple[Series, SeriesStyle]]
 #: Limits of the number of windows. Within them, windows are wide enough for a p99, which needs a hundred operations.
@@ -40,7 +41,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     """The 50th, 95th and 99th percentile of the duration of successful operations, by operation."""
     operations = operation_names(data)
     ended = [with_bins(run).columns(_OPERATION) for run in data.runs]
-    busiest = max((min(request_count(rows(run, op=name, ok=True)) for run in ended) for name in operations), default=0)
+    busiest = max((min(_simulated(rows(run, op=name, ok=True)) for run in ended) for name in operations), default=0)
     windows = percentile_windows(data, busiest)
     shown = {name: Percentiles(data, latencies(_OPERATION, op=name, ok=True), windows) for name in operations}
     shown = {name: percentiles for name, percentiles in shown.items() if percentiles.curves}
@@ -53,6 +54,10 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             shown[name].draw(builder, name, with_baseline, longest_open_s(data.runs, _OPERATION, name))
     draw_timeline(builder, data)
     return builder.finish("latency", "Operation latency", _caption(data, float(windows[1]), names))
+
+
+def _simulated(columns: Mapping[str, Column]) -> int:
+    return round(np.sum(columns.get("simulated", weights(columns))))
 
 
 class Percentiles:
@@ -108,8 +113,8 @@ def percentile_curves(runs: tuple[Tables, ...], latencies_of: Latencies, windows
     curves = {}
     # One run's requests at a time.
     per_run = [
-        {percent: window_percentiles(times_s, took_s, windows, percent, counts) for percent in _PERCENTILES}
-        for times_s, took_s, counts in (latencies_of(with_bins(run, windows)) for run in runs)
+        {percent: window_percentiles(times_s, took_s, windows, percent, *counts) for percent in _PERCENTILES}
+        for times_s, took_s, *counts in (latencies_of(with_bins(run, windows)) for run in runs)
     ]
     for percent in _PERCENTILES:
         series = over_runs(middles, [run[percent] for run in per_run])
@@ -134,12 +139,17 @@ def latencies(
     ``start`` is the column of start times. ``values`` filters rows by column, and ``mask(columns)`` filters them further.
     """
 
-    def extract(run: Tables) -> tuple[Floats, Floats, Column]:
+    def extract(run: Tables) -> tuple[Floats, Floats, Column, Column]:
         ended = rows(run.columns(fact), **values)
         if not ended:
-            return np.zeros(0), np.zeros(0), weights(ended)
+            return np.zeros(0), np.zeros(0), weights(ended), weights(ended)
         ended = ended if mask is None else select(ended, mask(ended))
-        return ended["time_s"], ended["time_s"] - peek(ended, start), weights(ended)
+        return (
+            ended["time_s"],
+            ended["time_s"] - peek(ended, start),
+            weights(ended),
+            ended.get("simulated", weights(ended)),
+        )
 
     return extract
 

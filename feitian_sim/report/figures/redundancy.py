@@ -70,7 +70,9 @@ def caption(data: RunData) -> str:
 
 
 def _is_coded(data: RunData) -> bool:
-    return any(run.last("pangu.space", "coded_bytes") for run in data.runs)
+    # In the batched model, a dataset has fewer groups than chunks if they are stripes.
+    is_batched = any(run.total("pangu.placed", "groups") < run.total("pangu.placed", "chunks") for run in data.runs)
+    return is_batched or any(run.last("pangu.space", "coded_bytes") for run in data.runs)
 
 
 def _chunks(data: RunData, level: int) -> Series:
