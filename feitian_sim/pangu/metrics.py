@@ -19,8 +19,8 @@ from feitian_sim.kernel.metric import (
     failovers,
     largest,
 )
+from feitian_sim.kernel.request_bins import BIN_SUFFIX, extent_s, request_count, weights, with_bins
 from feitian_sim.pangu.facts import SERVICES
-from feitian_sim.runtime.request_bins import BIN_SUFFIX, extent_s, request_count, weights, with_bins
 
 _OPERATION = "pangu.operation"
 _BIN = _OPERATION + BIN_SUFFIX

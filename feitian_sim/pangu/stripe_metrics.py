@@ -8,8 +8,8 @@ from dataclasses import replace
 import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Column, Measured, Metric, Tables, largest, ratio, rows
+from feitian_sim.kernel.request_bins import request_count, with_bins
 from feitian_sim.pangu.metrics import latencies, repair_total
-from feitian_sim.runtime.request_bins import request_count, with_bins
 
 _REPAIR, _REBUILT, _DEGRADED = "pangu.repair", "pangu.piece_rebuilt", "pangu.degraded_read"
 _CODED, _EXPOSURE, _SPACE = "pangu.stripe_coded", "pangu.exposure", "pangu.space"

@@ -11,12 +11,12 @@ import numpy as np
 
 from feitian_sim.kernel import Unfinished
 from feitian_sim.kernel.metric import rows as rows_with
+from feitian_sim.kernel.request_bins import BIN_SUFFIX, binned_kinds, weights, with_bins
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report import series
 from feitian_sim.report.machine_views import STATES, Changes, states
 from feitian_sim.report.series import Floats
 from feitian_sim.report.stored_run import NotRecorded, StoredRun, failed
-from feitian_sim.runtime.request_bins import BIN_SUFFIX, binned_kinds, weights, with_bins
 
 #: Target number of requests per window for rates and latencies, and the limits on the number of windows.
 _WINDOW_REQUESTS = 20

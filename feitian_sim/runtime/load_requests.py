@@ -16,7 +16,6 @@ from feitian_sim.kernel import Unfinished
 from feitian_sim.kernel.columns import Columns, among, blocks, peek, row_count, select
 from feitian_sim.kernel.intervals import longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
-from feitian_sim.runtime.request_bins import dropped_arrivals
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.
@@ -37,6 +36,19 @@ def loads_of(columns: Mapping[str, Column]) -> Column:
     owners = peek(columns, "owner")
     loads = {owner: _load_of(owner) for owner in dict.fromkeys(owners)}
     return np.fromiter(map(loads.__getitem__, owners), object, len(owners))
+
+
+def dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
+    """Return the arrivals that open loads dropped, as weighted rows with ``load``, ``reason`` and ``time_s``."""
+    batches = tables.columns("workloads.dropped_batch")
+    if not batches:
+        return tables.columns("workloads.dropped")
+    # A batch covers the time since histograms or batches were last emitted.
+    until_s = batches["time_s"]
+    emitted_s = np.unique(np.concatenate([[0.0], until_s, tables.column("pangu.operation_bin", "time_s")]))
+    from_s = emitted_s[np.maximum(np.searchsorted(emitted_s, until_s) - 1, 0)]
+    middle_s, spread_s = (from_s + until_s) / 2, (until_s - from_s) / 2
+    return {**batches, "time_s": middle_s, "weight": batches["count"], "spread_s": spread_s}
 
 
 def _load_of(owner: str) -> str:
@@ -64,7 +76,7 @@ class LoadRequests:
     min_overdue_s: float = 0.0
     #: Whether :meth:`latency` includes failed requests. The metrics of some systems measure only successful ones.
     includes_failures: bool = True
-    #: For rows of histograms (:mod:`.request_bins`): the number of requests that each stands for, and by how much their
+    #: For rows of histograms (``kernel.request_bins``): the number of requests that each stands for, and by how much their
     #: times may differ from the row's. Only :meth:`of_any_kind` sets them.
     weight: Column | None = None
     spread_s: Floats | float = 0.0

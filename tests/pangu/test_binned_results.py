@@ -17,12 +17,12 @@ from feitian_sim.experiments.answer.timeline import timeline
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import STATISTICS, Durations, Tables, measure, upper_bound
+from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.kernel.tables import write_columns
 from feitian_sim.pangu.loads.config import ReadLoad
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report.figures.latency import latencies, percentile_curves
 from feitian_sim.report.figures.operations import failures, throughput
-from feitian_sim.runtime.request_bins import weights, with_bins
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.warmup import detect_warmup_s
 

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Durations, Tables
+from feitian_sim.kernel.request_bins import with_bins
 from feitian_sim.runtime.load_requests import LoadRequests
-from feitian_sim.runtime.request_bins import with_bins
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 
 

@@ -11,7 +11,7 @@ _SHARE, _REQUESTS = "pangu.simulated_time_ratio", "pangu.requests_simulated_coun
 
 def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[str]:
     """Return one sentence, given the mean metrics of each variant; none if no variant has batched requests."""
-    found = [(share, values.get(_REQUESTS) or 0.0) for values in variants if (share := values.get(_SHARE)) is not None]
+    found = [(part, values.get(_REQUESTS) or 0.0) for values in variants if (part := values.get(_SHARE)) is not None]
     if not found:
         return []
     shares, counts = zip(*found, strict=True)

@@ -10,6 +10,7 @@ from matplotlib.ticker import LogLocator, NullFormatter
 from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.report.axis_units import latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.operations import longest_open_s, operation_names
@@ -18,7 +19,6 @@ from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, edges, over_runs, window_largest, window_percentiles
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, baseline, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
-from feitian_sim.runtime.request_bins import weights, with_bins
 
 #: Style of each percentile; p99 is heavier and dotted, so that it is visible in grey print, too.
 _PERCENTILES = {
@@ -57,7 +57,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 
 def _simulated(columns: Mapping[str, Column]) -> int:
-    return round(np.sum(columns.get("simulated", weights(columns))))
+    return round(float(np.sum(columns.get("simulated", weights(columns)))))
 
 
 class Percentiles:

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.request_bins import extent_s, weights, with_bins
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import round_window_s
 from feitian_sim.report.run_data import RunData
@@ -19,7 +20,6 @@ from feitian_sim.report.series import (
     over_runs,
     spread_rate,
 )
-from feitian_sim.runtime.request_bins import extent_s, weights, with_bins
 
 #: About as many windows as a 3.5 in figure can show.
 WINDOWS = 120

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.runtime.request_bins import weights, with_bins
+from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.scenario.model import Scenario
 
 _WINDOWS = 1000

@@ -42,19 +42,6 @@ def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
     return Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
 
 
-def dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
-    """Return the arrivals that open loads dropped, as weighted rows with ``load``, ``reason`` and ``time_s``."""
-    batches = tables.columns("workloads.dropped_batch")
-    if not batches:
-        return tables.columns("workloads.dropped")
-    # A batch covers the time since histograms or batches were last emitted.
-    until_s = batches["time_s"]
-    emitted_s = np.unique(np.concatenate([[0.0], until_s, tables.column("pangu.operation_bin", "time_s")]))
-    from_s = emitted_s[np.maximum(np.searchsorted(emitted_s, until_s) - 1, 0)]
-    middle_s, spread_s = (from_s + until_s) / 2, (until_s - from_s) / 2
-    return {**batches, "time_s": middle_s, "weight": batches["count"], "spread_s": spread_s}
-
-
 def weights(columns: Mapping[str, Column]) -> Column:
     """Return the number of requests that each row stands for, as a read-only array of integers."""
     if "weight" in columns:
