@@ -76,7 +76,7 @@ class LoadRequests:
     min_overdue_s: float = 0.0
     #: Whether :meth:`latency` includes failed requests. The metrics of some systems measure only successful ones.
     includes_failures: bool = True
-    #: For rows of histograms (``kernel.request_bins``): the number of requests that each stands for, and by how much their
+    #: For rows of histograms (``with_bins``): the number of requests that each stands for, and by how much their
     #: times may differ from the row's. Only :meth:`of_any_kind` sets them.
     weight: Column | None = None
     spread_s: Floats | float = 0.0
