@@ -30,6 +30,7 @@ def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
     The requests of a bin are taken to end evenly over its interval. A bin is divided at the end of the warm-up and at
     each time in ``cuts_s``, so pass the edges of all windows by which rows will be selected. A row has the bin's other
     columns, and ``time_s`` (the middle of its interval), ``start_s``, ``weight`` and ``spread_s`` (half its interval).
+    Its ``size_bytes`` and ``simulated`` are its share of the bin's.
     """
 
     def read(kind: str) -> Mapping[str, Column]:
@@ -39,19 +40,6 @@ def with_bins(tables: Tables, cuts_s: Sequence[float] | Floats = ()) -> Tables:
         return _divided(bins, np.unique(np.append(cuts_s, tables.warmup_s))) if bins else {}
 
     return Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s)
-
-
-def dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
-    """Return the arrivals that open loads dropped, as weighted rows with ``load``, ``reason`` and ``time_s``."""
-    batches = tables.columns("workloads.dropped_batch")
-    if not batches:
-        return tables.columns("workloads.dropped")
-    # A batch covers the time since histograms or batches were last emitted.
-    until_s = batches["time_s"]
-    emitted_s = np.unique(np.concatenate([[0.0], until_s, tables.column("pangu.operation_bin", "time_s")]))
-    from_s = emitted_s[np.maximum(np.searchsorted(emitted_s, until_s) - 1, 0)]
-    middle_s, spread_s = (from_s + until_s) / 2, (until_s - from_s) / 2
-    return {**batches, "time_s": middle_s, "weight": batches["count"], "spread_s": spread_s}
 
 
 def weights(columns: Mapping[str, Column]) -> Column:
@@ -88,10 +76,11 @@ def _divided(bins: Mapping[str, Column], cuts_s: Floats) -> dict[str, Column]:
     weight = np.where(high_s == until_s, count, through) - before
     kept = weight > 0
     row, middle_s = row[kept], (low_s + high_s)[kept] / 2
-    return {name: bins[name][row] for name in bins if name not in ("count", "simulated", "from_s", "latency_s")} | {
+    return {name: bins[name][row] for name in bins if name not in ("count", "from_s", "latency_s")} | {
         "time_s": middle_s,
         "start_s": middle_s - bins["latency_s"][row],
         "size_bytes": bins["size_bytes"][row] * (weight[kept] / count[kept]),
         "weight": weight[kept],
+        "simulated": bins["simulated"][row] * (weight[kept] / count[kept]),
         "spread_s": (high_s - low_s)[kept] / 2,
     }
