@@ -168,9 +168,10 @@ def _loads(done: Experiment) -> list[Lines]:
 
 
 def _simulated(done: Experiment) -> Lines:
-    from feitian_sim.experiments.answer.simulated_share import simulated_sentences
+    from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 
-    return _packed("Model", simulated_sentences([{estimate.name: estimate.value for estimate in done.summary.metrics}]))
+    sentences = simulated_sentences([{estimate.name: estimate.value for estimate in done.summary.metrics}])
+    return _packed("Model", sentences + [shared_layout_sentence()] * done.answer.shares_layout)
 
 
 def _headlines(done: Experiment) -> list[Lines]:

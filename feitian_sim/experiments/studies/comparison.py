@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.goals import Goal, goal_of, ranked, value_names
-from feitian_sim.experiments.answer.simulated_share import simulated_sentences
+from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 from feitian_sim.experiments.bottleneck import compare_bottlenecks
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord
@@ -229,11 +229,8 @@ class Comparison:
         if not any(len(self.runs[label]) > 1 for label in self.sharing_layout):
             return []
         who = "each variant" if len(self.sharing_layout) == len(self.labels) else "; ".join(self.sharing_layout)
-        note = (
-            f"The runs of {who} share one layout and survey (pangu.share_layout): intervals cover faults, requests and "
-            f"repairs, but not placement, and surveyed values within {100 * _SURVEY_ERROR:g} % count as equal."
-        )
-        return [note]
+        equal = f"Surveyed values within {100 * _SURVEY_ERROR:g} % count as equal."
+        return [f"{shared_layout_sentence(f'The runs of {who}')} {equal}"]
 
     def _means(self, label: str) -> dict[str, float]:
         runs = self.runs[label].values()
