@@ -144,3 +144,15 @@ def test_lint_suggests_the_batched_model_for_slow_scenarios_that_it_can_run(pang
     found = [str(warning) for warning in loaded({"model": "explicit", **pangu}, **more).warnings]
     suggested = [warning for warning in found if "set pangu.model: batched" in warning]
     assert [f"about {minutes} CPU minutes" in warning for warning in suggested] == [True] * (minutes is not None)
+
+
+@pytest.mark.slow
+def test_the_first_copies_of_a_wide_code_do_not_choke_the_uplinks():
+    # Reads take a third of each uplink, and 228 repairs of 50 MB/s a tenth. Most reads need one access of 19.7 ms.
+    cluster = {"racks": 20, "machines_per_rack": 10, "network": {"kind": "tree", "oversubscription": 2}}
+    cluster |= {"machine": {"disks": 12}, "clients": {"machines": 100}}
+    pangu = {"redundancy": "rs-10-4", "placement": "rack-spread", "dataset": {"bytes": "2TB"}, "survey": None}
+    pangu |= {"heartbeat": {"timeout": "2m"}, "request_budget": 1_000_000}
+    load = {**reads("40000/s")[0], "read_size": "1MiB", "max_in_flight": 1_000_000}
+    scenario = loaded(pangu, cluster=cluster, load=[load], faults=[RACK], duration="7m", sample_every="1m")
+    assert build(scenario).run().metrics["pangu.repair_read_latency_s.p50"] < 0.03

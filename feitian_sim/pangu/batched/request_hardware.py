@@ -128,7 +128,7 @@ class RequestHardware:
         self._disk_bytes = np.zeros(2, dtype=np.int64)
         # The time that copies had taken of each link when they were last noted.
         self._copied_ns, self._noted_ns = np.zeros(len(links.capacity)), 0
-        self._free = np.ones(len(links.capacity))
+        self._use, self._free = np.zeros(len(links.capacity)), np.ones(len(links.capacity))
 
     def note_cluster(self) -> None:
         """Take over, after a change, how silent servers fail their calls and which of their pieces are still listed."""
@@ -161,7 +161,12 @@ class RequestHardware:
         """Take over the running copies."""
         network, copies, now_ns = self._datacenter.network, self._cell.scheduler.copies, self._datacenter.sim.now
         if now_ns > self._noted_ns:
-            use = (copies.carried_ns - self._copied_ns) / (now_ns - self._noted_ns) * (copies.on_link > 0)
+            # A copy's bytes are counted when it starts, so the use is averaged over the length of a copy at least.
+            count, passed_ns = int(copies.counts[a.HEAP]), now_ns - self._noted_ns
+            lengths_ns = copies.heap_ns[:count] - copies.running[copies.heap_rows[:count], a.STARTED_NS]
+            span_ns = max(passed_ns, sum(lengths_ns.tolist()) // max(1, count))
+            self._use = (copies.carried_ns - self._copied_ns + (span_ns - passed_ns) * self._use) / span_ns
+            use = self._use * (copies.on_link > 0)
             weight = self._config.repair.weight * network.weights["background"] / network.weights["normal"]
             self._free = np.maximum(1.0 - use, 1.0 / (1.0 + weight * copies.on_link))
             self._copied_ns, self._noted_ns = copies.carried_ns.copy(), now_ns
