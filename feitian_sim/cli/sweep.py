@@ -227,6 +227,7 @@ def _document(done: SweepResult) -> dict[str, Any]:
 
 def _print(done: SweepResult) -> None:
     """Print a sweep's question, expectation results, and a table of its leading metrics."""
+    from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence
     from feitian_sim.experiments.results.summary import units_of
     from feitian_sim.experiments.studies.sweep import verdicts_of
     from feitian_sim.scenario.metrics import library
@@ -242,6 +243,9 @@ def _print(done: SweepResult) -> None:
         for point, records in done.found.by_point.items()
     ]
     texts = (done.study.base.scenario.question or "", *_expectation_lines(verdicts))
+    if done.study.sharing_layout and done.study.run_count > 1:
+        is_all = done.study.sharing_layout == done.study.points
+        texts += (shared_layout_sentence(f"The runs of {'each point' if is_all else 'some points'}"),)
     head = [line for text in texts for line in textwrap.wrap(text, _WIDTH, subsequent_indent="  ")]
     if head:
         click.echo("\n".join((*head, "")))

@@ -48,7 +48,9 @@ def scenario(racks: int = 50) -> str:
     """The scenario, with the same fill and the same reads for each disk at any number of racks."""
     # A rack holds 4.3 million replicas, and each other rack copies 48 at once, each in 3.24 s.
     minutes = 30 + round(1.3 * 4.3e6 * 3.24 / (48 * (racks - 1)) / 60)
-    return SCENARIO.format(racks=racks, data_tb=96 * racks, rate=400 * racks, budget=400_000 * racks, duration=f"{minutes}m")
+    return SCENARIO.format(
+        racks=racks, data_tb=96 * racks, rate=400 * racks, budget=400_000 * racks, duration=f"{minutes}m"
+    )
 
 
 def measured(racks: int = 50) -> tuple[float, int, float]:

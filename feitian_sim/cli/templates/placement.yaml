@@ -5,8 +5,8 @@ description: >-
   Run this with `feitian compare`. With random, about 60 chunks have all replicas in that rack and must wait for it to
   return. With copyset, fewer servers can take part in the repair; in return it loses data less often when machines of
   several racks fail together, which `feitian place` evaluates. The fill is three replicas of 16 TB on 160 TB. Repair times
-  grow with the data, so set cluster and pangu.dataset to your own before you quote a number. The batched model simulates
-  repairs without clients, so the times are those of an idle cluster.
+  grow with the data, so set cluster and pangu.dataset to your own before you quote a number. There is no load, so the times
+  are those of an idle cluster; `feitian init --example pangu/placement` has one.
 seed: 42
 runs: 3
 duration: 1d
