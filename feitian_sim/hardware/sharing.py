@@ -46,7 +46,7 @@ FULL = 0.999
 #: The default of ``disk_quantum``, which also divides small requests from bulk transfers where nothing is shared.
 DISK_PIECE_BYTES = 1280 << 10
 #: Idle time, in pieces, that transfers on an unsaturated link can make up for later; models their buffers.
-_SPARE_PIECES = 10
+SPARE_PIECES = 10
 _NEVER_NS = -(1 << 62)
 
 
@@ -263,5 +263,5 @@ class SharedLink:
         if excess_ns > 0.0:
             # Transfers that use only a share of the link lose proportionally more time.
             self._engine.set_back(self.flows, min(self._taken_ns, int(excess_ns / use)))
-        self._spare_ns = min(max(0.0, -excess_ns), _SPARE_PIECES * self._piece_ns)
+        self._spare_ns = min(max(0.0, -excess_ns), SPARE_PIECES * self._piece_ns)
         self._taken_ns, self._since_ns = 0, self._until_ns

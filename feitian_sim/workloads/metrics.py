@@ -8,7 +8,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "workloads.dropped_count",
         "",
-        "Arrivals of open loads that were not started: workloads.dropped facts, and the counts of workloads.dropped_batch.",
+        "Arrivals of open loads that were not started: workloads.dropped and workloads.dropped_batch.",
         lambda tables: tables.count("workloads.dropped") + float(tables.total("workloads.dropped_batch", "count")),
         label="arrivals dropped by loads",
         category="failure",

@@ -1,4 +1,4 @@
-"""Compares client latency and repair time between the batched and the explicit model: ``python -m tests.pangu.agreement``.
+"""Compares client latency and repair time between the batched and explicit models: ``python -m tests.pangu.agreement``.
 
 The cluster has 24 one-disk machines in 12 racks and serves 1 MiB reads. One machine is lost for good, except at 85 %
 busy. The explicit runs take about 10 CPU minutes. Each is cached under a hash of its scenario, so an interrupted study
@@ -33,6 +33,8 @@ TIMES_S = {0.3: (45, 125), 0.6: (35, 135), 0.85: (None, 50)}
 def scenario(model: str, scheme: str, busy: float, seed: int) -> dict[str, Any]:
     """Return the scenario of one run."""
     loss_s, duration_s = TIMES_S[busy]
+    # A copy between two busy disks stalls on both, so this repair is the longest.
+    duration_s += 30 * (scheme == "replicas-3" and busy == 0.6)
     arrival = {"kind": "poisson", "rate": f"{busy * 24 / SERVICE_S:.1f}/s"}
     return {
         "name": "agreement",
@@ -56,9 +58,12 @@ def measure(given: dict[str, Any]) -> dict[str, Any]:
     reads: list[tuple[float, float, int]] = []
     repairs: list[tuple[float, float]] = []
     subscribe = platform.sim.facts.subscribe
-    subscribe("pangu.operation", lambda now, f: f.ok and f.load and reads.append((now / 1e9, (now - f.start_ns) / 1e9, 1)))
     subscribe(
-        "pangu.operation_bin", lambda now, f: f.ok and reads.append(((now + f.from_ns) / 2e9, f.latency_ns / 1e9, f.count))
+        "pangu.operation", lambda now, f: f.ok and f.load and reads.append((now / 1e9, (now - f.start_ns) / 1e9, 1))
+    )
+    subscribe(
+        "pangu.operation_bin",
+        lambda now, f: f.ok and reads.append(((now + f.from_ns) / 2e9, f.latency_ns / 1e9, f.count)),
     )
     subscribe("pangu.repair", lambda now, f: repairs.append((f.queued_ns / 1e9, now / 1e9)))
     is_whole = platform.run().metrics["pangu.under_replicated_chunks_count"] == 0

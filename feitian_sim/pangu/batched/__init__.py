@@ -2,13 +2,15 @@
 
 It is the cheaper representation of a cell (design rule 5), chosen by ``pangu.model: batched``. It shares the hardware,
 faults, clock, random streams, placement policies, repair order and repair limits with the explicit model. There are no
-messages and no clients.
+messages. Its clients are open ``read`` and ``write`` loads.
 
 A *group* is the replicas of a chunk, or an erasure-coded stripe; each of its *pieces* is stored on one disk.
 :mod:`.layout` places the dataset into a :mod:`.group_table`. :mod:`.cell` tracks the hardware: which servers are silent
 or dead, which disks have failed, which pieces are damaged. :mod:`.scheduler` queues repairs and moves and dispatches them
 in batches, for which :mod:`.targets` chooses servers in one step. :mod:`.loops` starts and ends each copy in compiled
 code, between simulation events. :mod:`.moves` drains servers, runs the rebalancer and moves misplaced pieces back.
+:mod:`.requests` cuts a run into windows. :mod:`.request_loads` draws their arrivals, :mod:`.request_loop` serves them in
+compiled code, and :mod:`.request_hardware` lets them and the copies slow each other.
 
 A test compares it with the explicit model at 100 machines: counts are equal, and repair times differ by less than 4 %.
 The models differ as follows:
@@ -24,4 +26,11 @@ The models differ as follows:
   other copies go ahead. When all slots of all servers are taken, this makes repairs 5 % slower and drains 17 % slower.
 - A ``pangu.repair`` fact aggregates copies whose recovery times differ by at most 1 %, and reports the longest time.
 - Energy is not counted.
+
+``python -m tests.pangu.agreement`` compares latency and repair time under reads. Requests differ as follows:
+
+- Messages take the time that they need between idle machines. CPUs and the master are never a bottleneck.
+- A server is silent for all clients or for none. Writes never choose a silent server.
+- A write is coded at once: it goes to its own piece, and pays its share of each parity.
+- A read knows of latent damage, and does not report it. Reads are not hedged, and never sequential.
 """

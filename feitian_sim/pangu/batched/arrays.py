@@ -48,9 +48,15 @@ LANE, SOURCES, STARTED_NS, SIZE, CROSSING, LEFT, LINKS, READ = range(3, 11)
 BOUND_BY, BOUND_BY_QUEUED = range(11, 13)
 # The bytes that it reads from other zones, and from other servers.
 FROM_ZONES, SENT = range(13, 15)
-# How long it writes after it has read everything; 0 if it does both at once.
-WRITE_NS = 15
-COPY_COLUMNS = 16
+# How long it writes after it has read everything; 0 if it does both at once. How long it reads without stalls.
+WRITE_NS, UNSTALLED_NS = range(15, 17)
+COPY_COLUMNS = 17
+# Columns of ``Copies.clients``: the share of a disk's time that they take, their small accesses in the time of one piece
+# of a bulk transfer, the positioning time in pieces, and the share that copies get of a saturated disk.
+CLIENT_BUSY, PER_PIECE, RETURN_PIECES, OWED = range(4)
+# Places in ``Copies.stalls``. Of the copy that is starting: the share of time for which it stalls, and the share of its
+# rate that it is owed. Of the copy before it: the share of its time in which it transfers.
+STALLED, OWED_RATE, TRANSFERRING = range(3)
 # Columns of a row of the log.
 LOG_LANE, LOG_GROUP, LOG_LEFT, LOG_QUEUED_NS, LOG_STARTED_NS, LOG_FIRST_NS, LOG_LAST_NS, LOG_PIECES, LOG_BYTES = range(9)
 LOG_COLUMNS = 9
@@ -163,6 +169,11 @@ class Copies(NamedTuple):
     #: The share of each link that clients leave to copies, and the time that copies have taken of it in all.
     left: Floats
     carried_ns: Floats
+    #: The mean load of clients on the links of disks, [links, 4]; no rows without clients.
+    clients: Floats
+    stalls: Floats
+    #: The latest repairs as (group, piece, end), each in row ``group % rows``; no rows without clients.
+    rebuilt: Ints
     #: Positioning of each disk, and of each link as the bytes that it could carry meanwhile (0: it is no head).
     seek_ns: Ints
     positioning_bytes: Ints

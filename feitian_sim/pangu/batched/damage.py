@@ -49,7 +49,7 @@ class ContentsOfDisk:
         return self.rot(hit)
 
     def go_stale(self, uniform: float, depth: float) -> tuple[str | None, Callable[[], None]]:
-        """Do nothing: the batched model has no client reads that could return stale data."""
+        """Do nothing: reads in the batched model have no content that could be stale."""
         return None, lambda: None
 
     def lost(self) -> int:

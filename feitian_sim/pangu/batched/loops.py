@@ -15,6 +15,7 @@ from llvmlite import ir
 from numba import njit, types
 from numba.extending import intrinsic, overload
 
+from feitian_sim.hardware.sharing import SPARE_PIECES
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched.arrays import Column, Copies, Floats, Ints, Numbers, Table
@@ -574,6 +575,39 @@ def _works(c: Copies, disk: int) -> bool:
 
 
 @_inlined
+def _stall(c: Copies, link: np.int32, use: float) -> None:
+    """Add the share of time for which clients stall a copy on a disk of which copies want the share ``use``.
+
+    As in :mod:`feitian_sim.hardware.sharing`, a copy makes up for bursts of requests only within its buffer. Stalls on
+    its disks add up. This is the overflow of an on-off fluid source into a finite buffer (Tucker, IEEE Trans. Commun.
+    1988), with the variance of Poisson arrivals. Times are in pieces.
+    """
+    per_piece, spare, owed = c.clients[link, a.PER_PIECE], 1 - use, c.clients[link, a.OWED] / use
+    returns = min(1.0, per_piece / (use + per_piece / 2)) * c.clients[link, a.RETURN_PIECES] * use
+    taken = min(0.99, 1 - (1 - c.clients[link, a.CLIENT_BUSY]) / (1 + returns))
+    slack = spare - taken if abs(spare - taken) > 1e-6 else 1e-6
+    exponent = slack * SPARE_PIECES * 2 * (1 - taken) * per_piece / (taken * spare * use)
+    # The exponential by squaring, which gives the same bits on every processor.
+    growth = 1 + min(abs(exponent), 40.0) / 256
+    for _ in range(8):
+        growth *= growth
+    stalled = slack / (spare * (1 - taken) / taken * (growth if exponent > 0 else 1 / growth) - use)
+    c.stalls[a.STALLED] += max(0.0, min(stalled, taken * (1 - owed)))
+    c.stalls[a.OWED_RATE] = min(c.stalls[a.OWED_RATE], owed)
+
+
+@_inlined
+def _stalled_ns(c: Copies, row: int, alone_ns: int, takes_ns: int) -> int:
+    """Return the time of a transfer with the stalls on the links that it has reserved so far."""
+    c.running[row, a.UNSTALLED_NS] = takes_ns
+    stalled_ns = int(alone_ns / max(1 - c.stalls[a.STALLED], c.stalls[a.OWED_RATE]))
+    if c.stalls[a.STALLED] and stalled_ns > takes_ns:
+        c.counts[a.SHARED_NS], c.counts[a.BUSIEST], takes_ns = stalled_ns, limits.CLIENTS, stalled_ns
+    c.stalls[a.TRANSFERRING] = takes_ns / (takes_ns + c.counts[a.DISPATCH_NS])
+    return takes_ns
+
+
+@_inlined
 def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: np.int64) -> int:
     """Reserve a link for a copy and return the copy's duration on that link.
 
@@ -596,6 +630,8 @@ def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, 
     c.taken_until_ns[link] = max(c.taken_until_ns[link], from_ns) + int(whole_ns)
     takes_ns: int = c.taken_until_ns[link] - from_ns
     others = c.on_link[link]
+    if len(c.clients) and c.clients[link, a.CLIENT_BUSY] > 0:
+        _stall(c, link, min(0.99, (1 + others * c.stalls[a.TRANSFERRING]) * whole_ns * c.left[link] / alone_ns))
     c.on_link[link] += 1
     c.links[row, c.running[row, a.LINKS]] = link
     c.running[row, a.LINKS] += 1
@@ -635,7 +671,7 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
     takes_ns = alone_ns = int(c.seek_ns[disk]) + max(
         1, int(read_bytes * 8e9 / c.lanes[c.running[row, a.LANE], a.RATE_BPS])
     )
-    c.running[row, a.LINKS] = 0
+    c.running[row, a.LINKS], c.stalls[a.STALLED], c.stalls[a.OWED_RATE] = 0, 0.0, 1.0
     c.counts[a.ALONE_NS] = c.counts[a.SHARED_NS] = alone_ns
     c.counts[a.SLOWEST] = c.counts[a.BUSIEST] = limits.RATE
     disks, nics, uplinks = np.int64(limits.DISKS), np.int64(limits.NICS), c.counts[a.UPLINK_LIMIT]
@@ -669,12 +705,16 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
                 takes_ns = max(takes_ns, _carry(c, row, link, carried_bytes, alone_ns, limit))
     # A piece of a code is written when all its sources have been read.
     is_serial = c.running[row, a.SOURCES] & c.running[row, a.SOURCES] - 1 != 0
+    if is_serial:
+        takes_ns = _stalled_ns(c, row, alone_ns, takes_ns)
     read_ns, slowest, busiest = c.counts[a.ALONE_NS], c.counts[a.SLOWEST], c.counts[a.BUSIEST]
     if is_serial:
         c.counts[a.ALONE_NS] = 0
     write_ns = 0
     for link in (c.disk_links[disk, 1], c.disk_links[disk, 2]):
         write_ns = max(write_ns, _carry(c, row, link, size_bytes, alone_ns, disks))
+    if not is_serial:
+        takes_ns = _stalled_ns(c, row, alone_ns, max(takes_ns, write_ns))
     alone_ns = c.counts[a.ALONE_NS]
     if is_serial:
         slowest = disks if alone_ns > read_ns else slowest
@@ -682,7 +722,7 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
             busiest = _contended(c, max(c.disk_links[disk, 1], c.disk_links[disk, 2]), disks)
         takes_ns, alone_ns = takes_ns + write_ns, alone_ns + read_ns
     else:
-        takes_ns, slowest, busiest = max(takes_ns, write_ns), c.counts[a.SLOWEST], c.counts[a.BUSIEST]
+        slowest, busiest = c.counts[a.SLOWEST], c.counts[a.BUSIEST]
     bound_by = _copy_limits(c.counts[a.DISPATCH_NS], takes_ns, alone_ns, read_bytes, slowest, busiest)
     c.running[row, a.BOUND_BY], c.running[row, a.BOUND_BY_QUEUED] = bound_by
     c.running[row, a.WRITE_NS] = write_ns if is_serial else 0
@@ -896,6 +936,9 @@ def _finish(t: Table, c: Copies, row: int) -> None:
     else:
         _take(t, old, size_bytes)
     _put(t, group, piece, c.running[row, a.TARGET], size_bytes)
+    if len(c.rebuilt) and lane == a.REPAIR:
+        line = group % len(c.rebuilt)
+        c.rebuilt[line, 0], c.rebuilt[line, 1], c.rebuilt[line, 2] = group, piece, now_ns
     queued_ns = c.ticket_ns[t.tickets[group]]
     c.lanes[lane, a.PIECES] += 1
     c.lanes[lane, a.BYTES] += size_bytes

@@ -1,8 +1,8 @@
 """Connects the request loop to the hardware: it builds the loop's arrays, and exchanges mean loads with the copies.
 
 Clients and copies slow each other in both directions. On a disk, a request waits for the copies that are transferring
-there (:mod:`.request_loop`). On a link, it gets the capacity that they leave, or the share of its weight. A copy gets what
-the recent mean load of clients leaves of each disk and link, or the share of its class.
+there (:mod:`.request_loop`). On a link, it gets the capacity that they leave, or the share of its weight. A copy gets
+what the recent mean load of clients leaves of each disk and link, or the share of its class.
 """
 
 from __future__ import annotations
@@ -32,6 +32,8 @@ _MEMORY = 200
 #: The expected load counts as this many requests for each disk.
 _PRIOR = 20
 _FIRST_ROWS = 1 << 10
+#: Cached locations, and recent repairs, that are remembered. Beyond that, clients learn of repairs sooner.
+_CACHE_ROWS = 1 << 15
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +75,7 @@ class MeanLoad:
         # Decaying sums: the time observed, the busy time of each link, the small accesses of each disk.
         self._seen_ns, self._busy_ns = 1.0, np.zeros(len(network.links.capacity))
         self._accesses = np.zeros(len(configs))
+        cell.scheduler.copies = cell.scheduler.copies._replace(clients=np.zeros((len(self._busy_ns), 4)))
 
     def expect(self, active: list[Demand]) -> float:
         """Restart from loads that are spread evenly over the disks in service; return their mean utilisation."""
@@ -105,6 +108,9 @@ class MeanLoad:
         free = (1.0 - self._busy_ns[self.heads] / self._seen_ns) / (1.0 + interrupted * self._return_ns / self._piece_ns)
         owed = floor / (1.0 + np.minimum(1.0, per_piece / self._ratio) * self._return_ns / self._piece_ns)
         left[self.heads] = left[self._writes] = np.maximum(free, owed) if self._network.sharing else 1.0
+        if self._network.sharing:
+            clients, busy = self._cell.scheduler.copies.clients, self._busy_ns[self.heads] / self._seen_ns
+            clients[self.heads] = clients[self._writes] = np.c_[busy, per_piece, self._return_ns / self._piece_ns, owed]
 
 
 class RequestHardware:
@@ -118,6 +124,7 @@ class RequestHardware:
         self._config = config
         self._keepalive_ns = kuafu.keepalive
         self.mean = MeanLoad(datacenter, cell)
+        cell.scheduler.copies = cell.scheduler.copies._replace(rebuilt=np.full((_CACHE_ROWS, 3), -1, dtype=np.int64))
         self.traffic = _traffic(datacenter, cell, config, loads)
         links = datacenter.network.links
         self._capacity = links.capacity.copy()
@@ -138,7 +145,9 @@ class RequestHardware:
             is_cut_off = not machine.up or not reaches(machine)
             # A paused process lets the deadline pass. The proxy of a dead one refuses the call at once.
             waits_ns = self._config.client.data_deadline if daemon.alive else 0
-            machines[server, r.FAILS_NS] = min(self._keepalive_ns, self._config.client.data_deadline) if is_cut_off else waits_ns
+            machines[server, r.FAILS_NS] = (
+                min(self._keepalive_ns, self._config.client.data_deadline) if is_cut_off else waits_ns
+            )
             machines[server, r.RESETS] = is_cut_off
         parts = [
             groups.astype(np.int64) * cell.view.count + server
@@ -155,7 +164,9 @@ class RequestHardware:
         speed = capacity[self.mean.heads]
         slowdown = np.divide(self._bandwidth * r.ONE, speed, out=np.zeros(len(speed)), where=speed > 0)
         traffic.disks[:, r.SLOWDOWN] = np.rint(slowdown)
-        traffic.links[:, r.BYTE_NS] = np.divide(SECOND, capacity * self._free, out=np.zeros(len(capacity)), where=capacity > 0)
+        traffic.links[:, r.BYTE_NS] = np.divide(
+            SECOND, capacity * self._free, out=np.zeros(len(capacity)), where=capacity > 0
+        )
 
     def note_copies(self) -> None:
         """Take over the running copies."""
@@ -215,6 +226,7 @@ def _traffic(datacenter: DataCenter, cell: BatchedCell, config: PanguConfig, loa
     counts[r.STALL_NS], counts[r.DATA_DEADLINE_NS] = datacenter.config.network.stall_timeout, client.data_deadline
     counts[r.DEADLINE_NS], counts[r.AVOID_NS] = client.operation_deadline, client.avoid
     counts[r.FIRST_BACKOFF_NS], counts[r.MAX_BACKOFF_NS] = client.backoff, client.backoff_max
+    counts[r.CACHE_NS] = client.location_cache_ttl
     machines = np.zeros((len(everywhere), r.MACHINE_COLUMNS), dtype=np.int64)
     machines[:, : r.ZONE + 1] = [(*pairs[f"{machine.name}/nic"], machine.rack, machine.zone) for machine in everywhere]
     models = {id(disk.config): disk.config for disk in cell.disks}
@@ -247,6 +259,8 @@ def _traffic(datacenter: DataCenter, cell: BatchedCell, config: PanguConfig, loa
         zone_ns=np.array([[network.links.between_ns.get((up, down), 0) for _, down in zones] for up, _ in zones]),
         noticed_ns=np.zeros((len(datacenter.client_machines), len(datacenter.machines)), dtype=np.int64),
         unreported=np.zeros(0, dtype=np.int64),
+        located=np.full((_CACHE_ROWS, 2), -1, dtype=np.int64),
+        rebuilt=copies.rebuilt,
         transfers=np.empty((len(copies.running) * (cell.table.scheme.data_count + 1), 4), dtype=np.int64),
         requests=np.full((_FIRST_ROWS, r.REQUEST_COLUMNS), -1, dtype=np.int64),
         own_weights=np.zeros(_FIRST_ROWS),

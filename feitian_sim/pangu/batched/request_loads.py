@@ -121,7 +121,7 @@ class OpenLoad:
         self._number, self.left = self._number + count, self.left - count
         if isinstance(config, WriteLoad):
             rows[:, r.SIZE] = sizes = np.maximum(config.file_size.samples(self._stream("write size"), count), 1)
-            rows[:, r.CHUNK], rows[:, r.OFFSET] = self._write(sizes), 0
+            rows[:, r.CHUNK], rows[:, r.OFFSET], rows[:, r.FILE] = self._write(sizes), 0, -1
             return rows
         assert self.files is not None
         assert self._chooser is not None
@@ -135,9 +135,13 @@ class OpenLoad:
         files = self._chooser.positions(uniforms, len(self.files.sizes))
         whole = self.files.sizes[files]
         rows[:, r.SIZE] = sizes = whole if wanted is None else np.minimum(wanted, whole)
+        rows[:, r.FILE] = np.where(sizes < whole, files, -1)
         offsets = np.zeros(count, dtype=np.int64) if shares is None else (shares * (whole - sizes)).astype(np.int64)
         chunks = offsets // self._chunk_size_bytes
-        rows[:, r.CHUNK], rows[:, r.OFFSET] = self.files.first_chunks[files] + chunks, offsets - chunks * self._chunk_size_bytes
+        rows[:, r.CHUNK], rows[:, r.OFFSET] = (
+            self.files.first_chunks[files] + chunks,
+            offsets - chunks * self._chunk_size_bytes,
+        )
         return rows
 
     def _write(self, sizes: Ints) -> Ints:
@@ -156,7 +160,9 @@ class OpenLoad:
             count = 0 if self._write(np.maximum(sizes, 1))[-1] < 0 else count - len(sizes)
 
 
-def disk_work(config: ReadLoad | WriteLoad, sizes: Floats, pangu: PanguConfig, quantum: int) -> tuple[float, float, float]:
+def disk_work(
+    config: ReadLoad | WriteLoad, sizes: Floats, pangu: PanguConfig, quantum: int
+) -> tuple[float, float, float]:
     """Return the mean disk work of a request of ``sizes``: accesses that need positioning, small ones of these, bytes."""
     step = min(pangu.chunk_size, getattr(config, "write_size", None) or pangu.chunk_size)
     steps = np.ceil(sizes / step)

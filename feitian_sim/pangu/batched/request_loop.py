@@ -31,10 +31,13 @@ from feitian_sim.pangu.batched.loops import (
 )
 
 # Columns of an arrival; a request has more. CHUNK is negative for a file that found no room. DRAW has 31 random bits.
-START_NS, LOAD, CLIENT, CHUNK, OFFSET, SIZE, DRAW = range(ARRIVAL_COLUMNS := 7)
+# FILE is -1 for a request that always asks the master.
+START_NS, LOAD, CLIENT, CHUNK, OFFSET, SIZE, DRAW, FILE = range(ARRIVAL_COLUMNS := 8)
 # Bytes still to move and those of this step; its open legs; masks of pieces that failed and that were read; whether a leg
 # of this step failed; latency outside all queues; the next backoff; time between windows that its timers may still use.
-LEFT, STEP, PENDING, FAILED, GOT, HAS_FAILED, EXTRA_NS, BACKOFF_NS, CREDIT_NS, OUTCOME = range(7, REQUEST_COLUMNS := 17)
+LEFT, STEP, PENDING, FAILED, GOT, HAS_FAILED, EXTRA_NS, BACKOFF_NS, CREDIT_NS, OUTCOME = range(8, 18)
+# The real time at which its client located the file.
+LOCATED_NS, REQUEST_COLUMNS = 18, 19
 # Columns of a leg. PEER is the machine at the other end. BYTES is what is left, PART what is being transferred.
 REQUEST, STATE, DISK, SERVER, PIECE, PEER, BYTES, PART, TRANSFER_NS, BULK, NEXT, RANK, DEPTH, SINCE_NS = range(14)
 LEG_COLUMNS = 14
@@ -55,7 +58,8 @@ READ_NS, WRITE_NS, SYNC_NS, HAS_HEAD, POSITIONING_NS = range(5)
 FREE_NS, BYTE_NS, CARRIED = range(3)
 # Columns of a machine, and of a server's silence: how long a call takes to fail, whether all its calls fail together.
 NIC_UP, NIC_DOWN, RACK, ZONE, FAILS_NS, RESETS, SUSPECT_NS = range(MACHINE_COLUMNS := 7)
-# Columns of a load. CLASS indexes ``weights``. STEP_NS and FIXED_NS: the latency of messages, for each step and once.
+# Columns of a load. CLASS indexes ``weights``. STEP_NS and FIXED_NS: the latency of messages, for each step and
+# for asking the master.
 IS_WRITE, CLASS, MAX_STEP, STEP_NS, FIXED_NS, MAX_IN_FLIGHT, IN_FLIGHT, DROPPED = range(LOAD_COLUMNS := 8)
 ONLINE, NORMAL, BACKGROUND = range(3)
 # Columns of a copy's transfer on one disk. USE is its share of the disk in 1/ONE.
@@ -63,7 +67,8 @@ FROM_NS, TO_NS, USE, FOLLOWING = range(4)
 # Places in ``counts``: the state, then settings. The real time is the clock plus SKIPPED_NS.
 CLOCK_NS, SKIPPED_NS, HEAP, FREE_REQUESTS, FREE_LEGS, READ_BYTES, WRITTEN_BYTES = range(7)
 QUANTUM, CORE_LINK, STALL_NS, DATA_DEADLINE_NS, DEADLINE_NS, AVOID_NS, FIRST_BACKOFF_NS, MAX_BACKOFF_NS = range(7, 15)
-COUNTS = 15
+# How long clients cache locations, and when the latest repair ended.
+CACHE_NS, REBUILT_NS = range(15, COUNTS := 17)
 # Outcomes, and the sums in a bin: requests simulated, requests represented, and their latency and bytes.
 OK, DEGRADED, UNAVAILABLE, TIMED_OUT, FULL = range(OUTCOMES := 5)
 SIMULATED, COUNT, LATENCY_NS, SIZE_BYTES = range(4)
@@ -91,6 +96,9 @@ class Traffic(NamedTuple):
     noticed_ns: Ints
     #: Sorted ``group * servers + server`` of destroyed pieces that the master still lists, since their server is silent.
     unreported: Ints
+    #: The clients' caches of locations as one direct-mapped table of (key, time), and ``Copies.rebuilt``.
+    located: Ints
+    rebuilt: Ints
     transfers: Ints
     requests: Ints
     #: For a request that has waited for a timer, the weight of the window in which that began; otherwise 0.
@@ -206,8 +214,9 @@ def note_copies(t: Table, c: Copies, s: Traffic, now_ns: int) -> None:
             else:
                 continue
             # Its rate while no client interrupts it.
+            moving_ns = c.running[row, a.UNSTALLED_NS] if from_ns == start_ns else to_ns - from_ns
             left = c.left[max(c.disk_links[disk, 0], c.disk_links[disk, 2])]
-            limit = min(limit, c.running[row, a.SIZE] / max(1, to_ns - from_ns) / left)
+            limit = min(limit, c.running[row, a.SIZE] / max(1, moving_ns) / left)
             use = limit * s.models[s.disks[disk, MODEL], column] * s.disks[disk, SLOWDOWN]
             s.transfers[count, FROM_NS], s.transfers[count, TO_NS] = from_ns + shift_ns, to_ns + shift_ns
             s.transfers[count, USE], s.transfers[count, FOLLOWING] = int(use), s.disks[disk, COPY]
@@ -396,6 +405,34 @@ def _listed(t: Table, s: Traffic, group: int, piece: int) -> int:
 
 
 @_inlined
+def _cache_key(s: Traffic, request: int) -> tuple[int, int]:
+    """Return the key of a request's client and file, and its row in ``located``."""
+    client = s.requests[request, LOAD] * len(s.machines) + s.requests[request, CLIENT]
+    key = s.requests[request, FILE] * len(s.loads) * len(s.machines) + client
+    return key, _mixed(key & 0x7FFFFFFF, key >> 31) & len(s.located) - 1
+
+
+@_inlined
+def _locate(s: Traffic, request: int) -> None:
+    """Ask the master for the locations of a request's file, unless its client has cached them."""
+    key, row = _cache_key(s, request)
+    age_ns = s.counts[CLOCK_NS] - s.located[row, 1]
+    if key >= 0 and s.located[row, 0] == key and age_ns < s.counts[CACHE_NS]:
+        s.requests[request, LOCATED_NS] = s.counts[CLOCK_NS] + s.counts[SKIPPED_NS] - age_ns
+        return
+    s.requests[request, EXTRA_NS], s.requests[request, LOCATED_NS] = s.loads[s.requests[request, LOAD], FIXED_NS], 1 << 62
+    s.located[row, 0], s.located[row, 1] = key, s.counts[CLOCK_NS]
+
+
+@_inlined
+def _unknown(s: Traffic, request: int, group: int) -> int:
+    """Return the mask of a piece that was repaired after the client located the file, or 0."""
+    row, located_ns = group % len(s.rebuilt), s.requests[request, LOCATED_NS]
+    is_stale = located_ns < s.counts[REBUILT_NS] and s.rebuilt[row, 0] == group and located_ns < s.rebuilt[row, 2]
+    return int(1 << s.rebuilt[row, 1]) if is_stale else 0
+
+
+@_inlined
 def _is_avoided(s: Traffic, request: int, server: int) -> bool:
     now_ns = s.counts[CLOCK_NS] + s.counts[SKIPPED_NS]
     if s.machines[server, SUSPECT_NS] <= now_ns:
@@ -420,7 +457,7 @@ def _nearest(t: Table, s: Traffic, request: int, group: int, excluded: int) -> i
 @_inlined
 def _to_read(t: Table, s: Traffic, request: int, group: int, own: int) -> int:
     """Return the mask of the pieces to read now, as the explicit client chooses them; 0 if too few are left."""
-    failed, got, k = s.requests[request, FAILED], s.requests[request, GOT], _data_count(t)
+    failed, got, k = s.requests[request, FAILED] | _unknown(s, request, group), s.requests[request, GOT], _data_count(t)
     server = -1 if k == 1 or failed >> own & 1 else _listed(t, s, group, own)
     if server >= 0 and not _is_avoided(s, request, server):
         return 1 << own
@@ -503,6 +540,7 @@ def _step(t: Table, s: Traffic, request: int) -> None:
             return
         s.requests[request, BACKOFF_NS] = min(2 * backoff_ns, s.counts[MAX_BACKOFF_NS])
         s.requests[request, FAILED], s.requests[request, GOT], s.requests[request, HAS_FAILED] = 0, 0, 1
+        s.requests[request, LOCATED_NS] = 1 << 62
         _wait(s, _new_leg(s, request), BACKING_OFF, delay_ns)
         return
     peer, far_ns = client, 0
@@ -540,6 +578,7 @@ def _continue(t: Table, s: Traffic, leg: int) -> bool:
         if state == TIMING_OUT:
             s.requests[request, FAILED] |= 1 << s.legs[leg, PIECE]
             s.requests[request, HAS_FAILED] = 1
+            s.located[_cache_key(s, request)[1], 0] = -1
         return True
     disk, is_write, end_ns = s.legs[leg, DISK], s.loads[s.requests[request, LOAD], IS_WRITE], 0.0
     if state == AT_DISK:
@@ -606,7 +645,8 @@ def _admit(t: Table, s: Traffic, arrivals: Ints, row: int) -> int:
         s.requests[request, column] = arrivals[row, column]
     for column in range(ARRIVAL_COLUMNS, REQUEST_COLUMNS):
         s.requests[request, column] = 0
-    s.requests[request, LEFT], s.requests[request, EXTRA_NS] = arrivals[row, SIZE], s.loads[load, FIXED_NS]
+    s.requests[request, LEFT] = arrivals[row, SIZE]
+    _locate(s, request)
     s.requests[request, BACKOFF_NS], s.own_weights[request] = s.counts[FIRST_BACKOFF_NS], 0.0
     return request
 

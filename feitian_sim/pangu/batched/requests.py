@@ -44,7 +44,11 @@ _RESERVE, _PER_CHANGE = 0.3, 1 / 8
 _ACCESSES = 16
 #: The first segment after a change, well below the time in which a call to a silent server fails.
 _FIRST_SEGMENT_NS = SECOND
-_ERRORS = {r.UNAVAILABLE: "too few replicas or pieces can be reached", r.TIMED_OUT: "timed out", r.FULL: "the cluster is full"}
+_ERRORS = {
+    r.UNAVAILABLE: "too few replicas or pieces can be reached",
+    r.TIMED_OUT: "timed out",
+    r.FULL: "the cluster is full",
+}
 _CLASSES = {"online": r.ONLINE, "normal": r.NORMAL, "background": r.BACKGROUND}
 
 
@@ -125,7 +129,9 @@ class Requests:
 
     def _active(self) -> list[int]:
         """The loads that run in the present segment."""
-        return [n for n, load in enumerate(self._loads) if load.config.start <= self._done_ns < load.stop_ns and load.left]
+        return [
+            n for n, load in enumerate(self._loads) if load.config.start <= self._done_ns < load.stop_ns and load.left
+        ]
 
     def _expected(self, from_ns: int) -> float:
         """The budget that it would take to simulate all requests from ``from_ns`` on."""
@@ -160,6 +166,7 @@ class Requests:
                 self._loads[number].skip(span_ns - window_ns)
         loads, weight = self.hardware.traffic.loads, span_ns / window_ns
         self.hardware.traffic.weights[-1], in_flight = weight, int(loads[:, r.IN_FLIGHT].sum())
+        self.hardware.traffic.counts[r.REBUILT_NS] = self._cell.scheduler.total(a.REPAIR, a.LAST_NS)
         count = self._simulate(active, window_ns)
         self.hardware.account(window_ns, count, weight)
         self._dropped += weight * np.c_[loads[:, r.DROPPED], [load.without_file for load in self._loads]]
@@ -287,9 +294,16 @@ class Requests:
             totals = self._rounding[number, outcome] + np.cumsum(weights)
             counts = np.diff(np.floor(totals), prepend=0.0)
             self._rounding[number, outcome], bins[used] = totals[-1] % 1.0, 0.0
-            error, columns = _ERRORS.get(outcome, ""), (latencies_ns / weights, simulated, counts, sizes / weights * counts)
+            error, columns = (
+                _ERRORS.get(outcome, ""),
+                (latencies_ns / weights, simulated, counts, sizes / weights * counts),
+            )
             for row in np.rint(columns).astype(np.int64).T.tolist():
-                emit(OperationBin(load.name, load.config.kind, not error, error, outcome == r.DEGRADED, *row, self._emitted_ns))
+                emit(
+                    OperationBin(
+                        load.name, load.config.kind, not error, error, outcome == r.DEGRADED, *row, self._emitted_ns
+                    )
+                )
         for number, cause in np.argwhere(self._dropped >= 1.0).tolist():
             load, count = self._loads[number], int(self._dropped[number, cause])
             reason = "there was no file yet" if cause else f"{load.config.max_in_flight} were in flight"
@@ -322,7 +336,9 @@ class Requests:
             rows = traffic.requests[traffic.requests[:, r.LOAD] == number]
             ages_ms = (traffic.counts[r.CLOCK_NS] - rows[:, r.START_NS] + rows[:, r.EXTRA_NS]) // MILLISECOND
             for age_ms, count in np.transpose(np.unique(ages_ms, return_counts=True)).tolist():
-                sim.emit(Unfinished(Operation.kind, load.config.kind, load.name, max(0, sim.now - age_ms * MILLISECOND), count))
+                sim.emit(
+                    Unfinished(Operation.kind, load.config.kind, load.name, max(0, sim.now - age_ms * MILLISECOND), count)
+                )
             if sim.now >= load.stop_ns or not load.left:
                 sim.emit(LoadComplete(load.name))
 
@@ -337,9 +353,14 @@ def _load_row(load: OpenLoad, datacenter: DataCenter, config: PanguConfig, kuafu
         disk = next(disk.config for machine in datacenter.machines for disk in machine.disks)
         log_ns = call_ns + (0 if disk.nonvolatile_cache else disk.seek + disk.sync_latency)
         step_ns = 4 * call_ns + config.request.write_cost
-        return [1, kind, given.write_size or config.chunk_size, step_ns, 2 * (call_ns + log_ns), given.max_in_flight, 0, 0]
-    # A client asks the master unless it has located the file lately.
-    assert load.files is not None
-    pairs = max(1, len(load.files.sizes)) * len(datacenter.client_machines)
-    locate_ns = int(call_ns / (1.0 + load.rate * config.client.location_cache_ttl / SECOND / pairs))
-    return [0, kind, config.chunk_size, call_ns + config.request.read_cost, locate_ns, given.max_in_flight, 0, 0]
+        return [
+            1,
+            kind,
+            given.write_size or config.chunk_size,
+            step_ns,
+            2 * (call_ns + log_ns),
+            given.max_in_flight,
+            0,
+            0,
+        ]
+    return [0, kind, config.chunk_size, call_ns + config.request.read_cost, call_ns, given.max_in_flight, 0, 0]

@@ -444,6 +444,9 @@ def _copies(
         taken_until_ns=np.zeros(len(network.links.capacity), dtype=np.int64),
         left=np.ones(len(network.links.capacity)),
         carried_ns=np.zeros(len(network.links.capacity)),
+        clients=np.zeros((0, 4)),
+        stalls=np.zeros(3),
+        rebuilt=np.zeros((0, 3), dtype=np.int64),
         seek_ns=np.array([disk.config.seek for disk in disks], dtype=np.int64),
         positioning_bytes=positioning_bytes,
     )

@@ -12,10 +12,10 @@ import numpy as np
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import changed_keys
 from feitian_sim.scenario.lint.ineffective_options import builtin_rebalancer
-from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 
@@ -159,6 +159,10 @@ def _ignored_keys(scenario: Scenario, pangu: PanguConfig) -> list[str]:
         keys += [f"nuwa.{name}" for name in type(scenario.nuwa).model_fields]
     found = [dotted(path) for key in keys for path in changed_keys(scenario, key)]
     if simulated_loads(scenario):
-        found = [key for key in found if key != "cluster.sharing" and not f"{key}.".startswith(tuple(f"{k}." for k in LOAD_KEYS))]
+        found = [
+            key
+            for key in found
+            if key != "cluster.sharing" and not f"{key}.".startswith(tuple(f"{k}." for k in LOAD_KEYS))
+        ]
     rebalancer = builtin_rebalancer(pangu)
     return found + ["pangu.rebalance.disks"] * (rebalancer is not None and rebalancer.disks is not None)
