@@ -43,7 +43,7 @@ from feitian_sim.pangu.repair_limits import LIMITS, NO_TARGET
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
-from feitian_sim.scenario.lint.batched_limits import check_memory
+from feitian_sim.scenario.lint.batched_limits import check_memory, simulated_loads
 from feitian_sim.scenario.platform.batched import BatchedRuns, Outcome
 
 Ints = npt.NDArray[np.int64]
@@ -102,6 +102,8 @@ class Assessment:
         self.runs = runs or BatchedRuns(loaded, tables=_TABLES)
         #: Notes for the reader on how the scenario was interpreted.
         self.notes = [*changes, *self.runs.left_out]
+        if simulated_loads(scenario):
+            self.notes.append("no requests are simulated: loads without an end slow repairs by their mean use of disks")
         self.notes += [problem.message for problem in loaded.warnings if problem.key != "pangu.survey"]
         assert scenario.pangu is not None
         if warning := low_fill_warning(scenario.pangu, scenario.cluster, "nines, losses, repair times and traffic"):

@@ -99,7 +99,7 @@ class Requests:
         self._dropped = np.zeros((len(loads), 2))
         self._rounding = np.zeros((len(loads), r.OUTCOMES))
         self._tick: Timer | None = None
-        self._is_repairing = False
+        self._is_copying = False
         self._offered = self._max_offered = self._max_offered_in_repair = 0.0
         for load in self._loads:
             if self._is_windowed and load.config.limit is not None:
@@ -112,7 +112,7 @@ class Requests:
         cell.before_change.append(self._emit)
         cell.after_change.append(self._note_change)
         cell.scheduler.before_run.append(self._watch_copies)
-        cell.scheduler.after_run.append(self._watch_repair)
+        cell.scheduler.after_run.append(self._watch_end_of_copies)
         for kind in ("faults.started", "faults.ended"):
             # Not every fault changes the cell: a slow disk only changes the speed of its links.
             sim.facts.subscribe(kind, lambda *_: sim.call_with_priority(LATE, 0, self._change))
@@ -223,7 +223,7 @@ class Requests:
         self._noted_ns, self._noted_clock_ns = self._sim.now, int(self.hardware.traffic.counts[r.CLOCK_NS])
         self._noted_copies = int(self._cell.scheduler.copies.counts[a.HEAP])
 
-    def _set_tick(self) -> None:
+    def _set_tick(self, *, copies_start: bool = False) -> None:
         """Set the latest end of the present segment. It also keeps the copies from running further ahead."""
         if self._tick is not None:
             self._tick.cancel()
@@ -233,7 +233,7 @@ class Requests:
         # Without a reserve, more segments would only split the same requests.
         if (self._is_windowed and self._extra > _ACCESSES) or self._cell.silent:
             delays_ns.append(max(_FIRST_SEGMENT_NS, (self._sim.now - self._changed_ns) // 3))
-        if self._cell.scheduler.open_count or self._noted_copies:
+        if copies_start or self._is_copying or self._noted_copies:
             delays_ns.append(int(min(self._copy_tick_ns() / self._share(), self._duration_ns)))
         if delays_ns:
             self._tick = self._sim.timer(min(delays_ns), self._end_segment)
@@ -255,13 +255,13 @@ class Requests:
         self._set_tick()
 
     def _watch_copies(self) -> None:
-        if self._tick is None or (self._cell.scheduler.open_count and not self._is_repairing):
-            self._set_tick()
+        if self._cell.scheduler.open_count and not self._is_copying:
+            self._set_tick(copies_start=True)
 
-    def _watch_repair(self) -> None:
+    def _watch_end_of_copies(self) -> None:
         scheduler = self._cell.scheduler
-        was_repairing, self._is_repairing = self._is_repairing, bool(scheduler.copies.counts[a.HEAP])
-        if was_repairing and not self._is_repairing:
+        was_copying, self._is_copying = self._is_copying, bool(scheduler.copies.counts[a.HEAP])
+        if was_copying and not self._is_copying:
             self._sim.call_at(scheduler.clock_ns, self._change)
 
     # Facts
