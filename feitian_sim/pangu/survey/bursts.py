@@ -16,7 +16,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import lru_cache, reduce
+from functools import lru_cache
 from itertools import combinations
 
 import numpy as np
@@ -232,7 +232,7 @@ def _passed(layout: Layout, bursts: Ints) -> Ints:
     # For each of the eight bytes of a mask, how often each value occurs.
     values = np.zeros((8, 256), dtype=np.int64)
     for block in blocks(len(layout.sets)):
-        lost = reduce(np.bitwise_and, map(bits.take, layout.sets[block].T))
+        lost = np.bitwise_and.reduce(bits.take(layout.sets[block].T), axis=0)
         for counts, column in zip(values, lost[lost != 0].astype("<u8").view(np.uint8).reshape(-1, 8).T, strict=True):
             counts += np.bincount(column, minlength=256)
     found: Ints = (values @ (np.arange(256)[:, None] >> np.arange(8) & 1)).ravel()[: len(bursts)]
