@@ -94,7 +94,6 @@ def figures(runs: list[dict[str, Any]], loss_s: float | None) -> dict[str, float
             value = np.percentile(rows[:, 1], percent, weights=rows[:, 2], method="inverted_cdf")
             found[f"p{percent} {phase} (ms)"] = 1e3 * float(value)
     if loss_s:
-        assert all(run["is_whole"] for run in runs), "a repair has not ended: make the runs longer"
         found["repair (s)"] = float(np.mean([run["span"][1] - run["span"][0] for run in runs]))
     return found
 
@@ -120,6 +119,9 @@ def main() -> int:
                     overlaps = min(one) <= max(other) and min(other) <= max(one)
                     verdict = " (ranges overlap)" if overlaps else " FAILS"
                     failures += not overlaps
+                if name.startswith("repair") and not all(run["is_whole"] for run in (*explicit, *batched)):
+                    failures += verdict != " FAILS"
+                    verdict = " FAILS: a repair has not ended, so its time is a lower bound"
                 row = f"| {scheme} | {busy:.0%} | {name} | {value:.1f} | {ours[name]:.1f} | {difference:+.0%}{verdict} |"
                 print(row, flush=True)
     return int(failures > 0)

@@ -104,7 +104,7 @@ def test_reads_of_a_silent_server_time_out_until_their_client_avoids_it(kind, bu
     fault = {**LOSS, "kind": kind} | ({"duration": "1h"} if kind == "machine-crash" else {})
     pangu = {"heartbeat": {"timeout": "50s"}, "request_budget": budget}
     cluster = {**TWELVE, "machine": {"disks": 12}, "clients": {"machines": 1}}
-    ran = run([reads(1200)], pangu, cluster=cluster, faults=[fault])
+    ran = run([reads(1200, "4KiB")], pangu, cluster=cluster, faults=[fault])
     assert count(ran, above_s=1) == pytest.approx(1200 / 12 * 5, rel=0.3)
     assert count(ran, above_s=6.2) == count(ran, ok=False) == 0
 
