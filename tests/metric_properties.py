@@ -37,6 +37,7 @@ def check(name: str) -> Checked:
     """Run the short variant of a scenario with two values of ``sample_every``. Raises MissingDataError.
 
     A scenario with a ``check`` section runs once: it may order simultaneous events by draws, which samples take part in.
+    So does a batched one with loads, whose request windows and histograms follow the samples.
     """
     settings = short_variant(name)
     scenario = load(path_of(name), settings).scenario
@@ -47,7 +48,7 @@ def check(name: str) -> Checked:
     result = build(load(path_of(name), settings)).run()
     values = result.metrics
     found = violations(metrics, values, caused)
-    if scenario.check is None:
+    if scenario.check is None and not (scenario.is_batched and scenario.load):
         # The duration is no multiple of this period, so the last interval is partial.
         period_ns = min(scenario.sampling_ns, scenario.duration) * 7 // 19
         other = build(load(path_of(name), [*settings, f"sample_every={period_ns}ns"])).run()

@@ -270,7 +270,7 @@ def test_every_pangu_key_is_either_read_or_reported_by_the_batched_model():
     assert unreported == set(BATCHED_KEYS.split())
     # These are read on the model's behalf: by the wiring, the roles, and PanguConfig.scheme.
     indirect = {"model", "masters", "replicas", "redundancy", "placement", "rebalance"}
-    indirect |= {"share_layout", *_leaves(SurveyConfig, "")}
+    indirect |= {"share_layout", "per_cluster_share", "power_domain", *_leaves(SurveyConfig, "")}
     assert {key.rpartition(".")[2] for key in unreported} - indirect <= _names_read(PACKAGE / "pangu" / "batched")
 
 
