@@ -16,6 +16,7 @@ cluster:
   machines_per_rack: 10
   machine: {cores: 24, memory: 96GiB, disks: 12, disk: hdd-2tb, nic: 10Gbit/s}
   network: {kind: tree, oversubscription: 2}
+  clients: {machines: 100}
 
 pangu:
   model: batched

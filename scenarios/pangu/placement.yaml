@@ -18,6 +18,8 @@ cluster:
   machine: {cores: 24, memory: 96GiB, disks: 12, disk: hdd-2tb, nic: 10Gbit/s}
   # The reads take 40 of the 100 Gbit/s of each rack's uplink.
   network: {kind: tree, oversubscription: 2}
+  # Each reads 4.2 of its 10 Gbit/s.
+  clients: {machines: 200}
 
 pangu:
   model: batched

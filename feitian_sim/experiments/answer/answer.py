@@ -60,6 +60,8 @@ class Answer:
     fill_ratio: float | None = None
     #: Whether the scenario chose the headlines with ``show``.
     has_show: bool = False
+    #: Whether several runs have started from one layout of the dataset.
+    shares_layout: bool = False
 
     def document(self) -> dict[str, Any]:
         """Serialize the findings as the ``answer`` entry of summary.json."""
@@ -107,6 +109,7 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
         headlines=tuple(Headline(name, loaded.metrics.label(name)) for name in names),
         fill_ratio=values.get("pangu.fill_ratio"),
         has_show=bool(scenario.show),
+        shares_layout=scenario.shares_layout and scenario.runs > 1,
     )
 
 

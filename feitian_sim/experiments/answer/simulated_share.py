@@ -1,4 +1,4 @@
-"""Says which part of the requests the batched model simulated one by one."""
+"""Says which part of the requests the batched model simulated one by one, and what its runs share."""
 
 from __future__ import annotations
 
@@ -19,3 +19,8 @@ def simulated_sentences(variants: Iterable[Mapping[str, float | None]]) -> list[
     count = " to ".join(dict.fromkeys(f"{edge(counts):,.0f}" for edge in (min, max)))
     rest = "; these windows stand for the rest, weighted by time" if min(shares) < 1 else ""
     return [f"Requests were simulated one by one for {share} of the time ({count} in a run){rest}."]
+
+
+def shared_layout_sentence(who: str = "The runs") -> str:
+    """Say what ``pangu.share_layout`` means for the intervals over the runs that ``who`` names."""
+    return f"{who} share one layout and survey (pangu.share_layout): intervals leave out the chance of placement."
