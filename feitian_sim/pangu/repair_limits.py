@@ -51,6 +51,9 @@ LIMITS = (
 #: copy. ``OTHER``: no source can be read, or the chunk is being written.
 CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, ZONE_LINKS, CLIENTS = range(11)
 NO_TARGET, DELAY, RETRIES, OTHER = range(11, 15)
+#: Losses that are detected within this time of each other are repaired side by side. Source: own assumption; the deaths
+#: of servers that failed together are declared within one heartbeat interval and scan.
+BURST_NS = 60 * SECOND
 #: No chunk waits.
 NONE = -1
 #: In the verdict on a copy: whichever slots are exhausted.

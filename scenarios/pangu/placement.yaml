@@ -53,5 +53,4 @@ show:
   - pangu.usd_per_tb_year
 
 sweep:
-  # Dead servers are repaired one after another. With the default scatter width of 4, copyset would take 85 hours.
-  pangu.placement: [rack-spread, random, hdfs, pangu, {kind: copyset, scatter_width: 40}]
+  pangu.placement: [rack-spread, random, hdfs, pangu, copyset]

@@ -469,3 +469,25 @@ def test_through_a_storm_pieces_that_share_servers_stay_on_distinct_disks_and_ar
     assert metrics["pangu.misplaced_chunks_max_count"] > 0
     for name in ("groups_unaccounted_count", "unaccounted_bytes", "replicas_unaccounted_count"):
         assert metrics[f"pangu.{name}"] == 0, name
+
+
+@pytest.mark.slow
+def test_servers_that_die_together_are_repaired_side_by_side():
+    """Each server has 10 GB in two copysets, which no other server of its rack shares.
+
+    So its repairs have sources of their own, and six servers take about as long as one, not six times as long.
+    """
+    cluster = {"racks": 20, "machines_per_rack": 6, "machine": {"disks": 1}}
+    pangu = {
+        "placement": "copyset",
+        "chunk_size": "16MiB",
+        "dataset": {"bytes": "400GB", "file_size": "1GiB"},
+        "heartbeat": {"timeout": "30s"},
+    }
+    one, six = (
+        both(pangu, cluster=cluster, duration="1h", faults=[{**LOSS, "target": target}])
+        for target in ({"machine": "r4/m5"}, {"rack": "r4", "mode": "all"})
+    )
+    for alone, together in zip(one, six, strict=True):
+        name = "pangu.restore_after_detection_s"
+        assert together.metrics[name] < 2 * alone.metrics[name]

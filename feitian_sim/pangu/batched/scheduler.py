@@ -28,6 +28,8 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 #: Copies in a batch: many, since choosing targets has a cost for each server; few enough for the CPU cache.
 BATCH = 1 << 14
 _LOG_ROWS = 1 << 12
+#: More repairs than the loop scans for one that can start.
+_LARGE_LOSS = 64
 _NEVER_NS = (1 << 63) - 1
 _SOURCE_RULES = {"least-busy": a.LEAST_BUSY, "random": a.ANY_SOURCE, "same-rack": a.SAME_RACK}
 
@@ -73,6 +75,8 @@ class Scheduler:
         #: Called with groups that have lost a piece or are about to be copied.
         self.on_change: Callable[[Numbers], object] = lambda _: None
         self._queues: list[deque[Numbers]] = [deque() for _ in range(a.QUEUES)]
+        # Until when a large loss belongs to the same burst as the last one, and whether one has joined it.
+        self._burst_until_ns, self._needs_sorting = 0, False
         # Groups without a source or a target for now, and the pause before they are tried again.
         self._parked: list[Numbers] = []
         self._pause_ns = config.retry_after
@@ -182,6 +186,10 @@ class Scheduler:
                 self._queues[place - 1].appendleft(some)
             else:
                 self._queues[place - 1].append(some)
+        if ticket != a.BACK and self._config.order == "priority" and counts[1 : a.QUEUES + 1].sum() > _LARGE_LOSS:
+            # As RepairPlanner._interleave.
+            self._needs_sorting |= self.clock_ns < self._burst_until_ns
+            self._burst_until_ns = self.clock_ns + repair_limits.BURST_NS
 
     def _ripen(self, groups: Numbers) -> None:
         """Requeue chunks or stripes whose repair delay has expired, skipping those whose delay restarted."""
@@ -221,6 +229,9 @@ class Scheduler:
 
     def _most_urgent(self) -> Numbers:
         """Dequeue the next batch of chunks or stripes to repair, by priority, and mark them as planned."""
+        if self._needs_sorting:
+            self._queues = [deque([np.sort(np.concatenate(queue))] if queue else ()) for queue in self._queues]
+            self._needs_sorting = False
         parts, wanted = [np.zeros(0, dtype=np.int32)], BATCH
         for place, queue in enumerate(self._queues, start=1):
             while queue and wanted > 0:

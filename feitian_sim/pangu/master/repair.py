@@ -104,6 +104,8 @@ class RepairPlanner:
         self.max_clones = view.by_disks(config.server_slots(view.disks))
         levels = max(replicas, stripes.code.fewest_fatal if stripes is not None else 0)
         self._queues: list[deque[int]] = [deque() for _ in range(levels + 1)]
+        # Until then a large loss belongs to the same burst as the last one.
+        self._burst_until_ns = 0
         # During one search: servers for which pieces of earlier queues wait, and those of the present queue.
         self._kept: dict[int, None] = {}
         self._awaited: dict[int, None] = {}
@@ -201,6 +203,7 @@ class RepairPlanner:
         """Queue chunks that may be under-replicated, unless they are queued or being cloned already."""
         if not self._waiting and not self._running:
             self._received[:] = 0
+        queued = sum(map(len, self._queues))
         for chunk in chunks:
             if chunk in self._running:
                 continue
@@ -211,6 +214,17 @@ class RepairPlanner:
                     self._delayed.append((due_ns, chunk))
             else:
                 self._queues[self._place(chunk)].append(chunk)
+        self._interleave(queued, now_ns)
+
+    def _interleave(self, queued_before: int, now_ns: int) -> None:
+        """Sort the queues by chunk number if a second large loss has just been added, which mixes the servers.
+
+        Otherwise the search for a repair sees only the first server's chunks, whose few sources may all be busy.
+        """
+        if self._config.order == "priority" and sum(map(len, self._queues)) - queued_before > _MAX_CHECKS:
+            if now_ns < self._burst_until_ns:
+                self._queues = [deque(sorted(queue)) for queue in self._queues]
+            self._burst_until_ns = now_ns + repair_limits.BURST_NS
 
     @property
     def next_due_ns(self) -> int | None:
@@ -218,10 +232,15 @@ class RepairPlanner:
         return self._delayed[0][0] if self._delayed else None
 
     def _ripen(self, now_ns: int) -> None:
-        while self._delayed and self._delayed[0][0] <= now_ns:
-            _, chunk = self._delayed.popleft()
-            if chunk in self._waiting:
-                self._queues[self._place(chunk)].append(chunk)
+        if self._delayed and self._delayed[0][0] <= now_ns:
+            queued = sum(map(len, self._queues))
+            while self._delayed and self._delayed[0][0] <= now_ns:
+                _, chunk = self._delayed.popleft()
+                if chunk in self._waiting:
+                    self._queues[self._place(chunk)].append(chunk)
+            # Several servers may have become due together.
+            self._burst_until_ns = now_ns + 1
+            self._interleave(queued, now_ns)
         if self._blocked:
             self._release_blocked()
 
