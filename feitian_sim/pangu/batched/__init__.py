@@ -9,8 +9,8 @@ A *group* is the replicas of a chunk, or an erasure-coded stripe; each of its *p
 or dead, which disks have failed, which pieces are damaged. :mod:`.scheduler` queues repairs and moves and dispatches them
 in batches, for which :mod:`.targets` chooses servers in one step. :mod:`.loops` starts and ends each copy in compiled
 code, between simulation events. :mod:`.moves` drains servers, runs the rebalancer and moves misplaced pieces back.
-:mod:`.requests` cuts a run into windows. :mod:`.request_loads` draws their arrivals, :mod:`.request_loop` serves them in
-compiled code, and :mod:`.request_hardware` lets them and the copies slow each other.
+:mod:`.request_loop` serves requests in compiled code. :mod:`feitian_sim.pangu.loads.batched` draws their arrivals, cuts a
+run into windows, and lets requests and copies slow each other.
 
 A test compares it with the explicit model at 100 machines: counts are equal, and repair times differ by less than 4 %.
 The models differ as follows:

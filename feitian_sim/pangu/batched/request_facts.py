@@ -12,8 +12,7 @@ class OperationBin(Fact):
     Emitted at the end of each sampling interval and before each fault takes effect. ``op``, ``ok`` and ``error`` are as
     in ``pangu.operation``. ``degraded``: the read had to decode. ``latency_ns`` is the mean of the bin, which is at most
     2 % wide. ``simulated`` requests were simulated; scaled by the time that their window represents, they stand for
-    ``count`` requests of ``size_bytes`` bytes in all. An interval without a window of its own repeats the nearest
-    window of the same phase with ``simulated`` 0.
+    ``count`` requests of ``size_bytes`` bytes in all. Every interval has a window of its own.
     """
 
     load: str

@@ -28,8 +28,8 @@ from feitian_sim.pangu.batched.facts import DataLost, Unavailable
 from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.batched.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.batched.observer import Observer, publish_copies
-from feitian_sim.pangu.batched.request_hardware import MeanLoad, demands
-from feitian_sim.pangu.batched.requests import Requests
+from feitian_sim.pangu.loads.batched.request_hardware import MeanLoad, demands
+from feitian_sim.pangu.loads.batched.requests import Requests
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread

@@ -28,10 +28,10 @@ from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.layout import Layout
 from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
-from feitian_sim.pangu.batched.request_hardware import RequestHardware, demands
-from feitian_sim.pangu.batched.request_loads import BLOCK, Files, OpenLoad, first_chunks
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import Operation
+from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, demands
+from feitian_sim.pangu.loads.batched.request_loads import BLOCK, Files, OpenLoad, first_chunks
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.workloads.facts import ArrivalsDropped
 
@@ -298,12 +298,9 @@ class Requests:
                 _ERRORS.get(outcome, ""),
                 (latencies_ns / weights, simulated, counts, sizes / weights * counts),
             )
-            for row in np.rint(columns).astype(np.int64).T.tolist():
-                emit(
-                    OperationBin(
-                        load.name, load.config.kind, not error, error, outcome == r.DEGRADED, *row, self._emitted_ns
-                    )
-                )
+            kind = load.name, load.config.kind, not error, error, outcome == r.DEGRADED
+            for latency_ns, sampled, count, size_bytes in np.rint(columns).astype(np.int64).T.tolist():
+                emit(OperationBin(*kind, latency_ns, sampled, count, size_bytes, self._emitted_ns))
         for number, cause in np.argwhere(self._dropped >= 1.0).tolist():
             load, count = self._loads[number], int(self._dropped[number, cause])
             reason = "there was no file yet" if cause else f"{load.config.max_in_flight} were in flight"

@@ -109,7 +109,7 @@ class OpenLoad:
         return times_ns[: self.left]
 
     def arrivals(self, number: int, clock_ns: int, span_ns: int) -> Ints:
-        """Return the arrivals of the next ``span_ns`` as rows for :func:`.request_loop.advance`, as load ``number``."""
+        """Return the arrivals of the next ``span_ns`` as rows for ``request_loop.advance``, as load ``number``."""
         times_ns = self._times(span_ns)
         count, config = len(times_ns), self.config
         rows = np.empty((count, r.ARRIVAL_COLUMNS), dtype=np.int64)

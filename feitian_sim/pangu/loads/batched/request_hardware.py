@@ -1,7 +1,7 @@
 """Connects the request loop to the hardware: it builds the loop's arrays, and exchanges mean loads with the copies.
 
 Clients and copies slow each other in both directions. On a disk, a request waits for the copies that are transferring
-there (:mod:`.request_loop`). On a link, it gets the capacity that they leave, or the share of its weight. A copy gets
+there (in the request loop). On a link, it gets the capacity that they leave, or the share of its weight. A copy gets
 what the recent mean load of clients leaves of each disk and link, or the share of its class.
 """
 
@@ -23,8 +23,8 @@ from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched import request_loop as r
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.cell import BatchedCell
-from feitian_sim.pangu.batched.request_loads import disk_work, typical_sizes
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.loads.batched.request_loads import disk_work, typical_sizes
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 
 #: The mean load of a disk is estimated from about this many requests, which gives an error of 7 %.
