@@ -259,7 +259,7 @@ def _copy_wait_ns(s: Traffic, disk: int, service_ns: int, resume_ns: int, weight
         s.disks[disk, SERVED_NS] += resume_ns
     s.disks[disk, SERVED_NS] += service_ns
     s.disks[disk, UNTIL_NS] = now_ns + wait_ns + service_ns
-    return wait_ns
+    return int(wait_ns)
 
 
 @_inlined
