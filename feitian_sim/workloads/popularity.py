@@ -43,7 +43,7 @@ class Chooser:
             return np.minimum((uniforms * count).astype(np.int64), count - 1)
         if count > len(self._sums):
             self._grow(self._popularity.exponent, count)
-        return np.searchsorted(self._sums[: count - 1], uniforms * self._sums[count - 1], side="right")
+        return np.asarray(np.searchsorted(self._sums[: count - 1], uniforms * self._sums[count - 1], side="right"))
 
     def _grow(self, exponent: float, count: int) -> None:
         # Running sums of a longer list start with those of the shorter: growing changes no earlier choice.

@@ -76,7 +76,9 @@ class BatchedCell:
         self.drains = Drains(sim, datacenter.machines, config.drain, table, view, layout.policy, targets, self.scheduler)
         self._balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)
         #: None without a spread rule.
-        self.respreading = rule and Respreading(sim, config.drain, table, view, rule, targets, self.scheduler)
+        self.respreading = (
+            None if rule is None else Respreading(sim, config.drain, table, view, rule, targets, self.scheduler)
+        )
         stream = sim.stream("pangu.placement")
         #: Adds written files to the table.
         self.ingest = Ingest(table, view, layout.policy, self.scheduler, config.chunk_size, stream, self._note_written)
