@@ -24,7 +24,7 @@ from feitian_sim.hardware.flow_arrays import NEVER
 from feitian_sim.hardware.flow_slots import Slots
 from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork
-from feitian_sim.hardware.sharing import FULL, SharedLink, SharingConfig, TrafficClass
+from feitian_sim.hardware.sharing import FULL, SharedLink, SharingConfig, StallBudget, TrafficClass
 from feitian_sim.kernel import LATE, Owner, Simulation, Timer
 from feitian_sim.kernel.portable_math import plain_sum
 
@@ -165,6 +165,8 @@ class FlowEngine:
         self.weights = {name: sharing.weight(name) if sharing else 1.0 for name in get_args(TrafficClass)}
         #: Links on which small requests may meet bulk transfers, each from its first flow on.
         self.shared: dict[int, SharedLink] = {}
+        # By slot, for the flows that small requests have stalled.
+        self._stall_budgets: dict[int, StallBudget] = {}
         #: Number of solves so far: the rates are the same until the next.
         self.solves = 0
         self._stall_ns = config.stall_timeout
@@ -309,6 +311,7 @@ class FlowEngine:
         del self._flows[slot]
         for shared in flow.shared:
             shared.leave(slot)
+        self._stall_budgets.pop(slot, None)
         if flow.owner is not None:
             flow.owner.forget_death(flow.owner_died)
         if self._moving.pop(slot, None) is None:
@@ -403,10 +406,17 @@ class FlowEngine:
             return last_ns
         return now_ns + int(plain_sum(self.rate_of(slot) * (finish_ns[slot] - now_ns) for slot in slots) / rate)
 
-    def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
-        """Pause the flows in ``slots`` for ``duration_ns``; this may cause one extra rate computation."""
-        for slot in slots:
-            self._slots.set_back(slot, duration_ns)
+    def stall_budget(self, slot: int) -> StallBudget:
+        """Return the bound on the stalls of the moving flow in ``slot``."""
+        budget = self._stall_budgets.get(slot)
+        if budget is None:
+            flow = self._flows[slot]
+            budget = self._stall_budgets[slot] = StallBudget(max(flow.start_ns, flow.ready_ns))
+        return budget
+
+    def set_back(self, slot: int, duration_ns: int) -> None:
+        """Pause the flow in ``slot`` for ``duration_ns``; this may cause one extra rate computation."""
+        self._slots.set_back(slot, duration_ns)
 
     def carried_by(self, flow: Flow) -> int:
         """Bytes that an active flow has carried until now; reading changes nothing."""

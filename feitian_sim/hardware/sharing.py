@@ -19,7 +19,8 @@ which small requests go first:
 
 The pieces are computed, never simulated: a bulk transfer stays one flow (:mod:`.flows`). Its rate determines the interval
 between its pieces. Bulk transfers stall for the time that small requests take, on a NIC counted in whole pieces. If they
-do not saturate a disk or NIC, its idle time is used up first.
+do not saturate a disk or NIC, its idle time is used up first. The stalls of a transfer on several links add up, but leave
+it the rate that its class is guaranteed on the worst of them (:class:`StallBudget`).
 
 Approximations: while a transfer stalls, no other gets the capacity that it frees on other links. A change of rates moves
 the boundaries of pieces. A transfer that is smaller than a piece is one shorter piece; where pieces of several lengths
@@ -97,6 +98,38 @@ class SharingConfig(StrictModel):
     def weight(self, traffic_class: TrafficClass) -> float:
         """Return a traffic class's weight relative to ``normal``; 1 if traffic classes are disabled."""
         return float(getattr(self, traffic_class)) / self.normal if self.classes else 1.0
+
+
+class StallBudget:
+    """Bounds the sum of the stalls on several links of one transfer, which has been moving since ``start_ns``.
+
+    Links in series guarantee the lowest of their rates, counted from the start of the transfer (Stiliadis and Varma,
+    "Latency-rate servers", IEEE/ACM Trans. Netw. 1998). And in no interval does a transfer stall for longer than that
+    interval. Both hold to within its buffer. Stalls by a single link are never cut: that link keeps its own guarantee.
+    """
+
+    __slots__ = ("_at_ns", "_buffer_ns", "_credit_ns", "_guaranteed", "_pending_ns")
+
+    def __init__(self, start_ns: int) -> None:
+        # By link that has stalled the transfer: the share of its rate that the link guarantees.
+        self._guaranteed: dict[int, float] = {}
+        self._at_ns = start_ns
+        # As of then: the stalls that the guarantee still allows, and those that the time passed has not yet covered.
+        self._credit_ns = self._pending_ns = self._buffer_ns = 0
+
+    def grant(self, link: int, duration_ns: int, until_ns: int, guaranteed: float, buffer_ns: int) -> int:
+        """Return how much applies of a stall of ``duration_ns`` on ``link`` that ends at ``until_ns``."""
+        self._guaranteed[link] = guaranteed
+        self._buffer_ns = buffer_ns = max(self._buffer_ns, buffer_ns)
+        passed_ns = max(0, until_ns - self._at_ns)
+        self._at_ns += passed_ns
+        credit_ns = self._credit_ns + int(passed_ns * (1.0 - min(self._guaranteed.values())))
+        pending_ns = self._pending_ns - passed_ns
+        if len(self._guaranteed) > 1:
+            duration_ns = min(duration_ns, buffer_ns + credit_ns, buffer_ns - pending_ns)
+        self._credit_ns = max(-buffer_ns, credit_ns - duration_ns)
+        self._pending_ns = max(0, min(buffer_ns, pending_ns + duration_ns))
+        return duration_ns
 
 
 class SharedLink:
@@ -225,7 +258,7 @@ class SharedLink:
         self._taken_ns += service_ns + self.resumed_ns
         # Messages are too many to be charged one by one.
         if self._taken_ns >= piece_ns or end_ns != NEVER:
-            self._take()
+            self._take(weight, resume_ns)
         return wait_ns
 
     def speed_up(self, now_ns: int, ratio: float) -> None:
@@ -255,13 +288,20 @@ class SharedLink:
                 piece_bytes -= (self._piece_bytes - size_bytes) * (engine.rate_of(slot) / rate)
             self._piece_ns = max(1, int(piece_bytes / capacity * SECOND))
 
-    def _take(self) -> None:
+    def _take(self, weight: float, resume_ns: int) -> None:
         """Stall the bulk transfers for the time that small requests took beyond the link's idle time."""
         use, excess_ns = self._use, float(self._taken_ns)
         if use < FULL:
             excess_ns -= self._spare_ns + (1.0 - use) * (self._until_ns - self._since_ns)
         if excess_ns > 0.0:
             # Transfers that use only a share of the link lose proportionally more time.
-            self._engine.set_back(self.flows, min(self._taken_ns, int(excess_ns / use)))
+            stall_ns, piece_ns = min(self._taken_ns, int(excess_ns / use)), self._piece_ns
+            # The deficit gives them this share of the link's time, and each piece may first need the head to return.
+            share = self._deficit_ratio / (self._deficit_ratio + weight) if self._has_classes else 0.0
+            guaranteed = min(1.0, share * piece_ns / (piece_ns + resume_ns) / use)
+            engine, buffer_ns = self._engine, SPARE_PIECES * piece_ns
+            for slot in self.flows:
+                budget = engine.stall_budget(slot)
+                engine.set_back(slot, budget.grant(self._link, stall_ns, self._until_ns, guaranteed, buffer_ns))
         self._spare_ns = min(max(0.0, -excess_ns), SPARE_PIECES * self._piece_ns)
         self._taken_ns, self._since_ns = 0, self._until_ns

@@ -74,7 +74,7 @@ def test_with_a_delay_each_flow_ends_on_time_between_two_solves_also_if_it_was_s
         transfers.start(name, source, target, RATE * milliseconds // 1000)
     engine = transfers.center.network._flows
     first = next(iter(engine._flows))
-    sim.call_at(SECOND // 20, engine.set_back, [first], 8 * SECOND // 1000)
+    sim.call_at(SECOND // 20, engine.set_back, first, 8 * SECOND // 1000)
     sim.run()
     ended = {name: at_s for name, (at_s, _) in transfers.ended.items()}
     assert ended == pytest.approx({"b": 0.112, "c": 0.114, "a": 0.118, "d": 0.125})

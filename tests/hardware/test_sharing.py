@@ -290,3 +290,27 @@ def test_a_transfer_smaller_than_a_piece_holds_a_nic_only_until_it_ends(sim: Sim
     sim.call_at(20 * MICROSECOND, network.send, source, other, 100, None, lambda: arrivals.append(sim.now))
     sim.run(until=SECOND)
     assert arrivals == [pytest.approx(80 * MICROSECOND + network.message_latency_ns(source, other, 100), abs=1000)]
+
+
+def test_a_transfer_between_two_busy_disks_gets_the_share_of_its_class(sim: Simulation) -> None:
+    """Each disk owes it 4 / (4 + 8) of its time, and a piece takes 4 + 10 ms: 500 pieces take 21 s, as on one disk."""
+    source, target = (machine.disks[0] for machine in datacenter(sim).machines[:2])
+    ended: list[int] = []
+    source.network.transfer(
+        source.machine,
+        target.machine,
+        500 * MB,
+        disks_read=source.read_links,
+        disks_write=target.write_links,
+        on_done=lambda _: ended.append(sim.now),
+        on_fail=lambda _, reason: pytest.fail(reason),
+    )
+    owner = sim.owner("reader")
+
+    def keep_busy(disk: Disk) -> None:
+        disk.read(0, owner, keep_busy, disk)
+
+    for disk in (source, target) * 4:
+        sim.call_at(10 * MILLISECOND, keep_busy, disk)
+    sim.run(until=25 * SECOND)
+    assert ended == [pytest.approx(21 * SECOND, rel=0.02)]
