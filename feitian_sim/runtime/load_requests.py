@@ -295,7 +295,7 @@ class LoadRequests:
         for load in self._loads():
             chosen = load & (bad | self.answered)
             if chosen.any():
-                starts_s = self.start_s[chosen]
+                starts_s = self.start_s[chosen].astype(np.float64, copy=False)
                 np.maximum(starts_s, self.tables.warmup_s, out=starts_s).sort()
                 last_s = float(np.max(self.end_s, where=chosen, initial=-np.inf))
                 # The requests that start at the same time share the span until the next start.

@@ -48,7 +48,7 @@ def test_repairs_after_the_pilot_run_are_added(monkeypatch: pytest.MonkeyPatch):
     found = estimated(monkeypatch, FAULT, lambda time_s: time_s / 2, 10.0)
     # An eighth of 80 chunks in three replicas.
     assert found.repairs == pytest.approx(30, rel=0.1)
-    assert found.cpu_seconds - FIXED_S - 50 == pytest.approx(found.repairs * estimates._PER_REPAIR_S, rel=0.05)
+    assert found.cpu_seconds - FIXED_S - 50 == pytest.approx(found.repairs * estimates.PER_REPAIR_S, rel=0.05)
 
 
 def test_a_burst_of_repairs_is_not_extrapolated(monkeypatch: pytest.MonkeyPatch):

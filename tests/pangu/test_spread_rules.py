@@ -127,7 +127,7 @@ def test_policies_keep_their_character():
         ([3] * 12, 0, {"redundancy": "rs-6-3"}, None),
         ([3] * 12, 4, {"redundancy": "rs-6-3"}, "{zone: 3, rack: 1, machine: 1}"),
         ([3] * 12, 4, {"placement": "random"}, None),
-        ([3] * 2, 0, {"placement": "copyset"}, None),
+        ([3] * 2, 0, {"placement": "copyset"}, "{rack: 2, machine: 1}"),
         ([3] * 2, 0, {}, "{rack: 2, machine: 1}"),
         ([1] * 3, 0, {"redundancy": "rs-4-2"}, "{rack: 2, machine: 2}"),
         # Sharing a machine lets 4+2 survive a rack here; on two racks nothing does.
