@@ -575,24 +575,39 @@ def _works(c: Copies, disk: int) -> bool:
 
 
 @_inlined
-def _stall(c: Copies, link: np.int32, use: float) -> None:
-    """Add the share of time for which clients stall a copy on a disk of which copies want the share ``use``.
+def _overflow(fills: float, drains: float, cycles: float) -> float:
+    """Return the mean rate at which an on-off fluid source overflows a copy's buffer (Tucker, IEEE Trans. Commun. 1988).
 
-    As in :mod:`feitian_sim.hardware.sharing`, a copy makes up for bursts of requests only within its buffer. Stalls on
-    its disks add up. This is the overflow of an on-off fluid source into a finite buffer (Tucker, IEEE Trans. Commun.
-    1988), with the variance of Poisson arrivals. Times are in pieces.
+    ``fills``, ``drains``: the mean rates at which the source would fill and drain the buffer if it had no ends.
+    ``cycles``: its on-off cycles per piece of time, divided by ``fills``.
     """
-    per_piece, spare, owed = c.clients[link, a.PER_PIECE], 1 - use, c.clients[link, a.OWED] / use
-    returns = min(1.0, per_piece / (use + per_piece / 2)) * c.clients[link, a.RETURN_PIECES] * use
-    taken = min(0.99, 1 - (1 - c.clients[link, a.CLIENT_BUSY]) / (1 + returns))
-    slack = spare - taken if abs(spare - taken) > 1e-6 else 1e-6
-    exponent = slack * SPARE_PIECES * 2 * (1 - taken) * per_piece / (taken * spare * use)
+    slack = drains - fills if abs(drains - fills) > 1e-6 else 1e-6
+    exponent = SPARE_PIECES * cycles * slack / drains
     # The exponential by squaring, which gives the same bits on every processor.
     growth = 1 + min(abs(exponent), 40.0) / 256
     for _ in range(8):
         growth *= growth
-    stalled = slack / (spare * (1 - taken) / taken * (growth if exponent > 0 else 1 / growth) - use)
-    c.stalls[a.STALLED] += max(0.0, min(stalled, taken * (1 - owed)))
+    return slack * fills / ((fills + slack) * (growth if exponent > 0 else 1 / growth) - fills)
+
+
+@_inlined
+def _stall(c: Copies, link: np.int32, use: float) -> None:
+    """Add the share of time for which clients stall a copy on a disk of which copies want the share ``use``.
+
+    As in :mod:`feitian_sim.hardware.sharing`, a copy makes up for bursts of requests only within its buffer, and stalls
+    on its disks add up, except where they overlap by more than that buffer. Bursts are on-off sources with the variance
+    of Poisson arrivals, independent between disks. Times are in pieces.
+    """
+    per_piece, owed = c.clients[link, a.PER_PIECE], c.clients[link, a.OWED] / use
+    returns = min(1.0, per_piece / (use + per_piece / 2)) * c.clients[link, a.RETURN_PIECES] * use
+    taken = min(0.99, 1 - (1 - c.clients[link, a.CLIENT_BUSY]) / (1 + returns))
+    # The rate at which a burst ends, and with it a stall.
+    ends = 2 * (1 - taken) * (1 - taken) * per_piece / taken
+    stalled = _overflow(taken * use, (1 - taken) * (1 - use), ends / use) / use
+    stalled, before = max(0.0, min(stalled, taken * (1 - owed))), c.stalls[a.STALLED]
+    # The overlap grows while this disk and an earlier one both stall the copy, and shrinks while neither does.
+    overlap = _overflow(before * stalled, (1 - before) * (1 - stalled), ends * (2 - before - stalled))
+    c.stalls[a.STALLED] = min(0.99, before + stalled - overlap)
     c.stalls[a.OWED_RATE] = min(c.stalls[a.OWED_RATE], owed)
 
 
