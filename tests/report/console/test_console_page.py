@@ -5,6 +5,7 @@ Any error in the browser's console fails a test.
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
@@ -54,8 +55,7 @@ def machines(page: Any, tone: str) -> list[str]:
 
 
 def expect_count(page: Any, count: int) -> None:
-    expect(page.locator("#count")).to_contain_text(f"{count:,} of ")
-    assert page.inner_text("#count").startswith(f"{count:,} of ")
+    expect(page.locator("#count")).to_have_text(re.compile(f"^{count:,} of "))
 
 
 def requested(page: Any, day: Results) -> list[str]:
