@@ -297,7 +297,7 @@ class LoadRequests:
             if chosen.any():
                 starts_s = self.start_s[chosen].astype(np.float64, copy=False)
                 np.maximum(starts_s, self.tables.warmup_s, out=starts_s).sort()
-                last_s = float(np.max(self.end_s, where=chosen, initial=-np.inf))
+                last_s = float(np.max(self.end_s, where=chosen, initial=0))
                 # The requests that start at the same time share the span until the next start.
                 bad_s, times = np.unique(np.maximum(self.start_s[load & bad], self.tables.warmup_s), return_counts=True)
                 first, after = np.searchsorted(starts_s, bad_s), np.searchsorted(starts_s, bad_s, side="right")
