@@ -134,6 +134,7 @@ class LoadRequests:
         load, op = _coded(joined("load", "load", "load")), _coded(joined(op_column, "what", [""]))
         labels = Columns(("load", "op"), lambda name: load() if name == "load" else op(), len(failed))
         start_s, end_s = joined("start_s", "start_s", "time_s"), joined("time_s", tables.duration_s, "time_s")
+        start_s, end_s = start_s.astype(np.float64, copy=False), end_s.astype(np.float64, copy=False)
         return cls(tables, ended, labels, start_s, end_s, failed, joined(False, True, False), min_overdue_s)
 
     @classmethod
@@ -295,7 +296,7 @@ class LoadRequests:
         for load in self._loads():
             chosen = load & (bad | self.answered)
             if chosen.any():
-                starts_s = self.start_s[chosen].astype(np.float64, copy=False)
+                starts_s = self.start_s[chosen]
                 np.maximum(starts_s, self.tables.warmup_s, out=starts_s).sort()
                 last_s = float(np.max(self.end_s, where=chosen, initial=0))
                 # The requests that start at the same time share the span until the next start.
