@@ -19,7 +19,7 @@ def page() -> str:
     paragraphs = [
         "# Gallery of scenarios",
         "Each scenario answers one question. The first command copies it into the current folder; the second runs it. "
-        "Some take minutes; `feitian estimate FILE` tells beforehand. The figures are from the "
+        "Some take minutes; `feitian estimate FILE` estimates the time. The figures are from the "
         "[showcase](../../results/reference/README.md). Validation scenarios have [their own page](../validation.md).",
     ]
     for folder, scenarios in groupby(shipped_scenarios(), lambda scenario: scenario.id.rpartition("/")[0]):

@@ -154,7 +154,9 @@ class Kuafu:
         if not self._has_zones:
             return addresses
         find = self._datacenter.machine
-        return [one for one in addresses if find(TcpAddress.parse(one).machine).zone == machine.zone] or addresses
+        return [
+            address for address in addresses if find(TcpAddress.parse(address).machine).zone == machine.zone
+        ] or addresses
 
     def process_at(self, address: str) -> Endpoint | None:
         """The process that listens at an address now."""

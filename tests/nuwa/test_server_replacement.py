@@ -96,7 +96,7 @@ def test_a_dead_server_is_replaced_and_a_cell_without_a_majority_waits_for_one()
     done = replace_in_turn(bench.sim, bench.cell, bench.cell.operator(endpoint), turns)
     bench.run(5)
     assert not done
-    (waiting,) = [one for one in bench.sim.unfinished.facts() if one.ends_as == "nuwa.server_replaced"]
+    (waiting,) = [entry for entry in bench.sim.unfinished.facts() if entry.ends_as == "nuwa.server_replaced"]
     assert waiting.what == "the leader is looked for"
     bench.cell.daemons[2].start()
     bench.run(5)

@@ -28,6 +28,8 @@ HUNDRED = {"racks": 10, "machines_per_rack": 10, "machine": {"disks": 4}}
 SMALL = {"racks": 6, "machines_per_rack": 3, "machine": {"disks": 2, "disk": {"capacity": "50GB"}}}
 OLD = {"name": "old", "per_rack": 6, "machine": {"disks": 2}}
 MIXED = {**HUNDRED, "machines": [OLD, {"name": "new", "machine": {"disk": "hdd-4tb", "nic": "25Gbit/s"}}]}
+#: The limits of GFS and HDFS, under which the models agree more closely than under the defaults.
+FEW_SLOTS = {"per_server": 2, "per_cluster_share": 0.4}
 ZONED = {**HUNDRED, "racks": 12, "zones": 3}
 VARIED = {"bytes": "2TB", "file_size": {"kind": "lognormal", "median": "200MB", "sigma": 1}}
 ALL = {"role": "pangu.chunkserver", "mode": "all"}
@@ -72,13 +74,15 @@ TIMES = (
     ],
     ids=["default", "delayed-cells", "two-machines", "mixed-machines", "reed-solomon", "spread-rule"],
 )
-def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more):
+@pytest.mark.parametrize(("limits", "tolerance"), [(FEW_SLOTS, 0.03), ({}, 0.04)], ids=["few-slots", "default-slots"])
+def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more, limits, tolerance):
+    pangu = {**pangu, "repair": {**pangu.get("repair", {}), **limits}}
     explicit, batched = (ran.metrics for ran in both(pangu, **{"faults": [LOSS], **more}))
     assert explicit["pangu.replicas_repaired_count"] > 400
     for name in COUNTS:
         assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"], name
     for name in TIMES:
-        assert batched[f"pangu.{name}"] == pytest.approx(explicit[f"pangu.{name}"], rel=0.04), name
+        assert batched[f"pangu.{name}"] == pytest.approx(explicit[f"pangu.{name}"], rel=tolerance), name
 
 
 @pytest.mark.slow
@@ -109,11 +113,12 @@ def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
 
 
 @pytest.mark.slow
-def test_where_links_limit_repair_the_times_differ_by_the_eight_percent_that_are_documented():
+@pytest.mark.parametrize(("limits", "tolerance"), [(FEW_SLOTS, 0.05), ({}, 0.08)], ids=["few-slots", "default-slots"])
+def test_where_links_limit_repair_the_times_differ_by_what_is_documented(limits, tolerance):
     cluster = {**HUNDRED, "network": {"kind": "tree", "uplink": "1Gbit/s"}}
-    explicit, batched = (ran.metrics for ran in both({}, cluster=cluster, faults=[LOSS]))
+    explicit, batched = (ran.metrics for ran in both({"repair": limits}, cluster=cluster, faults=[LOSS]))
     for name in TIMES:
-        assert batched[f"pangu.{name}"] == pytest.approx(explicit[f"pangu.{name}"], rel=0.08), name
+        assert batched[f"pangu.{name}"] == pytest.approx(explicit[f"pangu.{name}"], rel=tolerance), name
 
 
 @pytest.mark.slow

@@ -37,7 +37,7 @@ def loaded(cluster: dict[str, Any], scheme: str, *faults: Any, pangu: Any = (), 
     return load_text(text, Path())
 
 
-def most_in(domains: Any) -> int:
+def max_in(domains: Any) -> int:
     return int((domains[:, :, np.newaxis] == domains[:, np.newaxis, :]).sum(axis=2).max())
 
 
@@ -50,7 +50,7 @@ def test_a_disk_is_rebuilt_within_its_host_and_one_source_needs_no_network():
     outcome, pieces = runs.simulate(0, keep_table=True), int(runs.layout.held[0])
     assert outcome.repaired_pieces == pieces > 40
     for disks in (runs.layout.disks, outcome.disks):
-        assert (most_in(disks), most_in(runs.layout.server_of[disks])) == (1, 2)
+        assert (max_in(disks), max_in(runs.layout.server_of[disks])) == (1, 2)
     # Of the five pieces that are left, one is on the host and four are read.
     assert 3 * pieces * CHUNK <= outcome.cross_rack_bytes < outcome.read_bytes == 4 * pieces * CHUNK
     traffic = build(scenario).run().tables.columns("hardware.traffic")
@@ -71,7 +71,7 @@ def test_a_lost_host_misses_two_pieces_of_each_stripe_until_they_are_back_on_it(
     assert metrics["pangu.replicas_affected_count"] == metrics["pangu.replicas_repaired_count"] == 2 * 144
     assert metrics["pangu.replicas_unaccounted_count"] == metrics["pangu.misplaced_chunks_count"] == 0
     disks = runs.simulate(0, keep_table=True).disks
-    assert (most_in(disks), most_in(runs.layout.server_of[disks])) == (1, 2)
+    assert (max_in(disks), max_in(runs.layout.server_of[disks])) == (1, 2)
 
 
 def test_a_drain_moves_both_pieces_of_a_stripe_from_its_host():
@@ -79,7 +79,7 @@ def test_a_drain_moves_both_pieces_of_a_stripe_from_its_host():
     runs = BatchedRuns(loaded({**HOSTS, "racks": 4}, "rs-4-2", pangu={"spread": {"machine": 2}}, operations=[leave]))
     assert (runs.layout.servers() == 3).sum(axis=1).max() == 2
     disks = runs.simulate(0, keep_table=True).disks
-    assert most_in(disks) == 1
+    assert max_in(disks) == 1
     assert (np.sort(runs.layout.server_of[disks]) == [0, 0, 1, 1, 2, 2]).all()
 
 
@@ -105,7 +105,7 @@ def test_the_pieces_of_a_lost_zone_are_spread_evenly_over_the_others_and_then_mo
     for hours, most, misplaced in ((11, 5, 96), (24, 3, 0)):
         outcome = runs.simulate(0, duration_ns=hours * 3600 * 10**9, keep_table=True)
         assert (outcome.repaired_pieces, outcome.misplaced) == (3 * 96, misplaced)
-        assert most_in(runs.layout.view.zone[runs.layout.server_of[outcome.disks]]) == most
+        assert max_in(runs.layout.view.zone[runs.layout.server_of[outcome.disks]]) == most
 
 
 def test_the_balancer_keeps_the_rule():
@@ -115,7 +115,7 @@ def test_the_balancer_keeps_the_rule():
     runs = BatchedRuns(loaded(cluster, "rs-6-3", pangu=pangu, operations=[add]))
     servers = runs.layout.server_of[runs.simulate(0, keep_table=True).disks]
     assert (servers == 2).any()
-    assert most_in(runs.layout.view.zone[servers]) == 3
+    assert max_in(runs.layout.view.zone[servers]) == 3
 
 
 # Durability

@@ -16,7 +16,9 @@ RACKS = np.repeat(np.arange(5), [3, 1, 5, 4, 2])
 
 
 def cluster() -> ClusterView:
-    view = ClusterView([f"s{one}" for one in range(15)], RACKS, RACKS, [10**6 * (1 + one % 3) for one in range(15)])
+    view = ClusterView(
+        [f"s{server}" for server in range(15)], RACKS, RACKS, [10**6 * (1 + server % 3) for server in range(15)]
+    )
     view.alive[:] = True
     return view
 

@@ -21,6 +21,10 @@ def executed(path: Path) -> Any:
     notebook = nbformat.read(path, as_version=4)
     surroundings = {"metadata": {"path": str(path.parent)}}
     NotebookClient(notebook, timeout=_MAX_SECONDS, record_timing=False, resources=surroundings).execute()
+    for cell in notebook.cells:
+        if "outputs" in cell:
+            # The note about executed code names a temporary folder.
+            cell.outputs = [output for output in cell.outputs if not output.get("text", "").startswith("note: executing")]
     return notebook
 
 

@@ -97,7 +97,7 @@ def test_an_unknown_name_gives_the_nearest_of_any_kind(wrong: str, right: str) -
 
 def test_a_kind_is_not_confused_with_a_key_of_another_kind() -> None:
     found = [explain(f"{section}.{kind}") for section in ("load", "faults") for kind in keys(section)]
-    assert [one.key for one in found if (one.type, one.default) != ("a mapping", "")] == []
+    assert [entry.key for entry in found if (entry.type, entry.default) != ("a mapping", "")] == []
     assert "part" in dict(explain("load.fuxi-jobs.jobs.job.sort.sort").inside)
     assert explain("load.read").description == "Reads of existing files."
 

@@ -62,7 +62,9 @@ def test_lint_and_the_run_place_servers_alike():
 )
 def test_a_quorum_that_needs_one_zone_gets_a_warning(zones: int, servers: int, words: str):
     warnings = [
-        one.message for one in _loaded(f"nuwa: {{servers: {servers}}}", zones).warnings if "majority" in one.message
+        warning.message
+        for warning in _loaded(f"nuwa: {{servers: {servers}}}", zones).warnings
+        if "majority" in warning.message
     ]
     assert [words in message for message in warnings] == [True] * bool(words)
 

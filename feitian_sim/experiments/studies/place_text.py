@@ -47,12 +47,14 @@ def level_tables(found: Sequence[Placed]) -> list[tuple[tuple[tuple[str, ...], .
 
 def _grouped(by_label: dict[str, T]) -> list[tuple[T, str]]:
     values = dict.fromkeys(by_label.values())
-    return [(one, "; ".join(k for k, v in by_label.items() if v == one) if len(values) > 1 else "") for one in values]
+    return [
+        (value, "; ".join(k for k, v in by_label.items() if v == value) if len(values) > 1 else "") for value in values
+    ]
 
 
 def _level_row(name: str, level: Level) -> tuple[str, ...]:
     # Where data is lost too, the other limits do not matter.
-    limits = ["reads"] if "reads" in level.limited_by else [_QUORUMS.get(one, one) for one in level.limited_by]
+    limits = ["reads"] if "reads" in level.limited_by else [_QUORUMS.get(limit, limit) for limit in level.limited_by]
     return (
         name,
         f"{level.domains:,}",

@@ -60,7 +60,7 @@ class Spares:
         #: The servers in service, and the disks of every server.
         self.servers, self.disks = np.flatnonzero(capacity), np.bincount(server_of)
         width, column_bytes = table.scheme.width, table.mean_length * table.groups
-        each = table.most_in(server_of)
+        each = table.max_in(server_of)
         #: Whether a server holds several pieces of some group. The losses at a deficit then have no closed form.
         self.is_shared = each > 1
         needed = width * column_bytes / float(np.minimum(capacity[self.servers], each * column_bytes).mean())

@@ -78,7 +78,7 @@ def _takes_one_piece(table: PieceTable, source: Source) -> bool:
 
 def is_apart(table: PieceTable, source: Source) -> bool:
     """Whether no disk, machine or rack that the source can fail holds two fragments of one redundancy group."""
-    return source.unit == "disk" or table.most_in(source.member) == 1
+    return source.unit == "disk" or table.max_in(source.member) == 1
 
 
 # --- bursts ---------------------------------------------------------------------------------------

@@ -54,7 +54,7 @@ def displaces(table: PieceTable, source: Source) -> bool:
         return False
     # Disks that the source never fails may take the pieces, which the simulation shows.
     is_few = len(source.domain) <= table.scheme.width + _SPARE_DOMAINS
-    return is_few and (source.unit == "rack" or table.most_in(source.member) > 1)
+    return is_few and (source.unit == "rack" or table.max_in(source.member) > 1)
 
 
 def displaced_losses(
@@ -65,7 +65,7 @@ def displaced_losses(
     numbers = [number for number, source in enumerate(sources) if not source.times_s]
     random = [sources[number] for number in numbers]
     usual = replace(waits, quantiles_s=waits.quantiles_s[numbers], known_s=waits.known_s[numbers])
-    injections = sum(float(one.injections.sum()) * len(one.sizes) for one in random if one.effect != "outage")
+    injections = sum(float(source.injections.sum()) * len(source.sizes) for source in random if source.effect != "outage")
     total = known
     for number, source in enumerate(random):
         if not displaces(table, source):

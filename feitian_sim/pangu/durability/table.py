@@ -57,7 +57,7 @@ class PieceTable:
         for first in range(0, self.groups, size):
             yield first, self.disks[first : first + size].astype(np.int64)
 
-    def most_in(self, domain: Ints) -> int:
+    def max_in(self, domain: Ints) -> int:
         """Return the most pieces of one group in one domain, at least 1. ``domain``: that of each disk, or -1."""
         most = 1
         for _, block in self.blocks():

@@ -63,7 +63,10 @@ def stripe_burst_risk(layout: Layout, code: Redundancy, failures: int, stream: S
         def draw(count: int) -> list[Ints]:
             chosen = (stream.uniforms(count) * len(picked)).astype(np.int64).tolist()
             bits = 1 << np.arange(code.width)
-            return [_filled(layout, picked[one], picked[one][masks[one] & bits != 0], failures, stream) for one in chosen]
+            return [
+                _filled(layout, picked[index], picked[index][masks[index] & bits != 0], failures, stream)
+                for index in chosen
+            ]
 
     else:
         chances = _exactly(servers, failures, code.width)

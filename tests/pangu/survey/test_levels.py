@@ -43,7 +43,7 @@ def _lost(scheme: Redundancy, rows: np.ndarray, domain: np.ndarray, count: int) 
     for failed in combinations(range(domain.max() + 1), count):
         masks = [mask_of(piece for piece, at in enumerate(row) if at in failed) for row in domain[rows].tolist()]
         chunks = range(scheme.data_count)
-        lost.append(sum(mask >> one & 1 and scheme.reads(one, mask) is None for mask in masks for one in chunks))
+        lost.append(sum(mask >> chunk & 1 and scheme.reads(chunk, mask) is None for mask in masks for chunk in chunks))
     return np.array(lost)
 
 
