@@ -37,18 +37,19 @@ def check(name: str) -> Checked:
     """Run the short variant of a scenario with two values of ``sample_every``. Raises MissingDataError.
 
     A scenario with a ``check`` section runs once: it may order simultaneous events by draws, which samples take part in.
-    So does a batched one with loads, whose request windows and histograms follow the samples.
+    So does a batched one with loads, whose request windows and histograms follow the samples and the warm-up.
     """
     settings = short_variant(name)
     scenario = load(path_of(name), settings).scenario
     metrics, caused = library(scenario.measured, scenario.known_load_kinds), caused_by(scenario)
-    if scenario.check is None:
+    is_varied = scenario.check is None and not (scenario.is_batched and scenario.load)
+    if is_varied:
         # The warm-up ends between two samples of either run.
         settings = [*settings, f"warmup={scenario.duration * 13 // 57}ns"]
     result = build(load(path_of(name), settings)).run()
     values = result.metrics
     found = violations(metrics, values, caused)
-    if scenario.check is None and not (scenario.is_batched and scenario.load):
+    if is_varied:
         # The duration is no multiple of this period, so the last interval is partial.
         period_ns = min(scenario.sampling_ns, scenario.duration) * 7 // 19
         other = build(load(path_of(name), [*settings, f"sample_every={period_ns}ns"])).run()
