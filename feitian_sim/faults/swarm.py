@@ -562,10 +562,13 @@ def draw_core(
     """
     if (zones := _dispensable_zones(targets, down_of)) and stream.uniform() < _ZONE_STAYS_OUT:
         zone, kind = stream.choice(zones), stream.choice(_ON_ZONES)
-        # Clients survive the loss of their zone, and must get service from the others.
-        out = [name for name in targets.zones[zone] if kind == "zone-partition" or name not in clients]
+        # Clients stay with the other zones, which must serve them: the liveness invariants apply to every client.
+        out = [name for name in targets.zones[zone] if name not in clients]
         healthy = tuple(name for name in (*targets.servers, *clients) if name not in out)
-        return [{"kind": kind, "at": f"{after_ns // _US}us", "target": {"zone": zone}}], healthy
+        at = f"{after_ns // _US}us"
+        if kind == "zone-partition":
+            return [{"kind": "network-partition", "at": at, "groups": [out]}], healthy
+        return [{"kind": kind, "at": at, "target": {"zone": zone}}], healthy
     outside: dict[str, None] = {}
     for role in targets.groups:
         members = targets.roles[role]

@@ -148,3 +148,15 @@ def test_a_group_of_two_is_not_split_three_ways():
     generator = TrialGenerator(load(_CHECKS / "fuxi.yaml"), "amnesia")
     finding = evaluate_trial(generator, generator.trial(900_000))
     assert not finding.failed, finding.text
+
+
+def test_clients_stay_in_the_core_when_a_zone_stays_out():
+    """The liveness invariants expect every client to be served, so no permanent fault may cut one off."""
+    generator, kinds = TrialGenerator(load(_CHECKS / "zones.yaml")), set()
+    clients = {f"clients/m{number}" for number in range(3)}
+    for seed in range(60):
+        trial = generator.trial(seed)
+        assert clients <= set(trial.core), seed
+        if len(set(generator.targets.servers) - set(trial.core)) == 2:
+            kinds.add(trial.faults[-1]["kind"])
+    assert {"zone-loss", "network-partition"} <= kinds
