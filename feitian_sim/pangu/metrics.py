@@ -426,8 +426,8 @@ METRICS: tuple[Metric, ...] = (
         "pangu.chunk_repair_after_detection_s",
         "s",
         "Per restored copy, time from the chunk's entry into the master's repair queue (after detection) to the end of "
-        "the repair (pangu.repair: time_s - queued_s; a batch counts once per chunk in it). A chunk that is still "
-        "missing "
+        "the repair (pangu.repair: time_s - queued_s; a batch counts once per chunk in it). The clock of a chunk that "
+        "lacks several copies runs until the last is restored. A chunk that is still missing "
         "copies counts with the time until the end of the run, also if no copy is on a live server, unless it is lost "
         "(pangu.chunk_lost).",
         recovery_s,

@@ -88,7 +88,7 @@ def _answers_before_the_log(patch: Patch, hit: Hit) -> None:
 
 
 def _nothing_is_repaired(patch: Patch, hit: Hit) -> None:
-    def add(self: RepairPlanner, chunks: Any, now_ns: int) -> None:
+    def add(self: RepairPlanner, chunks: Any, now_ns: int, queued_ns: int | None = None) -> None:
         hit()
 
     patch.setattr(RepairPlanner, "add", add)

@@ -86,6 +86,31 @@ def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more, limi
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("delay_s", [0, 600])
+@pytest.mark.parametrize(
+    "pangu",
+    [{"placement": "hdfs"}, {"redundancy": "rs-4-3", "placement": "rack-spread", "spread": {"rack": 2}}],
+    ids=["two-replicas", "two-fragments"],
+)
+def test_every_missing_piece_of_a_chunk_counts_from_the_detection(pangu, delay_s):
+    """One rack is found dead at one instant, so the longest repair ends when the last chunk is whole."""
+    loss = {**LOSS, "target": {"rack": "r1", "mode": "all"}}
+    repair = {"per_cluster": 2, "rate": "50MB/s", "delay": f"{delay_s}s"}
+    pangu = {**pangu, "dataset": {"bytes": "8GiB"}, "heartbeat": {"timeout": "10s"}, "repair": repair}
+    runs = both(pangu, cluster={**SMALL, "racks": 5}, faults=[loss], duration="30m")
+    for ran in runs:
+        repairs, whole_s = ran.facts.columns("pangu.repair"), ran.metrics["pangu.restore_after_detection_s"]
+        assert len(set(repairs["copies_left"].tolist())) > 1
+        assert np.ptp(repairs["queued_s"]) < 3
+        assert ran.metrics["pangu.under_replicated_chunks_count"] == 0
+        assert ran.metrics["pangu.chunk_repair_after_detection_s.max"] == pytest.approx(whole_s, abs=3)
+        # The copies take about 3 min, and the delay passes once, not once for each piece.
+        assert delay_s < whole_s < delay_s + 300
+    explicit, batched = (ran.metrics["pangu.chunk_repair_after_detection_s.mean"] for ran in runs)
+    assert batched == pytest.approx(explicit, rel=0.1)
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("scheme", ["replicas-3", "rs-4-2"])
 def test_both_models_misplace_as_much_after_the_loss_of_a_zone_and_move_it_back(scheme):
     cluster = {"racks": 9, "machines_per_rack": 4, "zones": 3, "machine": {"disks": 2}}

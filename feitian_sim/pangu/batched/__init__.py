@@ -21,6 +21,7 @@ The models differ as follows:
   limits repair, times differ by up to 8 %, or by 12 % if equal-sized chunks all share one saturated link. The core of a
   fat tree is never a bottleneck.
 - A repair finds all damage in its group, even in pieces that it does not read.
+- All missing pieces of a stripe wait from the detection of the first, not each from its own.
 - A piece on a dead server is dropped when its replacement is complete, not when the server returns.
 - A few candidate targets are chosen for each copy in advance. If none has a free slot when the copy is due, it waits and
   other copies go ahead. When all slots of all servers are taken, this makes repairs 5 % slower and drains 17 % slower.

@@ -970,11 +970,12 @@ def _finish(t: Table, c: Copies, row: int) -> None:
         t.states[group] &= 255 - a.STARTED
         _set_place(t, group, a.IDLE)
         return
-    # Its next piece waits from now on.
-    if c.ticket_ns[c.counts[a.TICKETS] - 1] != now_ns:
-        c.ticket_ns[c.counts[a.TICKETS]] = now_ns
-        c.counts[a.TICKETS] += 1
-    t.tickets[group] = c.counts[a.TICKETS] - 1
+    # A group under repair keeps its ticket until it is whole. One that was being moved enters the queue now.
+    if lane != a.REPAIR:
+        if c.ticket_ns[c.counts[a.TICKETS] - 1] != now_ns:
+            c.ticket_ns[c.counts[a.TICKETS]] = now_ns
+            c.counts[a.TICKETS] += 1
+        t.tickets[group] = c.counts[a.TICKETS] - 1
     _release(t, c, group)
 
 

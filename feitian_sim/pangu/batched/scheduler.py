@@ -181,7 +181,9 @@ class Scheduler:
         for place in (np.flatnonzero(counts[1:]) + 1).tolist():
             some = groups if counts[place] == len(groups) else groups[places == place]
             if place == a.DELAYED:
-                self._sim.call_at(self.clock_ns + self._config.delay, self._ripen, some)
+                since_ns = self.copies.ticket_ns[self._table.arrays.tickets[some]]
+                for queued_ns in np.unique(since_ns).tolist():
+                    self._sim.call_at(queued_ns + self._config.delay, self._ripen, some[since_ns == queued_ns])
             elif at_front:
                 self._queues[place - 1].appendleft(some)
             else:

@@ -406,7 +406,8 @@ class Master:
             return context.clone_without_use(clone.target, clone.chunk, reply, now_ns)
         effects = self._replicas.restored(clone.chunk, clone.target, now_ns)
         context.view.used_bytes[clone.target] += reply.length_bytes
-        self._notice_short(clone.chunk, now_ns)
+        if self._is_short(clone.chunk):
+            context.repair.add([clone.chunk], now_ns, clone.queued_ns)
         repaired = Repair(
             chunk=clone.chunk,
             chunks=1,
@@ -432,10 +433,6 @@ class Master:
     def _is_short(self, chunk: int) -> bool:
         context = self.context
         return context.state.chunks.knows(chunk) and context.locations.copies(chunk) < context.wanted(chunk)
-
-    def _notice_short(self, chunk: int, now_ns: int) -> None:
-        if self._is_short(chunk):
-            self.context.repair.add([chunk], now_ns)
 
     def _advance(self, effects: list[Effect], now_ns: int) -> list[Effect]:
         """Start any repairs, moves and encodings that can run, and set the next wake-up; runs after every input.

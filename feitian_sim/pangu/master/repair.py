@@ -26,6 +26,7 @@ The planner performs no I/O: the master calls :meth:`RepairPlanner.next_clone` u
 
 from __future__ import annotations
 
+from bisect import insort
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator
 
@@ -199,18 +200,23 @@ class RepairPlanner:
         """The maximum number of concurrent clones in the cluster."""
         return self._config.cluster_slots(self._view.disks[self._view.alive])
 
-    def add(self, chunks: Iterable[int], now_ns: int) -> None:
-        """Queue chunks that may be under-replicated, unless they are queued or being cloned already."""
+    def add(self, chunks: Iterable[int], now_ns: int, queued_ns: int | None = None) -> None:
+        """Queue chunks that may be under-replicated, unless they are queued or being cloned already.
+
+        ``queued_ns``: when they first entered the queue, if they return to it for a further replica.
+        """
         if not self._waiting and not self._running:
             self._received[:] = 0
         queued = sum(map(len, self._queues))
         for chunk in chunks:
             if chunk in self._running:
                 continue
-            since_ns = self._waiting.setdefault(chunk, now_ns)
+            since_ns = self._waiting.setdefault(chunk, now_ns if queued_ns is None else queued_ns)
             due_ns = since_ns + self._config.delay
             if due_ns > now_ns and self._left(chunk) > 1:
-                if since_ns == now_ns:
+                if queued_ns is not None:
+                    insort(self._delayed, (due_ns, chunk), key=lambda entry: entry[0])
+                elif since_ns == now_ns:
                     self._delayed.append((due_ns, chunk))
             else:
                 self._queues[self._place(chunk)].append(chunk)
