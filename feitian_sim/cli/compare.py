@@ -65,7 +65,8 @@ def compare_command(paths: tuple[Path, ...], as_json: bool, metrics: tuple[str, 
 
     It prints which variants meet the expectations, which one to choose and at what price, and a table. Each cell has the
     mean over runs and its difference to the baseline, in brackets if the 95 % interval includes zero. * marks a variant
-    that meets the expectations and is significantly better than all others. `feitian explain METRIC` explains a number.
+    that meets the expectations and is significantly better than all others, by 2 % or more. `feitian explain METRIC`
+    explains a number.
     """
     from feitian_sim.experiments.results.reader import Results
     from feitian_sim.experiments.studies.compare import compare_results

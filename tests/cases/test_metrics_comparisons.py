@@ -15,6 +15,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import evaluated, units_of
+from feitian_sim.experiments.studies.compare import compare_results
 from feitian_sim.experiments.studies.comparison import Comparison
 from feitian_sim.experiments.studies.comparison_table import main_rows
 from feitian_sim.kernel.metric import AtLeast, Metric
@@ -154,6 +155,37 @@ def test_the_answer_names_the_trade_off_and_follows_show() -> None:
 def test_a_small_lead_does_not_outweigh_a_large_one() -> None:
     compared = comparison({"a": {P99: (0.100, 0.100), PRICE: (30, 30)}, "b": {P99: (0.101, 0.101), PRICE: (10, 10)}})
     assert compared.document({})["recommended"] == ["b"]
+
+
+@pytest.mark.parametrize(("slower", "is_tie"), [(4.73, True), (4.80, True), (4.82, False)])
+def test_a_significant_difference_under_two_percent_is_a_tie(slower: float, is_tie: bool) -> None:
+    """4.71 is 0.4, 1.9 and 2.3 % below; the price, 3 % apart, decides only after a tie."""
+    compared = comparison({"a": {P99: (4.71, 4.71), PRICE: (100, 100)}, "b": {P99: (slower, slower), PRICE: (97, 97)}})
+    document = compared.document({})
+    assert (best(compared, P99), document["recommended"]) == (((), ["b"]) if is_tie else (("a",), ["a"]))
+    assert ("In latency, p99, a and b tie: a difference under 2 % does not count." in document["answer"]) == is_tie
+
+
+@pytest.mark.parametrize(("racks", "is_said"), [(1, True), (2, False), (3, False)])
+def test_a_layout_that_tolerates_fewer_rack_losses_is_recommended_with_its_risk(racks: int, is_said: bool) -> None:
+    name = "pangu.tolerated_racks_count"
+    values = {"cheap": {PRICE: (1, 1), name: (racks, racks)}, "dear": {PRICE: (2, 2), name: (2, 2)}}
+    risks = [text for text in comparison(values).document({})["answer"] if text.startswith("The risk")]
+    assert risks == ["The risk: cheap tolerates fewer simultaneous rack losses (1 against 2 with dear)."] * is_said
+
+
+@pytest.mark.slow
+def test_less_redundancy_is_recommended_with_its_risk(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """Two replicas survive the loss of one disk, and three of two; also if stored results are compared."""
+    settings = ["--set=expect=[]", "--set=pangu.survey={}", "--set=show=[pangu.usable_ratio]"]
+    common = [*settings, "--runs=2", "-q", "--no-figures", "-o", str(tmp_path)]
+    invoke(["compare", str(HIDDEN), "--vary=pangu.replicas=2,3", *common])
+    said = " ".join(capsys.readouterr().out.split())
+    assert "The risk: 2 tolerates fewer simultaneous disk losses (1 against 2 with 3)." in said
+    for replicas in (2, 3):
+        invoke(["run", str(HIDDEN), f"--set=pangu.replicas={replicas}", f"--set=name=r{replicas}", *common])
+    stored = compare_results(sorted(tmp_path.glob("r[23]-*")))
+    assert [counts["disk losses"] for counts in stored.tolerated.values()] == [1, 2]
 
 
 @pytest.mark.parametrize(("order", "note"), [(("done", "open"), "[> -20 %]"), (("open", "done"), "[< +25 %]")])

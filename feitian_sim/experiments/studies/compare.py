@@ -7,16 +7,18 @@ interval is narrow enough for every variant; finished runs are kept.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord, wall_clock
 from feitian_sim.experiments.results.reader import BASE, Results
+from feitian_sim.experiments.results.stored_scenario import load_stored
 from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.experiments.studies.comparison import Comparison, comparison_of
 from feitian_sim.experiments.studies.paired import runs_needed
-from feitian_sim.experiments.studies.study import Study, study_of
+from feitian_sim.experiments.studies.study import Study, study_of, tolerated_failures
 from feitian_sim.experiments.studies.sweep import (
     Listener,
     Outcomes,
@@ -137,9 +139,14 @@ def compare_results(directories: Sequence[Path]) -> Comparison:
         # Runs of different seeds are independent and are not paired.
         records = [(label, replace(record, run=record.run + 10**6 * labels.index(label))) for label, record in records]
     comparison = comparison_of(records, labels, labels[0], summaries.units_of(tuple(library())))
-    return replace(
-        comparison, verdicts={label: stored_verdicts(result) for label, result in zip(labels, results, strict=True)}
-    )
+    tolerated = {}
+    for label, result in zip(labels, results, strict=True):
+        # Results whose scenario needs --trust, or no longer loads, are still compared.
+        with suppress(ScenarioError):
+            (stored,) = load_stored(result.directory / "scenario.resolved.yaml", [()], None, (), ())
+            tolerated[label] = tolerated_failures(stored.scenario)
+    verdicts = {label: stored_verdicts(result) for label, result in zip(labels, results, strict=True)}
+    return replace(comparison, verdicts=verdicts, tolerated=tolerated)
 
 
 def stored_verdicts(results: Results) -> list[summaries.Verdict]:

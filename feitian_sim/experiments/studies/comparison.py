@@ -17,7 +17,7 @@ from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord
 from feitian_sim.experiments.results.statistics import Estimate, mean, wilson
 from feitian_sim.experiments.results.summary import Verdict, expectation_row, plain
-from feitian_sim.experiments.studies.comparison_answer import answer_of
+from feitian_sim.experiments.studies.comparison_answer import TIE, answer_of
 from feitian_sim.experiments.studies.comparison_table import expectation_label
 from feitian_sim.experiments.studies.paired import Difference, difference, interval_of
 from feitian_sim.kernel.metric import AtLeast, Metric, upper_bound
@@ -69,6 +69,8 @@ class Comparison:
     declarations: Sequence[Metric] = field(default_factory=declared)
     #: The variants whose runs share one layout and survey (``pangu.share_layout``).
     sharing_layout: tuple[str, ...] = ()
+    #: By variant, the simultaneous failures of each kind that its configuration tolerates.
+    tolerated: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
 
     @cached_property
     def metrics(self) -> tuple[str, ...]:
@@ -174,12 +176,20 @@ class Comparison:
             if upper_bound(value) > value and self.goal(name).category == "total"
         }
 
-    def beats(self, goal: Goal, winner: str, loser: str) -> bool:
-        """Whether ``winner`` is significantly better than ``loser``. A value that is a lower bound never wins."""
+    def beats(self, goal: Goal, winner: str, loser: str, margin: float = TIE) -> bool:
+        """Whether ``winner`` is significantly better than ``loser``, by at least ``margin`` of the larger value.
+
+        A value that is a lower bound never wins.
+        """
         sign = -1 if goal.better == "lower" else 1
         if goal.better is None or self.is_bound(goal, winner):
             return False
-        if not sign * self.mean(goal, winner) > sign * self.mean(goal, loser):
+        ours, theirs = self.mean(goal, winner), self.mean(goal, loser)
+        size = max(abs(ours), abs(theirs))
+        if goal.category == "share":
+            # An availability of 99.99 % is ten times as good as one of 99.9 %.
+            size = min(size, 1 - min(ours, theirs))
+        if not sign * ours > sign * theirs or abs(ours - theirs) < margin * size:
             return False
         found = self._difference(goal.metric, winner, loser)
         return found is not None and found.is_certain and sign * found.value > 0

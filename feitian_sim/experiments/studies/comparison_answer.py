@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import product
 from typing import TYPE_CHECKING
 
 from feitian_sim.experiments.answer.goals import Goal
@@ -20,8 +21,12 @@ from feitian_sim.kernel.number_format import format_quantity
 if TYPE_CHECKING:
     from feitian_sim.experiments.studies.comparison import Comparison
 
-#: Relative differences: one below the first decides only if no goal has a larger one; one below the second never does.
-_MARGINS = (0.05, 0.01)
+#: A relative difference below this is a tie, even if it is statistically significant.
+TIE = 0.02
+#: Relative differences: one below the first decides only if no goal has a larger one.
+_MARGINS = (0.05, TIE)
+#: The tolerated failures that a survey counts from the layout.
+_SURVEYED = {"pangu.tolerated_machines_count": "machine losses", "pangu.tolerated_racks_count": "rack losses"}
 #: Maximum number of advantages, prices or failed expectations that a sentence lists.
 _MAX_LISTED = 2
 
@@ -68,6 +73,7 @@ def answer_of(comparison: Comparison) -> Answer:
     else:
         chosen = []
         sentences.append(_no_winner(comparison, goals, candidates))
+    sentences += _risk(comparison, chosen, finished) + _tie(comparison, goals, chosen, candidates)
     caveats, cited = _caveats(comparison, goals, chosen, finished)
     cited = [*(gap.goal.metric for gap in gaps), *cited]
     return Answer((*sentences, *caveats), tuple(chosen if passing else ()), tuple(dict.fromkeys(cited)))
@@ -107,29 +113,55 @@ def _miss(name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
     return f"{who} fails {name} ({found}{runs})"
 
 
-def _narrowed(comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str]) -> list[str]:
+def _narrowed(
+    comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str], margins: Sequence[float] = _MARGINS
+) -> list[str]:
     """Eliminate variants that are significantly worse, metric by metric, and return the survivors."""
     remaining = list(candidates)
-    for margin in _MARGINS:
+    for margin in margins:
         for goal in goals:
             remaining = [
                 label
                 for label in remaining
-                if not any(_leads(comparison, goal, other, label, margin) for other in remaining)
+                if not any(comparison.beats(goal, other, label, margin) for other in remaining)
             ] or remaining
     return remaining
 
 
-def _leads(comparison: Comparison, goal: Goal, winner: str, loser: str, margin: float) -> bool:
-    """Whether ``winner`` is significantly better, by at least ``margin`` relative to the larger value."""
-    if not comparison.beats(goal, winner, loser):
-        return False
-    ours, theirs = comparison.mean(goal, winner), comparison.mean(goal, loser)
-    size = max(abs(ours), abs(theirs))
-    if goal.category == "share":
-        # An availability of 99.99 % is ten times as good as one of 99.9 %.
-        size = min(size, 1 - min(ours, theirs))
-    return abs(ours - theirs) >= margin * size
+def _tie(comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str], candidates: Sequence[str]) -> list[str]:
+    """Name the first goal whose leader is ahead significantly, but by too little to count, unless an earlier decides."""
+    for goal in goals:
+        for leader in candidates:
+            if any(comparison.beats(goal, other, leader, 0) for other in candidates):
+                continue
+            behind = [other for other in candidates if comparison.beats(goal, leader, other, 0)]
+            tied = [other for other in behind if not comparison.beats(goal, leader, other)]
+            if tied and {leader, *tied} >= set(chosen):
+                who = _joined([leader, *tied])
+                return [f"In {goal.label}, {who} tie: a difference under {100 * TIE:g} % does not count."]
+        if (candidates := _narrowed(comparison, [goal], candidates, _MARGINS[:1])) == list(chosen):
+            break
+    return []
+
+
+def _risk(comparison: Comparison, chosen: Sequence[str], finished: Sequence[str]) -> list[str]:
+    """Return a sentence on the failures that a chosen variant tolerates fewer of than another variant, if any."""
+    counts = {label: dict(comparison.tolerated.get(label, {})) for label in finished}
+    for label, (metric, what) in product(finished, _SURVEYED.items()):
+        if found := [values[metric] for values in comparison.runs[label].values() if metric in values]:
+            counts[label][what] = int(min(found))
+    clauses = []
+    for label in chosen:
+        fewer: dict[tuple[int, int], str] = {}
+        for what, ours in counts[label].items():
+            theirs = {other: counts[other].get(what, 0) for other in finished}
+            rival = max(theirs, key=theirs.__getitem__)
+            if theirs[rival] > ours:
+                # Equal counts at several levels (disks, machines, racks) are said once.
+                fewer.setdefault((ours, theirs[rival]), f"{what} ({ours} against {theirs[rival]} with {rival})")
+        if fewer:
+            clauses.append(f"{label} tolerates fewer simultaneous {_joined(list(fewer.values()))}")
+    return [f"The risk: {'; '.join(clauses)}."] if clauses else []
 
 
 def _gaps(comparison: Comparison, goals: Sequence[Goal], label: str, others: Sequence[str], *, ahead: bool) -> list[_Gap]:
@@ -138,9 +170,7 @@ def _gaps(comparison: Comparison, goals: Sequence[Goal], label: str, others: Seq
     for margin in _MARGINS:
         for goal in goals:
             pairs = {other: (label, other) if ahead else (other, label) for other in others}
-            rivals = [
-                other for other, (winner, loser) in pairs.items() if _leads(comparison, goal, winner, loser, margin)
-            ]
+            rivals = [other for other, (winner, loser) in pairs.items() if comparison.beats(goal, winner, loser, margin)]
             if rivals:
                 means = {rival: comparison.mean(goal, rival) for rival in rivals}
                 rivals.sort(key=means.__getitem__, reverse=goal.better == "higher")
@@ -159,7 +189,7 @@ def _choice(
     reasons += sorted(ahead[label][1:], key=lambda gap: set(gap.rivals) <= set(reasons[0].rivals))[: _MAX_LISTED - 1]
     subject = "it" if len(chosen) == 1 else label
     opening = f"Choose {_joined(chosen, 'or')}" if recommend else f"The best of them is {_joined(chosen, 'or')}"
-    tie = " (no significant difference between them)" if len(chosen) > 1 else ""
+    tie = " (they tie)" if len(chosen) > 1 else ""
     because = f": {subject} is better in {_listed(comparison, label, reasons)}" if reasons else ""
     sentences = [f"{opening}{tie}{because}."]
     prices = _gaps(comparison, goals, label, candidates, ahead=False)
@@ -195,7 +225,8 @@ def _no_winner(comparison: Comparison, goals: Sequence[Goal], candidates: Sequen
     if not goals:
         return "No headline metric was measured: name the metrics to compare with --metric."
     who = "the variants" if len(candidates) == len(comparison.labels) else _joined(candidates)
-    return f"With {pairs} runs each, no headline metric has a significant difference of 1 % or more between {who}."
+    size = f"{100 * TIE:g} % or more"
+    return f"With {pairs} runs each, no headline metric has a significant difference of {size} between {who}."
 
 
 def _caveats(

@@ -27,6 +27,7 @@ from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.data_files import is_within
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.resolved import resolved_overrides
 from feitian_sim.scenario.session_classes import PREFIX
 from feitian_sim.scenario.source.extends import read_extended
@@ -102,6 +103,8 @@ class Study:
     rejected: Mapping[Point, str] = field(default_factory=dict)
     #: The points whose runs share one layout of the dataset.
     sharing_layout: tuple[Point, ...] = ()
+    #: By the label of each point, the result of :func:`tolerated_failures`.
+    tolerated: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
 
     @property
     def is_grid(self) -> bool:
@@ -248,7 +251,22 @@ def study_of(
         sharing_layout=tuple(
             point for point, variant in zip(points, loaded, strict=True) if variant.scenario.shares_layout
         ),
+        tolerated={
+            point.label: tolerated_failures(variant.scenario) for point, variant in zip(points, loaded, strict=True)
+        },
     )
+
+
+def tolerated_failures(scenario: Scenario) -> dict[str, int]:
+    """Return how many simultaneous failures of each kind the configured redundancy and quorums tolerate."""
+    found = {}
+    if pangu := scenario.pangu:
+        found["disk losses"] = pangu.scheme.fewest_fatal - 1
+        if pangu.code:
+            found["disk losses before data is coded"] = pangu.tolerated_losses
+    if scenario.nuwa:
+        found["Nuwa server failures"] = (scenario.nuwa.servers - 1) // 2
+    return found
 
 
 @replaying()

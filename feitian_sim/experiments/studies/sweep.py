@@ -394,6 +394,7 @@ def compared(study: Study, found: Outcomes) -> Comparison:
         show=study.base.scenario.show,
         axes=tuple(study.axes),
         sharing_layout=tuple(point.label for point in study.sharing_layout),
+        tolerated=study.tolerated,
     )
 
 
