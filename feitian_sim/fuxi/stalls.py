@@ -16,6 +16,7 @@ from feitian_sim.fuxi.service.metrics import unserved, wanted_services
 from feitian_sim.kernel import SECOND, Stalled, silent_since_s
 from feitian_sim.kernel.metric import Tables, rows
 
+_MAX_NAMES = 3
 #: Facts that are a job's progress, and the column with its name; the longest table last.
 _MOVES = {
     "fuxi.app_submitted": "app",
@@ -37,12 +38,13 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
         ("jobs", _jobs(tables, before_s, wanted, no_master)),
         ("services", _services(tables, before_s, wanted, no_master)),
     ):
-        by_reason: dict[str, list[float]] = {}
-        for since_s, reason in found:
-            by_reason.setdefault(reason, []).append(since_s)
+        by_reason: dict[str, dict[str, float]] = {}
+        for app, since_s, reason in found:
+            by_reason.setdefault(reason, {})[app] = since_s
         for reason, since in sorted(by_reason.items(), key=lambda entry: (-len(entry[1]), entry[0])):
-            name = what if len(since) > 1 else what[:-1]
-            yield Stalled("fuxi", name, len(since), round(max(since) * SECOND), reason)
+            apps = ", ".join(sorted(since)[:_MAX_NAMES]) + (", ..." if len(since) > _MAX_NAMES else "")
+            name = f"{what if len(since) > 1 else what[:-1]} ({apps})"
+            yield Stalled("fuxi", name, len(since), round(max(since.values()) * SECOND), reason)
     drains = rows(tables.columns("run.unfinished"), ends_as="fuxi.machine_drained")
     if drains:
         for since_s, reason in zip(drains["start_s"].tolist(), drains["what"].tolist(), strict=True):
@@ -52,8 +54,8 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
 
 def _jobs(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
-) -> Iterator[tuple[float, str]]:
-    """Yield the time of the last progress and the reason for waiting, for each stalled job."""
+) -> Iterator[tuple[str, float, str]]:
+    """Yield the name, the time of the last progress and the reason for waiting, for each stalled job."""
     there = open_jobs(tables)
     still = {job: since_s for job, since_s in there.items() if since_s < before_s}
     moving = dict.fromkeys(tables.column("fuxi.instance_open", "job").tolist())
@@ -75,6 +77,7 @@ def _jobs(
             # Other jobs make progress, and will free resources.
             continue
         yield (
+            job,
             moved_s,
             (f"waiting for {reason}" if reason else no_master or known.get(job, "waiting for its master to come up")),
         )
@@ -101,17 +104,17 @@ def _last_moves(tables: Tables, since_s: dict[str, float]) -> dict[str, float]:
 
 def _services(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
-) -> Iterator[tuple[float, str]]:
-    """Yield the start time and reason of each service's stall, such as a missing worker or unserved keys."""
+) -> Iterator[tuple[str, float, str]]:
+    """Yield the name, start time and reason of each service's stall, such as a missing worker or unserved keys."""
     for app, submitted_s in wanted_services(tables).items():
         since_s, reason, _ = wanted.get(app, (0.0, "", False))
         gaps = unserved(tables, app)
         if reason and since_s < before_s:
-            yield since_s, f"waiting for {reason}"
+            yield app, since_s, f"waiting for {reason}"
         elif gaps and min(gaps) < before_s:
-            yield min(gaps), no_master or f"partitions that no worker serves: {len(gaps)}"
+            yield app, min(gaps), no_master or f"partitions that no worker serves: {len(gaps)}"
         elif submitted_s < before_s and app not in tables.column("fuxi.service_started", "app").tolist():
-            yield submitted_s, no_master or "waiting for its master to come up"
+            yield app, submitted_s, no_master or "waiting for its master to come up"
 
 
 def _wanted(tables: Tables) -> dict[str, tuple[float, str, bool]]:

@@ -43,10 +43,11 @@ def test_jobs_whose_masters_fill_all_machines_are_stalled(tmp_path: Path) -> Non
     before, workers, masters, load = done.warnings
     assert "completed nothing: its requests never ended" in load
     assert "no worker ever starts" in before
-    assert workers.startswith("fuxi: 4 jobs had made no progress for 9.9")
+    assert workers.startswith("fuxi: 4 jobs (")
+    assert ", ...) had made no progress for 9.9" in workers
     assert "waiting for 1 core and 1GiB of memory, which no machine has free" in workers
     assert "applications' own masters hold 4 of 4 cores: see fuxi.application_master" in workers
-    assert masters.startswith("fuxi: 2 jobs had made no progress")
+    assert masters.startswith("fuxi: 2 jobs (")
     assert "for its master" in masters
     for name in ("manifest.json", "summary.json"):
         assert json.loads((done.directory / name).read_text(encoding="utf-8"))["warnings"] == list(done.warnings)
@@ -68,7 +69,7 @@ def test_a_group_that_may_have_nothing_is_stalled_while_others_work() -> None:
     )
     ran = build(load_text(text + second)).run()
     (found,) = ran.warnings
-    assert found.startswith("fuxi: 1 job had made no progress")
+    assert found.startswith("fuxi: 1 job (")
     assert "quota group none may have nothing: see fuxi.schedule.groups" in found
     assert ran.metrics["fuxi.jobs_finished_count"] > 10
 
@@ -92,7 +93,7 @@ def test_without_a_fuxi_master_jobs_are_stalled_until_there_is_one() -> None:
     """An instance that runs, or one that has just ended, is a job that moves."""
     stopped = ("time_s machine epoch", [(300.0, "m", 1)])
     (found,) = reported(app_submitted=JOB, master_ready=READY, master_stopped=stopped)
-    assert found == ("job", 1, 0.0, "no FuxiMaster serves: the last one has stopped, and no other was elected")
+    assert found == ("job (a)", 1, 0.0, "no FuxiMaster serves: the last one has stopped, and no other was elected")
     runs = ("time_s job", [(1000.0, "a")])
     assert reported(app_submitted=JOB, master_ready=READY, master_stopped=stopped, instance_open=runs) == []
     ended = ("time_s job", [(950.0, "a")])
@@ -106,7 +107,7 @@ def test_jobs_that_no_fuxi_master_has_known_are_reported_with_the_stalled_ones()
     requested = [(1000.0, "fuxi.app_ended", job, "l", since_s, 1) for job, since_s in since.items()]
     waits = ("time_s ends_as what load start_s count", requested)
     (found,) = reported(unfinished=waits, master_ready=READY, master_stopped=stopped)
-    assert found[:3] == ("job", 1, 400.0)
+    assert found[:3] == ("job (a)", 1, 400.0)
     assert found[3].endswith("no other was elected; jobs that were submitted later and wait for one too: 2")
 
 
@@ -119,9 +120,11 @@ def test_a_service_whose_keys_nobody_serves_is_stalled() -> None:
     assert reported(**tables) == []
     late, early = (("time_s app partition token reason", [(at_s, "kv", 1, 1, "died")]) for at_s in (950.0, 400.0))
     assert reported(**tables, partition_unloaded=late) == []
-    assert reported(**tables, partition_unloaded=early) == [("service", 1, 400.0, "partitions that no worker serves: 1")]
+    assert reported(**tables, partition_unloaded=early) == [
+        ("service (kv)", 1, 400.0, "partitions that no worker serves: 1")
+    ]
     assert reported(app_submitted=service, master_ready=READY) == [
-        ("service", 1, 0.0, "waiting for its master to come up")
+        ("service (kv)", 1, 0.0, "waiting for its master to come up")
     ]
 
 
