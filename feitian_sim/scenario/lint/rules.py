@@ -34,7 +34,11 @@ from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.members import members_can_change
 from feitian_sim.scenario.lint.run_time import batched_model_would_be_faster
-from feitian_sim.scenario.lint.sizes import drawn_sizes_are_within_limits, sizes_are_within_limits
+from feitian_sim.scenario.lint.sizes import (
+    drawn_sizes_are_within_limits,
+    requests_fit_their_files,
+    sizes_are_within_limits,
+)
 from feitian_sim.scenario.lint.spread import rule_can_be_kept, rule_of, rule_survives_a_domain
 from feitian_sim.scenario.lint.stalls import (
     first_machines_hold_replicas,
@@ -618,6 +622,7 @@ WARNINGS: tuple[Check, ...] = (
     fill_is_reproduced,
     _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:WARNINGS"),
     drawn_sizes_are_within_limits,
+    requests_fit_their_files,
     requests_start_in_time,
     readers_have_files,
     first_machines_hold_replicas,

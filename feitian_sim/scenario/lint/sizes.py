@@ -10,19 +10,26 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+import numpy as np
+
+from feitian_sim.kernel import Distribution
+from feitian_sim.kernel.metric import Floats
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
-from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, WriteLoad
+from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.runtime.lint import KeyPath, Problem
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
+from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.rpc.config import RpcLoad
 
 #: The header of a request, as its ``wire_bytes`` counts it.
 _NUWA_HEADER_BYTES = 160
+#: Requests get a warning if at least this share is longer than their file. Source: own assumption.
+_SHORTENED_SHARE = 0.05
 
 
 def sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
@@ -33,6 +40,40 @@ def sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
 def drawn_sizes_are_within_limits(draft: PartialScenario) -> Iterator[Problem]:
     """Warn if some sizes from a random distribution or a data file may exceed their limit."""
     return size_warnings(draft, _limits(draft))
+
+
+def requests_fit_their_files(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if reads or writes are often longer than their file, because they are shortened to its size."""
+    pangu, loads = draft.scenario.pangu, draft.items("load")
+    if pangu is None or not draft.is_valid(("pangu",), ("load",)):
+        return
+    named = dict(zip(load_names([load for _, load in loads]), (load for _, load in loads), strict=True))
+    for path, load in loads:
+        sizes: dict[KeyPath, int | Distribution | None] = {}
+        source, owner = load, "file_size"
+        if isinstance(load, ReadLoad) or (isinstance(load, MixLoad) and load.ratios.read):
+            sizes = {("read_size",): load.read_size}
+            if load.over == "dataset":
+                source, owner = pangu.dataset, "pangu.dataset.file_size"
+            elif load.over != "own":
+                source, owner = named.get(load.over), f"the file_size of {load.over}"
+        elif isinstance(load, WriteLoad):
+            sizes = {("write_size",): load.write_size}
+        elif isinstance(load, OnlineLoad) and isinstance(mix := load.mix, OnlineMix):
+            sizes = {("mix", f"{op}_size"): getattr(mix, f"{op}_size") for op in ("read", "write") if getattr(mix, op)}
+        files = getattr(source, "file_size", None)
+        for key, size in sizes.items():
+            if size is None or files is None:
+                continue
+            share = float(np.mean(_percentiles(size)[:, None] > _percentiles(files)))
+            # A write_size is only an upper bound, so small files among larger ones are expected.
+            if share >= (1.0 if isinstance(load, WriteLoad) else _SHORTENED_SHARE):
+                message = f"{share:.0%} of these requests are longer than their file and are shortened to its size"
+                yield draft.problem((*path, *key), f"{message}: lower {key[-1]}, or raise {owner}")
+
+
+def _percentiles(size: int | Distribution) -> Floats:
+    return size.quantiles((np.arange(100) + 0.5) / 100) if isinstance(size, Distribution) else np.array([float(size)])
 
 
 def _limits(draft: PartialScenario) -> Iterator[SizeLimit]:
