@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
 
 import numpy as np
 
@@ -24,6 +23,9 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: A request is slow if it takes this many times the p99 before the incident, and longer than any request before it.
 _SLOW = 2.0
+#: After the recovery, slow requests count only if they are this many times as frequent as chance explains, within this
+#: many seconds on either side. By the rule of three, what none of n requests did has a probability below 3 / n.
+_BEYOND_CHANCE, _NEAR_S = 3.0, 30.0
 #: The number of layers from which an incident gets the figure of layers.
 _MIN_LAYERS = 4
 _MAX_TARGETS = 3
@@ -59,7 +61,14 @@ def timeline(
     incident = Incident(run, trigger.start_s, run.duration_s if trigger.end_s is None else trigger.end_s)
     links = [trigger, *others]
     services = {system.name.upper(): resolved(system.timeline) for system in subsystems if system.timeline}
-    for layer, spans in {**_LAYERS, **services, _USERS: partial(_users, loads=requests)}.items():
+
+    def users(incident: Incident) -> Iterator[Span]:
+        # The last layer: ``links`` has all others by now.
+        _, recovered_s = incident_window(run, links) or (0.0, run.duration_s)
+        for load, own in requests.items():
+            yield from _load(incident, load, own, recovered_s)
+
+    for layer, spans in {**_LAYERS, **services, _USERS: users}.items():
         for what, start_s, end_s, cause in sorted(spans(incident), key=lambda span: (span[1], span[2] or np.inf)):
             links.append(Link(layer, what, max(trigger.start_s, start_s), end_s, cause))
     return tuple(links)
@@ -232,12 +241,7 @@ def _fuxi(incident: Incident) -> Iterator[Span]:
             yield "reruns", float(ended["started_s"][rerun].min()), float(ended["time_s"][rerun].max()), cause
 
 
-def _users(incident: Incident, loads: Mapping[str, LoadRequests]) -> Iterator[Span]:
-    for load, requests in loads.items():
-        yield from _load(incident, load, requests)
-
-
-def _load(incident: Incident, load: str, requests: LoadRequests) -> Iterator[Span]:
+def _load(incident: Incident, load: str, requests: LoadRequests, recovered_s: float) -> Iterator[Span]:
     """Yield the time spans in which a load's requests failed, or were much slower than before the incident."""
     start_s, since = requests.start_s, requests.open_end_s >= incident.start_s
 
@@ -254,7 +258,27 @@ def _load(incident: Incident, load: str, requests: LoadRequests) -> Iterator[Spa
         usual = Durations(requests.lasted_s(before)).repeated(requests.weights(before))
         limit_s = max(_SLOW * usual.quantile(0.99), usual.longest())
         slow = since & ~requests.failed & (requests.end_s - start_s > limit_s)
+        if (late := slow & (start_s - requests.spread_s > recovered_s + _NEAR_S)).any():
+            slow[late] = _is_burst(requests, late, slow, float(np.sum(requests.weights(before))))
         yield from spans("slow", slow, f"took over {format_seconds(limit_s)}")
+
+
+def _is_burst(requests: LoadRequests, chosen: Column, slow: Column, before_count: float) -> Column:
+    """For each chosen request, whether more are slow around it than a tail that ``before_count`` requests missed."""
+    at_s = requests.start_s[chosen]
+
+    def near(among: Column) -> Column:
+        order = np.argsort(times_s := requests.start_s[among], kind="stable")
+        totals, times_s = np.append(0, np.cumsum(requests.weights(among)[order])), times_s[order]
+        found: Column = (
+            totals[np.searchsorted(times_s, at_s + _NEAR_S)] - totals[np.searchsorted(times_s, at_s - _NEAR_S)]
+        )
+        return found
+
+    # In windows, one simulated request stands for several.
+    count, simulated = (requests.tables.total("pangu.operation_bin", name) for name in ("count", "simulated"))
+    weight = count / simulated if simulated else 1.0
+    return near(slow) > _BEYOND_CHANCE * weight * (1 + near(~requests.failed) / before_count)
 
 
 def _alarms(incident: Incident) -> Iterator[Span]:
