@@ -9,6 +9,7 @@ from feitian_sim.hardware import bottleneck_metrics as hardware
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.utilization import RESOURCE_TYPES
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.pangu import bottleneck_metrics as pangu
 from feitian_sim.pangu.repair_limits import LIMITS
 
@@ -92,7 +93,9 @@ def describe_bottlenecks(values: Mapping[str, float], tables: Tables, *, has_loa
         found.append(("time at risk", detection.text))
     if repair := repair_bottleneck(values):
         found.append(("repair", repair.text))
-    if has_load and (load := load_bottleneck(values, tables)):
+    if has_load and len(full_s := tables.column("pangu.cluster_full", "time_s")):
+        found.append(("load", f"disk space, full after {format_seconds(full_s[0])} (cluster.machine.disk.capacity)"))
+    elif has_load and (load := load_bottleneck(values, tables)):
         # An average says nothing about a short incident, so a low one is not reported as "no bottleneck".
         prefix = "" if load.share >= _BUSY else "on average the busiest is "
         found.append(("load", prefix + (load.text.removeprefix("busiest ") if prefix else load.text)))

@@ -26,6 +26,17 @@ class Operation(Fact):
     retries: int
 
 
+@fact("pangu.cluster_full", canonical=False)
+class ClusterFull(Fact):
+    """A new chunk found no place, and ``full`` of the ``servers`` that accept chunks had no room for it.
+
+    Emitted once by each master. The batched model emits it at the end of the sampling interval at the latest.
+    """
+
+    full: int
+    servers: int
+
+
 @fact("pangu.server_dead", due_to="no pangu.heartbeat from {item.server}")
 class ServerDead(Fact):
     """The master declared a silent chunk server dead; ``replicas`` counts the server's known replicas."""

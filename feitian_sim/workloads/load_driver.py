@@ -15,7 +15,7 @@ from feitian_sim.kernel import SECOND, DurationDistribution, LoadComplete, Simul
 from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import LoadAccount, OperationDropped
-from feitian_sim.workloads.paced_config import Arrival, PacedLoad
+from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT, Arrival, PacedLoad
 
 Ended = Callable[[bool], None]
 #: Starts one operation of a worker (or arrival number) and later calls back with its success.
@@ -39,7 +39,7 @@ class LoadDriver:
         ramp_ns: int = 0,
         stop_ns: int | None = None,
         limit: int | None = None,
-        max_in_flight: int = 10_000,
+        max_in_flight: int | None = None,
     ) -> None:
         self._context = context
         self._sim: Simulation = context.sim
@@ -51,7 +51,7 @@ class LoadDriver:
         self._ramp_ns = ramp_ns
         self._stop_ns = stop_ns
         self._limit = limit
-        self._max_in_flight = max_in_flight
+        self._max_in_flight = max_in_flight or MAX_IN_FLIGHT
         #: Open loop: called for every arrival. Returns the operation's name, and a reason to drop it or "".
         self.on_arrival: Callable[[], tuple[str, str]] = lambda: ("call", "")
         #: Closed loop: returns an event that the worker must wait for before its next operation, or None.

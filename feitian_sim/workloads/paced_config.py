@@ -14,6 +14,9 @@ from pydantic import Field, model_validator
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, StrictModel, written
 from feitian_sim.workloads.lint import DataFile, LoadScope
 
+#: The defaults of ``max_in_flight``. A request of the batched model takes only some hundred bytes.
+MAX_IN_FLIGHT, MAX_IN_FLIGHT_BATCHED = 10_000, 1_000_000
+
 
 def weight(operations: str, default: float = 0) -> Any:
     """Return a configuration field for the relative frequency of ``operations`` (no unit)."""
@@ -81,12 +84,12 @@ class PacedLoad(Load):
     )
     stop: Duration | None = Field(default=None, description="No operation starts after this time. Default: the end.")
     limit: int | None = Field(default=None, ge=1, description="Largest number of operations. Default: no limit.")
-    max_in_flight: int = Field(
-        default=10_000,
+    max_in_flight: int | None = Field(
+        default=None,
         ge=1,
-        description="Open load: limit of unfinished operations, above which arrivals are dropped and counted; default "
-        "10000. Source: chosen; it bounds memory in an overload and is far above what a healthy cluster "
-        "keeps in flight.",
+        description="Open load: limit of unfinished operations, above which arrivals are dropped with a warning (count); "
+        f"default {MAX_IN_FLIGHT}, or {MAX_IN_FLIGHT_BATCHED} with pangu.model: batched. Source: chosen; it bounds "
+        "memory in an overload.",
     )
 
     def client_count(self, servers: int) -> int | None:

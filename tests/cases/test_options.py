@@ -161,7 +161,7 @@ def test_each_rule_warns_and_names_the_key(rule, example, tmp_path):
         ("pangu.client.hedge=95%", "pangu.log_file.acknowledged_by=majority", f"load=[{{{ONLINE}, mix: oltp}}]"),
         ("pangu.client.hedge=95%", "pangu.log_file.acknowledged_by=majority", "fuxi={}", TABLE),
         ("pangu.coding.delay=1s", "pangu.redundancy=rs-6-3"),
-        ("pangu.coding.delay=300s", "load=[{kind: read, clients: 1, max_in_flight: 10000}]"),
+        ("pangu.coding.delay=300s", "load=[{kind: read, clients: 1, ramp: 0s}]"),
         ("pangu.rebalance={kind: threshold, bandwidth: 1MB/s}",),
         ("pangu.replicas=3", "pangu.redundancy=replicas-2"),
     ],

@@ -39,6 +39,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal
 
 from feitian_sim.kernel import Stream, record
+from feitian_sim.pangu.facts import ClusterFull
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
 from feitian_sim.pangu.master.leases import Lease
@@ -59,7 +60,7 @@ from feitian_sim.pangu.messages import (
     SealLog,
     VersionTaken,
 )
-from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen
+from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen, full_servers
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import ChunkClosed, LeaseGranted
 
@@ -114,6 +115,7 @@ class ChunkRequests:
         # Called with (ticket, request, now) once the chunk that the request waited for is closed.
         self._handle_again = handle_again
         self._grants: dict[int, Grant] = {}
+        self._was_full = False
         # Writes under a lease may continue this long after it ends: a write session may start at its very end.
         config = context.config
         self._last_turn_ns = config.lease + 2 * config.client.call_deadline
@@ -470,7 +472,11 @@ class ChunkRequests:
                     raise
                 servers = self._chosen(request, request.exclude)
         except PlacementImpossible as error:
-            return [Reply(ticket, Failed(str(error), final=False))]
+            refusal = Reply(ticket, Failed(str(error), final=False))
+            if self._was_full or not (counts := full_servers(context.view, context.config.chunk_size))[0]:
+                return [refusal]
+            self._was_full = True
+            return [refusal, Emit(ClusterFull(*counts))]
         chunk = context.state.chunks.count
         effects = context.log(ChunkAdded(request.path, chunk))
         context.on_placed("write", chunk, servers, (*request.exclude, *silent))

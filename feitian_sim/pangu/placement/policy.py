@@ -34,6 +34,12 @@ class PlacementImpossible(SimulatedError):
     """No server can take a replica; the message says why."""
 
 
+def full_servers(view: ClusterView, size_bytes: int) -> tuple[int, int]:
+    """Return how many servers that accept chunks lack ``size_bytes`` free bytes per disk, and how many accept chunks."""
+    is_open = view.alive & view.accepting
+    return int((is_open & (view.capacity_bytes - view.used_bytes < size_bytes * view.disks)).sum()), int(is_open.sum())
+
+
 class Sampling(NamedTuple):
     """How a policy chooses among legal servers, for the compiled loop: the emptiest of ``choices`` random ones.
 

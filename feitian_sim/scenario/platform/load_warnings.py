@@ -1,4 +1,4 @@
-"""Warnings about loads that completed nothing, from the facts of a finished run."""
+"""Warnings about loads that completed nothing or reached a limit, from the facts of a finished run."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import numpy as np
 from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.columns import peek
 from feitian_sim.kernel.metric import Column, Tables, rows
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.request_bins import binned_kinds, request_count, weights, with_bins
 from feitian_sim.runtime.load_requests import NOT_REQUESTS, dropped_arrivals, has_requests, loads_of
 from feitian_sim.runtime.subsystem import LoadKind
@@ -28,7 +29,14 @@ _JOBS = ("fuxi.app_ended", "odps.statement")
 def load_warnings(
     loads: Sequence[Any], load_kinds: Sequence[LoadKind], facts: FactTables, tables: Tables
 ) -> Iterator[str]:
-    """Yield a warning with a reason for each workload that should have started but completed no request."""
+    """Yield warnings for a full cluster, for loads that completed no request, and for drops at ``max_in_flight``."""
+    if full := tables.columns("pangu.cluster_full"):
+        yield (
+            f"the cluster filled up after {format_seconds(full['time_s'][0])}: {full['full'][0]} of {full['servers'][0]} "
+            "chunk servers had no room for a chunk, so writes waited or failed; raise cluster.machine.disk.capacity, "
+            "add machines, or write less"
+        )
+    dropped = dropped_arrivals(tables)
     kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
     kinds, tables = [*kinds, *binned_kinds(facts.kinds())], with_bins(tables)
     disruptive = [kind.name for kind in load_kinds if kind.disruptive]
@@ -38,6 +46,13 @@ def load_warnings(
             errors = _errors(load, name, kinds, tables)
             if errors is not None and (reason := _reason(load, name, errors, tables)):
                 yield f"load {name} completed nothing: {reason}"
+        if own := rows(dropped, load=name):
+            at_limit = np.char.endswith(own["reason"].astype(str), "were in flight")
+            if count := int(weights(own)[at_limit].sum()):
+                yield (
+                    f"load {name} dropped {count:,} of its arrivals because {own['reason'][at_limit][0]}, so its "
+                    "latencies are too low: raise its max_in_flight, or lower its rate"
+                )
 
 
 def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> Counter[str] | None:

@@ -29,11 +29,13 @@ from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.layout import Layout
 from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import Operation
+from feitian_sim.pangu.facts import ClusterFull, Operation
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, demands
 from feitian_sim.pangu.loads.batched.request_loads import BLOCK, Files, OpenLoad, first_chunks
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
+from feitian_sim.pangu.placement.policy import full_servers
 from feitian_sim.workloads.facts import ArrivalsDropped
+from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT_BATCHED
 
 #: The utilisation of disks at queue depth 1 up to which ``tests.pangu.agreement`` compares the models: without repair,
 #: and with it.
@@ -99,7 +101,7 @@ class Requests:
         self._dropped = np.zeros((len(loads), 2))
         self._rounding = np.zeros((len(loads), r.OUTCOMES))
         self._tick: Timer | None = None
-        self._is_copying = False
+        self._is_copying = self._was_full = False
         self._offered = self._max_offered = self._max_offered_in_repair = 0.0
         for load in self._loads:
             if self._is_windowed and load.config.limit is not None:
@@ -123,7 +125,13 @@ class Requests:
     def _store(self, sizes: Ints) -> Ints:
         table, chunks = self._cell.table, first_chunks(sizes, self._config.chunk_size)
         first, k = len(table), table.scheme.data_count
-        return np.where(chunks[1:] <= k * len(self._cell.ingest.place(sizes)), k * first + chunks[:-1], -1)
+        is_stored = chunks[1:] <= k * len(self._cell.ingest.place(sizes))
+        if not self._was_full and not is_stored.all():
+            self._cell.scheduler.refresh_view()
+            if (counts := full_servers(self._cell.view, self._config.chunk_size))[0]:
+                self._was_full = True
+                self._sim.emit(ClusterFull(*counts))
+        return np.where(is_stored, k * first + chunks[:-1], -1)
 
     # Segments and windows
 
@@ -303,7 +311,8 @@ class Requests:
                 emit(OperationBin(*kind, latency_ns, sampled, count, size_bytes, self._emitted_ns))
         for number, cause in np.argwhere(self._dropped >= 1.0).tolist():
             load, count = self._loads[number], int(self._dropped[number, cause])
-            reason = "there was no file yet" if cause else f"{load.config.max_in_flight} were in flight"
+            limit = self.hardware.traffic.loads[number, r.MAX_IN_FLIGHT]
+            reason = "there was no file yet" if cause else f"{limit} were in flight"
             emit(ArrivalsDropped(load.name, load.config.kind, reason, count))
             self._dropped[number, cause] -= count
         self._emitted_ns = self._sim.now
@@ -327,7 +336,8 @@ class Requests:
             (self._max_offered_in_repair, TESTED_BUSY_IN_REPAIR, " during a repair"),
         ):
             if offered > tested + 0.01:
-                self._warn(f"the loads ask for {offered:.0%} of the disks' time", tested, when)
+                found = f"without the gain from deeper queues the loads would take {offered:.0%} of the disks' time"
+                self._warn(found, tested, when)
         self._utilization.emit()
         for number, load in enumerate(self._loads):
             rows = traffic.requests[traffic.requests[:, r.LOAD] == number]
@@ -345,19 +355,11 @@ def _load_row(load: OpenLoad, datacenter: DataCenter, config: PanguConfig, kuafu
     given, network = load.config, datacenter.network
     call_ns = 2 * (2 * network.latency.nic + 2 * network.latency.rack + 2 * kuafu.cpu_per_message)
     kind = _CLASSES[given.traffic_class] if network.sharing is not None and network.sharing.classes else r.ONLINE
+    limit = given.max_in_flight or MAX_IN_FLIGHT_BATCHED
     if isinstance(given, WriteLoad):
         # The master logs the start and the end of a file. The client and the primary make two calls each.
         disk = next(disk.config for machine in datacenter.machines for disk in machine.disks)
         log_ns = call_ns + (0 if disk.nonvolatile_cache else disk.seek + disk.sync_latency)
         step_ns = 4 * call_ns + config.request.write_cost
-        return [
-            1,
-            kind,
-            given.write_size or config.chunk_size,
-            step_ns,
-            2 * (call_ns + log_ns),
-            given.max_in_flight,
-            0,
-            0,
-        ]
-    return [0, kind, config.chunk_size, call_ns + config.request.read_cost, call_ns, given.max_in_flight, 0, 0]
+        return [1, kind, given.write_size or config.chunk_size, step_ns, 2 * (call_ns + log_ns), limit, 0, 0]
+    return [0, kind, config.chunk_size, call_ns + config.request.read_cost, call_ns, limit, 0, 0]
