@@ -138,6 +138,13 @@ def test_an_overload_keeps_its_backlog_between_windows_drops_arrivals_and_warns(
     assert any("tested only up to 85%" in warning for warning in ran.warnings)
 
 
+@pytest.mark.parametrize(("budget", "warned"), [(10**7, []), (3000, ["rare"])])
+def test_a_load_that_the_windows_barely_sample_gets_a_warning(budget, warned):
+    """A tenth of the time has about 6 of the 60 rare reads. Without windows, 60 are few but complete."""
+    ran = run([reads(100, name="busy"), reads(0.2, name="rare")], {"request_budget": budget})
+    assert [name for name in ("busy", "rare") if any(f"load {name} fell" in text for text in ran.warnings)] == warned
+
+
 def test_requests_time_out_in_a_queue_that_outgrows_their_deadline():
     client = {"data_deadline": "2s", "operation_deadline": "5s"}
     ran = run([reads(100)], {**ONE_CHUNK, "client": client}, cluster=ONE_DISK)

@@ -78,6 +78,8 @@ class OpenLoad:
         self.left = config.limit or (1 << 62)
         #: Arrivals that found no file to read.
         self.without_file = 0
+        #: Arrivals in windows, and between them.
+        self.simulated = self.skipped = 0
         self._sim = sim
         self._clients = clients
         self._chunk_size_bytes = chunk_size_bytes
@@ -85,7 +87,7 @@ class OpenLoad:
         self._chooser = Chooser(config.popularity) if isinstance(config, ReadLoad) else None
         # Arrival times that have been drawn and not used, counted from the start of the load.
         self._times_ns = np.zeros(0, dtype=np.int64)
-        self._drawn = self._last_ns = self._elapsed_ns = self._number = 0
+        self._drawn = self._last_ns = self._elapsed_ns = 0
         self._skipped = 0.0
 
     def _stream(self, purpose: str) -> Stream:
@@ -116,9 +118,9 @@ class OpenLoad:
         if not count:
             return rows
         rows[:, r.START_NS], rows[:, r.LOAD] = clock_ns + times_ns, number
-        rows[:, r.CLIENT] = self._clients.start + (self._number + np.arange(count)) % len(self._clients)
+        rows[:, r.CLIENT] = self._clients.start + (self.simulated + np.arange(count)) % len(self._clients)
         rows[:, r.DRAW] = self._stream("replica").uniforms(count) * (1 << 31)
-        self._number, self.left = self._number + count, self.left - count
+        self.simulated, self.left = self.simulated + count, self.left - count
         if isinstance(config, WriteLoad):
             rows[:, r.SIZE] = sizes = np.maximum(config.file_size.samples(self._stream("write size"), count), 1)
             rows[:, r.CHUNK], rows[:, r.OFFSET], rows[:, r.FILE] = self._write(sizes), 0, -1
@@ -155,6 +157,7 @@ class OpenLoad:
         self._skipped += self.rate * gap_ns / SECOND
         count = min(int(self._skipped), self.left)
         self._skipped, self.left = self._skipped - count, self.left - count
+        self.skipped += count
         while count and isinstance(self.config, WriteLoad):
             sizes = self.config.file_size.samples(self._stream("skipped size"), min(count, 16 * BLOCK))
             count = 0 if self._write(np.maximum(sizes, 1))[-1] < 0 else count - len(sizes)

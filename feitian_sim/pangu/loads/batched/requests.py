@@ -42,6 +42,8 @@ TESTED_BUSY, TESTED_BUSY_IN_REPAIR = 0.85, 0.6
 _RESERVE, _PER_CHANGE = 0.3, 1 / 8
 #: A request with more disk accesses than this takes more of the budget, in proportion.
 _ACCESSES = 16
+#: With fewer simulated requests, a load's count has a standard error above 10 %, and its p99 is its maximum.
+_MIN_SAMPLE = 100
 #: The first segment after a change, well below the time in which a call to a silent server fails.
 _FIRST_SEGMENT_NS = SECOND
 _ERRORS = {
@@ -330,6 +332,11 @@ class Requests:
                 self._warn(f"the loads ask for {offered:.0%} of the disks' time", tested, when)
         self._utilization.emit()
         for number, load in enumerate(self._loads):
+            if load.simulated < min(_MIN_SAMPLE, load.skipped):
+                self.warnings.append(
+                    f"fewer than {_MIN_SAMPLE} requests of the load {load.name} fell into the simulated windows, so its "
+                    "counts, throughput and latencies are unreliable: raise pangu.request_budget or shorten the run"
+                )
             rows = traffic.requests[traffic.requests[:, r.LOAD] == number]
             ages_ms = (traffic.counts[r.CLOCK_NS] - rows[:, r.START_NS] + rows[:, r.EXTRA_NS]) // MILLISECOND
             for age_ms, count in np.transpose(np.unique(ages_ms, return_counts=True)).tolist():
