@@ -394,14 +394,15 @@ def burst_curves(compared: Compared) -> Drawing | Omitted:
         is_narrow = all(series.x.max() < 10 * series.x.min() for series in shown.values())
         panel.axes.xaxis.set_minor_formatter(PLAIN if is_narrow else NullFormatter())
         panel.axes.yaxis.set_major_formatter(PLAIN)
-        panel.axes.yaxis.set_minor_formatter(NullFormatter())
+        low, high = panel.axes.get_ylim()
+        panel.axes.yaxis.set_minor_formatter(PLAIN if high < 10 * low else NullFormatter())
         panel.axes.set_xlabel("servers that fail permanently at once")
     return builder.finish(
         "burst-curves",
         "Loss against the size of a burst",
         "The chance that any chunk is lost when this many servers fail at once, counted from the layouts of all runs "
-        "(mean); band: Bonferroni's bounds where they are close, 95 % intervals of drawn bursts elsewhere. The expected "
-        "number of lost chunks is the same for every placement: rarer losses are larger ones.",
+        "(mean); band: Bonferroni's bounds where they are close, 95 % intervals of drawn bursts elsewhere. A chance of "
+        "zero is not drawn. Under one redundancy scheme, a placement whose losses are rarer has larger ones.",
     )
 
 
