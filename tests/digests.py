@@ -46,7 +46,7 @@ OVERRIDES = {
     "nuwa/partition": "duration=8s faults[0].at=3s",
     "nuwa/read-write-mix": "duration=40ms sample_every=20ms",
     "pangu/burst": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB",
-    "pangu/coding": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB duration=40m load[1].arrival.rate=50/s "
+    "pangu/coding": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB duration=40m load[0].arrival.rate=50/s "
     "pangu.survey.bursts=[4] cluster.clients.machines=8",
     "pangu/corruption": "faults[0].rate=200/h",
     "pangu/disk-year": "duration=2d sample_every=1h pangu.dataset.bytes=200GB "

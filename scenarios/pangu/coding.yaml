@@ -2,13 +2,15 @@
 name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to readers?
 description: >-
-  The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j 2`. 1 PB fills 200
-  servers to 62.5 % with three replicas, and to about 30 % with a code. A rack is lost for good, and the run lasts until
-  every scheme has repaired. Reads of the missing pieces are decoded meanwhile. Files that are written become stripes at
-  once. What a burst of four machines would destroy is counted from the layout (pangu.survey).
+  The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j 2`. 1 PB fills the
+  4.8 PB of 200 servers to 62.5 % with replicas-3, 31.3 % with rs-6-3, 29.2 % with rs-10-4 and 27.8 % with lrc-12-2-2. A rack
+  is lost for good, and the run lasts until every scheme has repaired. Reads of the missing pieces are decoded meanwhile.
+  What a burst of four machines would destroy is counted from the layout (pangu.survey).
 seed: 42
 runs: 3
-duration: 36h
+# The slowest repair is that of rs-10-4: 70 TB are 1.04 million pieces. Each holds 10 of the 2,280 source slots for
+# 640 MiB / (50 MB/s) + 1.9 s = 15.3 s. That is at least 19.5 h, and 22.4 h in a run, as not every slot can be used.
+duration: 26h
 sample_every: 10m
 
 cluster:
@@ -28,7 +30,6 @@ pangu:
   survey: {bursts: [4, 3, 5, 10]}
 
 load:
-  - {kind: write, name: ingest, file_size: 256MiB, arrival: {kind: poisson, rate: 6/min}}
   # A read takes a disk for 12.7 ms + 1 MiB / (150 MB/s) = 19.7 ms, so 40,000 a second keep 2,400 disks 33 % busy.
   # Decoding the twentieth of them that is on the lost rack raises this to about 50 % under rs-10-4.
   - {kind: read, name: serving, read_size: 1MiB, arrival: {kind: poisson, rate: 40000/s}, max_in_flight: 1000000}
