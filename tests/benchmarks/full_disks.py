@@ -28,7 +28,7 @@ pangu:
   request_budget: {budget}
   dataset: {{bytes: {data_tb}TB, file_size: 1GiB}}
 load:
-  - {{kind: read, read_size: 1MiB, arrival: {{kind: poisson, rate: {rate}/s}}, max_in_flight: 1000000}}
+  - {{kind: read, read_size: 1MiB, arrival: {{kind: poisson, rate: {rate}/s}}}}
 faults:
   - {{kind: machine-loss, at: 10m, target: {{rack: r3, mode: all}}}}
 """
