@@ -10,13 +10,14 @@ import csv
 import json
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import dataclass, field, replace
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.durability.assessment import Assessment, checked_horizon_ns
-from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
+from feitian_sim.experiments.durability.assessment import checked_horizon_ns
+from feitian_sim.experiments.durability.figures import FIGURES
+from feitian_sim.experiments.durability.task import RUNS, variant_document
 from feitian_sim.experiments.results import manifest
 from feitian_sim.experiments.results.confinement import text_file, write_file
 from feitian_sim.experiments.results.store import staged_folder, wrapping_os_errors
@@ -25,19 +26,12 @@ from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.run import copy_own_classes, write_manifest
 from feitian_sim.experiments.studies.study import Axes, Point, axes_of, points_of
 from feitian_sim.kernel import ScenarioError, SimulatedError
-from feitian_sim.pangu.durability.estimates import Amount
-from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.plugins import blamed
 from feitian_sim.scenario.resolved import resolved_overrides
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import replaying
 
 DOCUMENT = "durability.json"
-#: Default number of simulated runs: the fewest that give traffic and repair times a useful interval.
-RUNS = 3
-#: Significant digits of the metrics that are stored, and over which the digest is taken.
-_DIGITS = 6
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +62,9 @@ def assessed(path: Origin, options: Options, notify: Callable[[str], None] = lam
     for point, loaded in variants:
         label = point.label or loaded.scenario.name
         try:
-            done.append({"label": label, "axes": dict(point.values), **_variant(loaded, label, options.target, notify)})
+            found = variant_document(loaded, notify)
+            reaches = None if options.target is None else _reaches(found, options.target)
+            done.append({"label": label, "axes": dict(point.values), **found, "reaches_target": reaches})
         except (ScenarioError, SimulatedError) as error:
             failed.append({"label": label, "axes": dict(point.values), "reason": str(error)})
     if not done:
@@ -115,76 +111,12 @@ def _variants(path: Origin, options: Options) -> tuple[Loaded, Axes, list[tuple[
     return base, axes, variants
 
 
-def _variant(loaded: Loaded, label: str, target: float | None, notify: Callable[[str], None]) -> dict[str, Any]:
-    try:
-        assessment = Assessment(loaded, lambda step: notify(f"{label}: {step}"))
-        verdict = assessment.verdict()
-    except (ScenarioError, SimulatedError):
-        raise
-    except Exception as error:
-        theirs = blamed(error, tuple(part.own for part in loaded.policies))
-        if theirs is None:
-            raise
-        raise theirs from error
-    methods = {method: _method(assessment, finding) for method, finding in verdict.findings.items()}
-    answer = verdict.answer
-    bottleneck = assessment.bottleneck(None if answer is None else answer.method)
-    of_losses = {} if answer is None else methods[answer.method]["figures"]
-    of_runs = {
-        name: _cell(amount, "layout" if amount.effective == math.inf else "plain")
-        for name, amount in run_figures(assessment).items()
-    }
-    return {
-        "redundancy": assessment.table.scheme.name,
-        "horizon_s": assessment.horizon_s,
-        "data_bytes": assessment.runs.layout.data_bytes,
-        "method": None if answer is None else answer.method,
-        "left_out": "" if answer is None else answer.left_out,
-        "remedy": verdict.none_reason,
-        "figures": {**of_losses, **of_runs},
-        "methods": methods,
-        "reaches_target": None if target is None else _reaches(of_losses, answer, target),
-        "bottleneck": None if bottleneck is None else asdict(bottleneck),
-        "notes": [*assessment.notes, *assessment.detection_notes(bottleneck)],
-    }
-
-
-def _method(assessment: Assessment, finding: Finding) -> dict[str, Any]:
-    """Serialize one method's result for JSON, without metrics if the result was rejected."""
-    losses, figures = finding.losses, {}
-    if losses is not None and not finding.refused:
-        amounts = loss_figures(losses, assessment.horizon_s, assessment.runs.layout.data_bytes)
-        figures = {name: _cell(amount, finding.method) for name, amount in amounts.items()}
-    found = {
-        "refused": finding.refused,
-        "left_out": finding.left_out,
-        "effective_samples": None if losses is None else _kept(losses.effective),
-        "figures": figures,
-    }
-    if finding.method == "plain" and losses is not None:
-        found["incidents_seen"] = round(losses.incidents.effective)
-    return found
-
-
-def _cell(amount: Amount, method: str) -> dict[str, Any]:
-    return {
-        "value": _kept(amount.value),
-        "interval": [_kept(amount.low), _kept(amount.high)],
-        "effective_samples": _kept(amount.effective),
-        "method": method,
-    }
-
-
-def _kept(value: float) -> float | None:
-    return float(f"{value:.{_DIGITS}g}") if math.isfinite(value) else None
-
-
-def _reaches(figures: Mapping[str, Any], answer: Finding | None, target: float) -> str:
+def _reaches(variant: Mapping[str, Any], target: float) -> str:
     """Compare the durability confidence interval with ``target`` nines: "yes", "no" or "uncertain"."""
-    if answer is None:
+    if variant["method"] is None:
         return "uncertain"
-    low, high = (math.inf if end is None else end for end in figures["durability.nines"]["interval"])
-    return "no" if high < target else "yes" if low >= target and not answer.left_out else "uncertain"
+    low, high = (math.inf if end is None else end for end in variant["figures"]["durability.nines"]["interval"])
+    return "no" if high < target else "yes" if low >= target and not variant["left_out"] else "uncertain"
 
 
 def study(

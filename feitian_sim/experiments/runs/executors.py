@@ -22,14 +22,14 @@ from multiprocessing.connection import wait as wait_for
 from multiprocessing.context import ForkServerContext, ForkServerProcess
 from multiprocessing.process import BaseProcess
 from types import ModuleType
-from typing import Any, Protocol
+from typing import Any, Protocol, TypeVar
 
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.same_code import inherited, source_hash
-from feitian_sim.experiments.runs.task import Outcome, Task, other_code, run_task, run_task_on_worker
+from feitian_sim.experiments.runs.task import Job, other_code, run_task_on_worker
 from feitian_sim.kernel import EnvironmentFailure
 
-Tasks = Mapping[int, Task]
+_R = TypeVar("_R")
 #: A run is abandoned after this many of its processes were killed.
 _DEATHS = 2
 _CHECK_EVERY_S = 0.5
@@ -37,20 +37,20 @@ _DASK_TIMEOUT_S = 10
 
 
 class Engine(Protocol):
-    """Executes tasks, in any order."""
+    """Executes tasks of any type that implements :class:`~.task.Job`, in any order."""
 
-    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
-        """Yields the number and outcome of each task as it finishes."""
+    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
+        """Yields the number of each task as it finishes, with its result or the reason why it failed."""
 
 
 class InProcessEngine:
     """Executes tasks in this process, one after the other."""
 
-    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`."""
         for number, task in tasks.items():
             raise_if_requested()
-            yield number, run_task(task)
+            yield number, task.execute()
 
 
 class LocalEngine:
@@ -59,12 +59,12 @@ class LocalEngine:
     def __init__(self, jobs: int) -> None:
         self._jobs = jobs
 
-    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`; a task whose process dies is started again in another."""
         waiting = deque(tasks)
         deaths: Counter[int] = Counter()
         pools = [one_process() for _ in range(min(self._jobs, len(waiting)))]
-        running: dict[Future[Outcome], tuple[int, int]] = {}
+        running: dict[Future[_R | str], tuple[int, int]] = {}
         last_hashes = [""] * len(pools)
 
         def start(slot: int) -> None:
@@ -72,7 +72,7 @@ class LocalEngine:
                 number = next_task(tasks, waiting, last_hashes, slot)
                 waiting.remove(number)
                 last_hashes[slot] = tasks[number].run_hash
-                running[pools[slot].submit(run_task, tasks[number])] = (slot, number)
+                running[pools[slot].submit(tasks[number].execute)] = (slot, number)
 
         try:
             for slot in range(len(pools)):
@@ -83,7 +83,7 @@ class LocalEngine:
                 for future in sorted(done, key=lambda finished: running[finished]):
                     slot, number = running.pop(future)
                     try:
-                        outcome: Outcome | None = _result(future)
+                        outcome: _R | str | None = _result(future)
                     except BrokenProcessPool:
                         _kill(pools[slot])
                         pools[slot] = one_process()
@@ -96,8 +96,8 @@ class LocalEngine:
                 _kill(pool)
 
 
-def next_task(tasks: Tasks, waiting: Sequence[int], last_hashes: Sequence[str], slot: int) -> int:
-    """Choose the next of the ``waiting`` tasks for process ``slot``, given each process's last ``Task.run_hash``.
+def next_task(tasks: Mapping[int, Job[Any]], waiting: Sequence[int], last_hashes: Sequence[str], slot: int) -> int:
+    """Choose the next of the ``waiting`` tasks for process ``slot``, given each process's last ``Job.run_hash``.
 
     That is the first, unless it shares a layout. Then a process keeps to its variant, and joins that of another process
     only if no other is left.
@@ -116,7 +116,7 @@ class DaskEngine:
         self._address = address
         self._jobs = jobs
 
-    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+    def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`. Raises EnvironmentFailure without Dask, or when no scheduler answers at the address."""
         try:
             import dask
@@ -147,7 +147,7 @@ class DaskEngine:
                 "address out for workers on this machine"
             ) from None
 
-    def _through(self, executor: Executor, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+    def _through(self, executor: Executor, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         code = source_hash()
         running = {executor.submit(run_task_on_worker, code, task): number for number, task in tasks.items()}
         try:
@@ -222,7 +222,7 @@ def _kill(pool: ProcessPoolExecutor) -> None:
         process.kill()
 
 
-def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> Outcome | None:
+def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> _R | str | None:
     """Requeue a run whose process was killed; after the second kill, return a failure reason instead."""
     deaths[number] += 1
     if deaths[number] < _DEATHS:
@@ -231,7 +231,7 @@ def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> Outc
     return f"its process was killed {_DEATHS} times: out of memory? See `feitian estimate`"
 
 
-def _result(future: Future[Outcome]) -> Outcome:
+def _result(future: Future[_R | str]) -> _R | str:
     try:
         return future.result()
     except BrokenProcessPool:
@@ -240,7 +240,7 @@ def _result(future: Future[Outcome]) -> Outcome:
         return f"{type(error).__name__}: {error}"
 
 
-def _of_same_code(future: Future[Outcome]) -> Outcome:
+def _of_same_code(future: Future[_R | str]) -> _R | str:
     """Return a Dask task's outcome.
 
     Raises EnvironmentFailure if the worker does not have this package or has a different version.
@@ -256,7 +256,9 @@ def _of_same_code(future: Future[Outcome]) -> Outcome:
         return f"{type(error).__name__}: {error}"
 
 
-def _seen_here(task: Task, outcome: Outcome) -> Outcome:
-    if isinstance(outcome, str) or (task.run_folder / "DONE").is_file():
+def _seen_here(task: Job[_R], outcome: _R | str) -> _R | str:
+    if isinstance(outcome, str) or task.result_file.is_file():
         return outcome
-    return f"{task.run_folder} was written by the worker but is not visible here: choose a shared folder with -o DIR"
+    return (
+        f"{task.result_file.parent} was written by the worker but is not visible here: choose a shared folder with -o DIR"
+    )

@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from functools import lru_cache
 from pathlib import Path
+from typing import Protocol, TypeVar
 
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.progress import ProgressReporter
@@ -22,6 +23,26 @@ from feitian_sim.trust import Trust, trust_level, trusting
 
 #: Result of a run: its record, or the reason why it failed.
 Outcome = RunRecord | str
+_R_co = TypeVar("_R_co", covariant=True)
+
+
+class Job(Protocol[_R_co]):
+    """What an engine executes: a picklable task that stores its result in a file."""
+
+    @property
+    def result_file(self) -> Path:
+        """The file that exists once the task has succeeded."""
+
+    @property
+    def run_hash(self) -> str:
+        """The hash of the task's scenario."""
+
+    @property
+    def shares_layout(self) -> bool:
+        """Whether the task is cheaper in a process that has executed another with the same ``run_hash``."""
+
+    def execute(self) -> _R_co | str:
+        """Do the work and store the result. Returns the result, or the reason why the task failed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +70,15 @@ class Task:
         """The folder of the run's results."""
         return run_folder(self.folder, self.run)
 
+    @property
+    def result_file(self) -> Path:
+        """See :class:`Job`."""
+        return self.run_folder / "DONE"
+
+    def execute(self) -> Outcome:
+        """See :class:`Job`."""
+        return run_task(self)
+
 
 def run_task(task: Task) -> Outcome:
     """Execute one run and write its results; returns the reason when it fails."""
@@ -65,11 +95,11 @@ def run_task(task: Task) -> Outcome:
     return done.record
 
 
-def run_task_on_worker(code: str, task: Task) -> Outcome:
+def run_task_on_worker(code: str, task: Job[_R_co]) -> _R_co | str:
     """Run a task on a Dask worker. Raises EnvironmentFailure if the worker's source hash is not ``code``."""
     if source_hash() != code:
         raise EnvironmentFailure(other_code(f"it runs {Path(__file__).parents[1]}"))
-    return run_task(task)
+    return task.execute()
 
 
 def other_code(found: str) -> str:
