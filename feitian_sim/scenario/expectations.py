@@ -18,6 +18,7 @@ from dataclasses import dataclass
 
 from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.units import parse_value
+from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario.metrics import MetricTable
 
 OPERATORS: Mapping[str, Callable[[float, float], bool]] = {
@@ -27,6 +28,25 @@ OPERATORS: Mapping[str, Callable[[float, float], bool]] = {
     ">=": operator.ge,
     "<": operator.lt,
     ">": operator.gt,
+}
+#: The units of the figures that a study computes and a single run does not, by id. ``feitian plan`` evaluates them.
+STUDY_UNITS: Mapping[str, str] = {
+    "durability.nines": "",
+    "durability.any_loss_ratio": "ratio",
+    "durability.lost_bytes": "B",
+    "durability.incident_bytes": "B",
+    "durability.mttdl_s": "s",
+    "durability.unavailable_s": "s",
+    "durability.repair_after_detection_s": "s",
+    "durability.repair_read_bytes": "B",
+    "durability.cross_rack_bytes": "B",
+    "durability.cross_zone_bytes": "B",
+    "durability.cross_zone_usd": "",
+    "durability.fill_ratio": "ratio",
+    "durability.usable_ratio": "ratio",
+    "durability.usd_per_tb_year": "",
+    "plan.usable_bytes": "B",
+    "plan.time_to_fill_limit_s": "s",
 }
 _GRAMMAR = re.compile(r"^\s*(?P<metric>[\w.-]+(\[[\w-]+\][\w.]*)?)\s*(?P<op>==|!=|<=|>=|<|>)\s*(?P<value>\S.*?)\s*$")
 
@@ -40,6 +60,11 @@ class Expectation:
     op: str
     limit: float
     unit: str
+
+    @property
+    def needs_study(self) -> bool:
+        """Whether the metric is a figure of :data:`STUDY_UNITS`, which no single run measures."""
+        return self.metric in STUDY_UNITS
 
     def check(self, values: Mapping[str, float | None]) -> Outcome:
         """Evaluate the expectation against the metrics of a run (or any values in the same units)."""
@@ -81,6 +106,15 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
             f"{text!r} is not an expectation: write METRIC OP VALUE, for example pangu.chunks_lost == 0 "
             f"(operators: {', '.join(OPERATORS)})"
         )
+    name = match["metric"]
+    if name in STUDY_UNITS:
+        unit = STUDY_UNITS[name]
+        limit = parse_value(match["value"], unit, name)
+        if unit == "ratio" and limit > 1:
+            raise ValueError(f"{name} is a share between 0 and 1: write {limit:g}% or {limit / 100:g}")
+        return Expectation(text, name, match["op"], limit, unit)
+    if name.startswith(("durability.", "plan.")):
+        raise ValueError(f"there is no metric {name!r}{suggestion(name, tuple(STUDY_UNITS))}")
     metric, statistic = metrics.split(match["metric"])
     if metric.statistics and statistic is None:
         raise ValueError(

@@ -131,7 +131,12 @@ class Loaded:
 
     @property
     def expectations(self) -> tuple[Expectation, ...]:
-        """The parsed lines of ``expect``."""
+        """The parsed lines of ``expect`` that a run can evaluate."""
+        return tuple(line for line in self.requirements if not line.needs_study)
+
+    @property
+    def requirements(self) -> tuple[Expectation, ...]:
+        """All parsed lines of ``expect``, including those on durability and capacity."""
         return tuple(parse_expectation(text, self.metrics) for text in self.scenario.expect)
 
     def resolved_data(self) -> dict[str, Any]:

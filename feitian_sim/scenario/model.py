@@ -23,12 +23,13 @@ from feitian_sim.kernel.deferred import Deferred, placeholder
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.operations.config import OperationConfig
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.pangu.durability.config import DurabilityConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.runtime.coordination import NUWA
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario.load_kinds import KINDS, LoadConfig, any_of, load_kinds
+from feitian_sim.scenario.plan_config import PlanConfig
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.validation_config import ValidationConfig
 from feitian_sim.services.ace.subsystem import ACE
@@ -134,6 +135,9 @@ class Scenario(StrictModel):
     durability: Annotated[DurabilityConfig | None, Deferred()] = Field(
         default=None, description="How `feitian durability` estimates losses; other commands do not read it."
     )
+    plan: Annotated[PlanConfig | None, Deferred()] = Field(
+        default=None, description="Growth, what may be bought, and the incident, for `feitian plan`."
+    )
     expect: tuple[str, ...] = Field(
         default=(),
         description="What must hold, METRIC OP VALUE; decides the exit code.",
@@ -215,6 +219,11 @@ class Scenario(StrictModel):
     def is_batched(self) -> bool:
         """Whether the scenario uses the batched model of Pangu."""
         return self.pangu is not None and self.pangu.model == "batched"
+
+    @property
+    def fill_limit(self) -> float:
+        """The fill that no server should exceed: ``plan.fill_limit``, or else ``pangu.survey.fill_limit``."""
+        return (self.plan and self.plan.fill_limit) or ((self.pangu and self.pangu.survey) or SurveyConfig()).fill_limit
 
     @property
     def shares_layout(self) -> bool:
