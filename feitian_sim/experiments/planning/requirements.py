@@ -1,0 +1,84 @@
+"""Requirements: ``expect:`` lines, judged by the confidence interval of their metric.
+
+A requirement is met if the whole 95 % interval of the mean satisfies it, missed if no part does, and otherwise uncertain.
+``feitian run`` applies ``expect:`` to every single run, so a requirement that one run violates is at best uncertain.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+
+from feitian_sim.experiments.results import statistics
+from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.scenario.expectations import Expectation
+
+
+class Result(StrEnum):
+    """The answer of a three-valued test."""
+
+    MET = "met"
+    UNCERTAIN = "uncertain"
+    MISSED = "missed"
+
+
+@dataclass(frozen=True, slots=True)
+class Judgement:
+    """A requirement at one candidate. ``value`` and ``interval`` are in the metric's unit, and None if unknown."""
+
+    expectation: Expectation
+    result: Result
+    value: float | None
+    interval: tuple[float, float] | None
+
+    @property
+    def margins(self) -> tuple[float, float]:
+        """The worst and the best distance from the limit, as a share of a nonzero limit; negative on the wrong side."""
+        if self.value is None:
+            return -math.inf, -math.inf
+        op, limit = self.expectation.op, self.expectation.limit
+        low, high = ((end - limit) / (abs(limit) or 1) for end in self.interval or (self.value, self.value))
+        if op in ("==", "!="):
+            near, far = max(low, -high, 0.0), max(-low, high)
+            return (-far, -near) if op == "==" else (near, far)
+        return (low, high) if op.startswith(">") else (-high, -low)
+
+
+def judge(expectation: Expectation, value: float | None, interval: tuple[float, float] | None = None) -> Judgement:
+    """Judge an estimate by its interval, or an exact value by itself. None meets no requirement."""
+    span = value
+    if value is not None and interval is not None:
+        span = AtLeast(interval[0], max(interval[1], upper_bound(value)))
+    outcome = expectation.check({expectation.metric: span})
+    result = Result.MET if outcome.held else Result.MISSED if outcome.failed else Result.UNCERTAIN
+    return Judgement(expectation, result, value, interval)
+
+
+def judge_runs(expectation: Expectation, runs: Sequence[Mapping[str, float]]) -> Judgement:
+    """Judge a requirement over the metrics of independent runs. A single run is judged by its value.
+
+    A run without the metric misses the requirement, and so does any run that violates an ``==``.
+    """
+    values = [metrics[expectation.metric] for metrics in runs if expectation.metric in metrics]
+    if not values:
+        return judge(expectation, None)
+    found = judge(expectation, statistics.mean(values), statistics.interval(values))
+    outcomes = [expectation.check(metrics) for metrics in runs]
+    failed = sum(outcome.failed for outcome in outcomes)
+    if len(values) < len(runs) or failed == len(runs) or (failed and expectation.op == "=="):
+        return replace(found, result=Result.MISSED)
+    if found.result is Result.MET and not all(outcome.held for outcome in outcomes):
+        return replace(found, result=Result.UNCERTAIN)
+    return found
+
+
+def overall(judgements: Iterable[Judgement]) -> Result:
+    """Return the worst of the results."""
+    return max((judgement.result for judgement in judgements), key=list(Result).index, default=Result.MET)
+
+
+def tightest(judgements: Iterable[Judgement]) -> Judgement:
+    """Return the judgement with the worst result and, among those, the least margin. Raises ValueError if empty."""
+    return max(judgements, key=lambda judgement: (list(Result).index(judgement.result), -judgement.margins[0]))

@@ -1,0 +1,134 @@
+"""Search for the first candidate that meets all requirements. Pure: a generator asks, and the caller evaluates.
+
+The candidates are a range in order of preference: ``range(4, 91)`` for the smallest integer, a descending range for
+the largest, or the steps of a real range. Several searches can share an engine, because each only yields its next question::
+
+    steps = search(range(4, 91))
+    ask = next(steps)
+    ask = steps.send(judgements_at(ask.value))      # until StopIteration, whose value is the ``Found``
+
+The search gallops from the first candidate and then bisects (Bentley and Yao, Inf. Process. Lett. 5, 1976). That assumes
+that a requirement, once met, stays met. Where the answers contradict this, the search scans.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import combinations
+
+from feitian_sim.experiments.planning.requirements import Judgement, Result, overall, tightest
+
+#: A scan takes every candidate up to this many, and otherwise this many at equal distances.
+SCAN_MAX = 128
+
+#: The judgements at one candidate. Once a requirement is missed, the more expensive ones may be left out.
+Answer = Sequence[Judgement]
+
+
+@dataclass(frozen=True, slots=True)
+class Ask:
+    """A candidate to evaluate. With ``confirm`` it was evaluated before, and the new answer (of more runs) is final."""
+
+    value: int
+    confirm: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Found:
+    """The result of a search."""
+
+    #: The first candidate that meets every requirement; None if there is none.
+    value: int | None
+    #: The candidate before ``value``, which is missed or uncertain; None if there is none.
+    neighbour: int | None
+    #: ``value``, or else the candidate that came closest.
+    nearest: int
+    #: The last answer for each evaluated candidate, in the order of the candidates.
+    answers: Mapping[int, Answer]
+    #: The text of each requirement that was seen to get worse; the search has scanned if there is one.
+    non_monotonic: tuple[str, ...]
+
+    @property
+    def binding(self) -> Judgement:
+        """The requirement that rules out the neighbour, or else the tightest one at the nearest candidate."""
+        return tightest(self.answers[self.nearest if self.neighbour is None else self.neighbour])
+
+
+Search = Generator[Ask, Answer, Found]
+
+
+def search(candidates: range, *, gallop: bool = True, confirm: bool = True) -> Search:
+    """Find the first of ``candidates`` at which every requirement is met; an uncertain one is not met.
+
+    Galloping suits a start at a lower bound that is probably close. Without it, the search evaluates both ends and
+    bisects. With ``confirm``, the result and its neighbour are asked for again, and the search goes on if an answer
+    changes. Raises ValueError if there are no candidates.
+    """
+    if not candidates:
+        raise ValueError("a search needs at least one candidate")
+    answers: dict[int, Answer] = {}
+    confirmed: set[int] = set()
+    irregular: dict[str, None] = {}
+    last = len(candidates) - 1
+    while True:
+        known = sorted(answers)
+        best = next((at for at in known if overall(answers[at]) is Result.MET), None)
+        is_exhausted = best is None and last in answers
+        irregular |= dict.fromkeys(_non_monotonic([answers[at] for at in known], by_margin=is_exhausted))
+        wanted = list(range(0, last + 1 if best is None else best, last // SCAN_MAX + 1)) if irregular else [0]
+        if best is None:
+            wanted.append(min(2 * known[-1] + 1, last) if gallop and known else last)
+            doubtful = [at for at in known if overall(answers[at]) is Result.UNCERTAIN][-1:]
+        else:
+            wanted.append((max((at for at in known if at < best), default=best) + best) // 2)
+            doubtful = [best, best - 1] if best else [best]
+        if (at := next((at for at in wanted if at not in answers), None)) is not None:
+            answers[at] = yield Ask(candidates[at])
+        elif confirm and (at := next((at for at in doubtful if at not in confirmed), None)) is not None:
+            confirmed.add(at)
+            answers[at] = yield Ask(candidates[at], confirm=True)
+        else:
+            break
+    nearest = max(known, key=lambda at: _closeness(answers[at])) if best is None else best
+    return Found(
+        None if best is None else candidates[best],
+        candidates[best - 1] if best else None,
+        candidates[nearest],
+        {candidates[at]: answers[at] for at in known},
+        tuple(irregular),
+    )
+
+
+def solve(steps: Search, evaluate: Callable[[Ask], Answer]) -> Found:
+    """Run one search to its end."""
+    ask = next(steps)
+    while True:
+        answer = evaluate(ask)
+        try:
+            ask = steps.send(answer)
+        except StopIteration as stop:
+            found: Found = stop.value
+            return found
+
+
+def _non_monotonic(answers: Sequence[Answer], by_margin: bool) -> Iterator[str]:
+    """Yield the requirements that are met at one candidate and missed at a later one.
+
+    With ``by_margin``, also those that rise and fall again beyond their intervals: their peak may have been skipped.
+    """
+    series: dict[str, list[Judgement]] = {}
+    for judgement in (judgement for answer in answers for judgement in answer):
+        series.setdefault(judgement.expectation.text, []).append(judgement)
+    for text, seen in series.items():
+        is_lost = any(a.result is Result.MET and b.result is Result.MISSED for a, b in combinations(seen, 2))
+        peak = max(judgement.margins[0] for judgement in seen)
+        has_peak = seen[-1].result is Result.MISSED and peak > max(seen[0].margins[1], seen[-1].margins[1])
+        if is_lost or (by_margin and has_peak):
+            yield text
+
+
+def _closeness(answer: Answer) -> tuple[int, int, float]:
+    """Rank a candidate that is not met: by its result, the number of requirements met, and the least margin."""
+    met = sum(judgement.result is Result.MET for judgement in answer)
+    return overall(answer) is Result.UNCERTAIN, met, tightest(answer).margins[0]
