@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from feitian_sim.experiments.planning.document import DECISION_FILE
 from feitian_sim.experiments.results.confinement import check_tree, write_file
-from feitian_sim.report import durability
+from feitian_sim.report import decision, durability
 from feitian_sim.report import sweep_figure as crossing
 from feitian_sim.report.comparison import drawings
 from feitian_sim.report.comparison_page import comparison_page
@@ -24,8 +25,8 @@ def render(
     folder: str | Path, formats: Sequence[str] = DRAWN, baseline: bool = True, width_in: float = COLUMN_IN
 ) -> list[Path]:
     """Write ``figures/<name>.<format>`` and ``figures/<name>.csv`` for a results folder; returns the paths."""
-    if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
-        return _render_durability(Path(folder), formats)
+    if paths := _render_document(Path(folder), formats):
+        return paths
     data = RunData(folder)
     if data.is_sweep:
         return render_study(folder, formats)
@@ -34,8 +35,8 @@ def render(
 
 def report(folder: str | Path, formats: Sequence[str] = DRAWN, baseline: bool = True) -> list[Path]:
     """Write the figures and ``report.html`` of a results folder, drawing each figure once; returns the paths."""
-    if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
-        return _render_durability(Path(folder), formats)
+    if paths := _render_document(Path(folder), formats):
+        return paths
     data = RunData(folder)
     if data.is_sweep:
         return render_study(folder, formats)
@@ -54,10 +55,18 @@ def render_study(folder: str | Path, formats: Sequence[str] = DRAWN) -> list[Pat
     return [*paths, write_file(folder, _PAGE, comparison_page(folder, drawn))]
 
 
-def _render_durability(folder: Path, formats: Sequence[str]) -> list[Path]:
-    drawn = durability.drawings(folder)
-    paths = [path for drawing in drawn for path in drawing.save(folder / "figures", formats)]
-    return [*paths, write_file(folder, _PAGE, durability.page(folder, drawn))]
+def _render_document(folder: Path, formats: Sequence[str]) -> list[Path]:
+    """Write the figures and the page of a purchase plan or a durability study; nothing for any other folder."""
+    check_tree(folder)
+    for name, drawings_of, page_of in (
+        (DECISION_FILE, decision.drawings, decision.page),
+        (durability.DOCUMENT, durability.drawings, durability.page),
+    ):
+        if (folder / name).is_file():
+            drawn = drawings_of(folder)
+            paths = [path for drawing in drawn for path in drawing.save(folder / "figures", formats)]
+            return [*paths, write_file(folder, _PAGE, page_of(folder, drawn))]
+    return []
 
 
 def no_figure_reason(folder: str | Path) -> str:

@@ -1,0 +1,144 @@
+"""Draws the figures and the one-page report of a purchase plan from its ``decision.json``."""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Sequence
+from pathlib import Path
+
+import numpy as np
+from matplotlib.lines import Line2D
+from matplotlib.ticker import FuncFormatter, MaxNLocator
+from pydantic import ValidationError
+
+from feitian_sim.experiments.planning import text
+from feitian_sim.experiments.planning.document import DECISION_FILE, Decision, read_decision
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
+from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.report.axis_units import Scale, amount
+from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, short_count
+from feitian_sim.report.html import filled, shown_figure
+from feitian_sim.report.series import Series
+from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, SeriesStyle, paper_style
+
+_PLAIN = Scale(1.0, "")
+_HEIGHT_IN = 1.75
+_NINES_TARGET = re.compile(rf"{re.escape(text.NINES)}\s*>=?\s*(\d+(?:\.\d+)?)")
+
+
+def capacity(document: Decision) -> Drawing | Omitted:
+    """Draw the chosen variant's usable capacity, which rises with each purchase, against the growing data."""
+    years = [year for year in document.schedule if year.year]
+    if not years:
+        return Omitted("there is no purchase schedule")
+    times = np.array([0.0, *(year.year for year in years)])
+    # What a year needs is in service from the end of the year before.
+    usable = np.array([year.usable_bytes for year in (*years, years[-1])])
+    smooth = np.linspace(0, times[-1], 12 * len(years) + 1)
+    demand = document.data_bytes_today * (1 + document.data_growth) ** smooth
+    top = max(usable.max(), demand.max())
+    builder = FigureBuilder([_HEIGHT_IN])
+    with paper_style():
+        scale = amount(top)
+        panel = builder.panel("capacity", _PLAIN, scale, "data")
+        panel.line("usable capacity", Series(times, usable), CYCLE[0], steps=True)
+        panel.line("demand", Series(smooth, demand), CYCLE[1])
+        for start, units in text.purchases(document).items():
+            corner = (start, usable[np.searchsorted(times, start)] / scale.factor)
+            panel.axes.annotate(f"+{units}", corner, (2, 2), textcoords="offset points", color=CYCLE[0].colour)
+        panel.axes.set(xlabel="years from today", xlim=(0, times[-1]), ylim=(0, 1.15 * top / scale.factor))
+        panel.axes.xaxis.set_major_locator(MaxNLocator(integer=True))
+        panel.axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 5, 10]))
+    return builder.finish(
+        "capacity",
+        "Capacity against demand",
+        f"Usable capacity keeps disks at most {format_quantity(document.fill_limit, 'ratio')} full, with room to "
+        f"rebuild. Each step shows the {document.unit}s added.",
+    )
+
+
+def cost(document: Decision) -> Drawing | Omitted:
+    """Draw the nines of every assessed candidate against its purchase price, with the recommendation ringed."""
+    builder = FigureBuilder([_HEIGHT_IN])
+    with paper_style():
+        panel = builder.panel("cost", _PLAIN, _PLAIN, "durability (nines)")
+        for number, variant in enumerate(document.variants):
+            style = SeriesStyle(CYCLE[number % len(CYCLE)].colour, marker=MARKERS[number % len(MARKERS)])
+            for found in {found.units: found for found in (*variant.evaluated, variant.candidate) if found}.values():
+                usd, nines = found.purchase_usd, found.nines
+                if usd is None or nines is None or math.isinf(nines.value):
+                    continue
+                ends = [math.nan if end is None or math.isinf(end) else end for end in (nines.low, nines.high)]
+                builder.note(panel, variant.name, Series(*np.array([[usd, nines.value, *ends]]).T))
+                panel.axes.errorbar(
+                    usd, nines.value, yerr=np.nan_to_num(abs(np.array([ends]).T - nines.value)), color=style.colour,
+                    marker=style.marker, markersize=4, linewidth=0.8, linestyle="none", zorder=3,
+                    markerfacecolor=style.colour if found.verdict == "met" else "white",
+                )  # fmt: skip
+                builder.mark_series(variant.name, style)
+                if variant is document.chosen and found is variant.candidate:
+                    panel.axes.plot(usd, nines.value, zorder=4, **RING)
+                    builder.mark("recommended", Line2D([], [], linestyle="none", **{**RING, "markersize": 7}))
+        if not panel.axes.containers:
+            return Omitted("no candidate has both a price and a finite number of nines")
+        for target in _NINES_TARGET.findall("\n".join(document.requirements)):
+            line = panel.axes.axhline(float(target), color=MARK_GREY, linestyle=DASHED, linewidth=0.7)
+            builder.mark(f"required: {target}", line)
+        panel.axes.set_xlabel("purchase price (USD)")
+        panel.axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
+        panel.axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 5, 10]))
+        panel.axes.locator_params(axis="x", nbins=6)
+        panel.axes.margins(0.1)
+    return builder.finish(
+        "cost",
+        "Cost against durability",
+        "Each assessed purchase with its 95 % interval. Hollow: not shown to meet every requirement.",
+    )
+
+
+FIGURES = {"capacity": capacity, "cost": cost}
+
+
+def _read(folder: Path) -> Decision:
+    try:
+        return read_decision(folder)
+    except ValidationError as error:
+        first = error.errors()[0]
+        where = ".".join(map(str, first["loc"])) or "the file"
+        raise EnvironmentFailure(
+            f"{folder / DECISION_FILE} is damaged or from another version ({where}: {first['msg']}): "
+            "run `feitian plan` again"
+        ) from error
+
+
+def drawing(folder: Path, name: str) -> Drawing:
+    """Return the figure ``capacity`` or ``cost``. Raise ScenarioError for another name, or if it has no data."""
+    if name not in FIGURES:
+        raise ScenarioError(f"there is no figure {name!r} (figures: {', '.join(FIGURES)})")
+    drawn = FIGURES[name](_read(folder))
+    if isinstance(drawn, Omitted):
+        raise ScenarioError(f"no figure {name!r}: {drawn.reason}")
+    return drawn
+
+
+def drawings(folder: Path) -> list[Drawing]:
+    """Return all figures that have data. Raise EnvironmentFailure if ``decision.json`` is not valid."""
+    document = _read(folder)
+    return [figure for figure in (draw(document) for draw in FIGURES.values()) if not isinstance(figure, Omitted)]
+
+
+def page(folder: Path, drawn: Sequence[Drawing]) -> str:
+    """Return the content of report.html."""
+    document = _read(folder)
+    return filled(
+        "decision.html.j2",
+        document=document,
+        answer=text.recommendation(document),
+        options=text.decision_table(document),
+        remarks=text.variant_remarks(document),
+        schedule=text.schedule_table(document),
+        sensitivity=text.sensitivity_lines(document),
+        quantity=format_quantity,
+        figures=[shown_figure(figure) for figure in drawn],
+    )
