@@ -1,0 +1,322 @@
+"""Evaluates one purchase in three stages, the cheapest first: capacity, durability, and the incident under load.
+
+An evaluation is a generator that yields the tasks that it needs and receives their results, so that several can share an
+engine. Each result is a file named by the hash of its scenario: a search that is started again replays from those files.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Generator, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any, TypeVar
+
+from feitian_sim.experiments.bottleneck import detection_bottleneck, load_bottleneck, repair_bottleneck
+from feitian_sim.experiments.durability.task import RUNS, AssessmentTask
+from feitian_sim.experiments.planning import purchase
+from feitian_sim.experiments.planning.document import Candidate, Estimate, Finding, Stage
+from feitian_sim.experiments.planning.requirements import Judgement, Result, judge, judge_runs, overall
+from feitian_sim.experiments.results import statistics
+from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.runs.task import Task
+from feitian_sim.kernel import SECOND, YEAR, ScenarioError
+from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.pangu.durability.config import DurabilityConfig
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.expectations import Expectation
+from feitian_sim.scenario.plan_config import PlanConfig
+from feitian_sim.scenario.resolved import resolved_data
+
+_T = TypeVar("_T")
+#: Yields tasks, receives their results in the same order, and finally returns a value.
+Steps = Generator[Sequence[Task | AssessmentTask], Sequence[Any], _T]
+
+FITS = "the data fits under the fill limit"
+_AT_RISK = "pangu.time_at_risk_s"
+_P99 = ("pangu.read_latency_s.p99", "pangu.write_latency_s.p99")
+#: A run without load finds the length of the repair; it waits this long for its end.
+_PROBE_S = 10 * YEAR // SECOND
+#: The run under load is this much longer. While its repair does not end, it is doubled, at most so many times.
+_SLACK, _DOUBLINGS = 1.25, 4
+#: The shortest time under load, and the time if full redundancy never returns.
+_MIN_WINDOW_S, _ENDLESS_WINDOW_S = 600, 86_400
+_SETTINGS = ("pangu.", "cluster.sharing.")
+
+
+def stage_of(requirement: Expectation) -> Stage:
+    """Return the stage that measures the metric of a requirement."""
+    system = requirement.metric.partition(".")[0]
+    return "capacity" if system == "plan" else "durability" if system == "durability" else "incident"
+
+
+@dataclass(slots=True)
+class Evaluation:
+    """What is known about one purchase. The stages fill it in."""
+
+    units: int
+    usable_bytes: float = 0.0
+    judgements: list[Judgement] = field(default_factory=list)
+    #: By stage: why it has no figures, or what qualifies them.
+    notes: dict[Stage, str] = field(default_factory=dict)
+    #: By stage: the limiting resource and its key.
+    limits: dict[Stage, tuple[str, str]] = field(default_factory=dict)
+    #: The ``nines``, ``time_at_risk_s`` and ``p99_s`` of a :class:`~.document.Candidate`.
+    figures: dict[str, Any] = field(default_factory=dict)
+    warnings: list[str] = field(default_factory=list)
+    #: The scenario in which the incident was simulated.
+    incident: Loaded | None = None
+
+    @property
+    def is_met(self) -> bool:
+        """Whether all requirements that were judged so far are met."""
+        return overall(self.judgements) is Result.MET
+
+    def finding(self, judgement: Judgement) -> Finding:
+        """Return one of the judgements as a part of the document."""
+        line, stage = judgement.expectation, stage_of(judgement.expectation)
+        return Finding(
+            requirement=line.text,
+            metric=line.metric,
+            stage=stage,
+            verdict=judgement.result.value,
+            estimate=None if judgement.value is None else _estimate(judgement.value, judgement.interval),
+            unit=line.unit,
+            note=self.notes.get(stage, ""),
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Evaluator:
+    """Evaluates purchases for one variant, whose scenario of today is ``today``. Results are stored under ``folder``.
+
+    ``changes`` are ``--set`` options that apply to the grown cluster, such as another chunk size.
+    """
+
+    today: Loaded
+    folder: Path
+    changes: tuple[str, ...] = ()
+
+    @property
+    def plan(self) -> PlanConfig:
+        """The ``plan`` section."""
+        assert self.today.scenario.plan is not None, "the planner checks it"
+        return self.today.scenario.plan
+
+    @property
+    def runs(self) -> int:
+        """The runs of one evaluation; a confirmation has twice as many."""
+        return self.today.scenario.runs if self.today.scenario.runs > 1 else RUNS
+
+    @property
+    def recurring_faults(self) -> list[dict[str, Any]]:
+        """The faults that decide durability: all but those at a fixed time."""
+        return [fault for fault in resolved_data(self.today.scenario)["faults"] if "at" not in fault]
+
+    def capacity(self, units: int) -> Evaluation:
+        """Judge the requirements on capacity, which need no simulation."""
+        room = purchase.capacity(self.today, units)
+        fits = Expectation(FITS, "plan.usable_bytes", ">=", room.needed_bytes, "B")
+        interval = (room.usable_bytes * (1 - room.margin_ratio), room.usable_bytes * (1 + room.margin_ratio))
+        judgements = [
+            judge(line, room.values[line.metric], interval if line.metric == fits.metric else None)
+            for line in (fits, *self._requirements("capacity"))
+        ]
+        return Evaluation(units, room.usable_bytes, judgements, {"capacity": room.reason})
+
+    def evaluate(self, units: int, *, confirm: bool = False, complete: bool = False) -> Steps[Evaluation]:
+        """Judge the requirements up to the first stage that is not met. Raises ScenarioError.
+
+        ``confirm`` spends more runs. ``complete`` takes every stage for a cluster that holds the data, for the table.
+        """
+        found = self.capacity(units)
+        if not found.is_met:
+            return found
+        if self._requirements("durability") or (complete and self.recurring_faults):
+            first = replace(found, judgements=list(found.judgements))
+            yield from self._durability(found, 1)
+            if confirm and overall(found.judgements) is Result.UNCERTAIN:
+                found = first
+                yield from self._durability(found, 2)
+        if complete or (found.is_met and self._requirements("incident")):
+            yield from self._incident(found, 2 if confirm and found.is_met and self._requirements("incident") else 1)
+        return found
+
+    def candidate(self, found: Evaluation) -> Candidate:
+        """Return an evaluation as a part of the document."""
+        price = purchase.price(self.today, found.units)
+        findings = tuple(map(found.finding, found.judgements))
+        stages = [finding.stage for finding in findings if finding.verdict != "met"][:1] or ["incident", "durability"]
+        resource, key = next((found.limits[stage] for stage in stages if stage in found.limits), ("", ""))
+        return Candidate(
+            units=found.units,
+            machines=self.today.scenario.cluster.machine_count + price.machines,
+            verdict=overall(found.judgements).value,
+            findings=findings,
+            purchase_usd=price.purchase_usd,
+            yearly_usd=price.usd_per_year,
+            usable_bytes=found.usable_bytes,
+            bottleneck=resource,
+            bottleneck_key=key if key.startswith(_SETTINGS) else "",
+            **found.figures,
+        )
+
+    def grown(self, units: int, *settings: str) -> Loaded:
+        """Load the scenario at the end of the horizon, with its recurring faults. Raises ScenarioError."""
+        today = self.today
+        overrides = (
+            *today.overrides,
+            *purchase.grown(today, units, self.plan.years),
+            *("pangu.model=batched", "sweep={}", "expected_failures=[]", "baseline=false"),
+            f"faults={json.dumps(self.recurring_faults)}",
+            # Its demand has grown already. Evaluations that differ only in the question share their results.
+            "plan.horizon=0s",
+            "plan.growth={}",
+            *self.changes,
+            *settings,
+        )
+        return load(today.origin, overrides, today.scenario.seed, self.runs, today.data_dirs)
+
+    def _requirements(self, stage: Stage) -> list[Expectation]:
+        return [line for line in self.today.requirements if stage_of(line) == stage]
+
+    def _fail(self, found: Evaluation, stage: Stage, reason: str) -> None:
+        found.notes[stage] = reason
+        found.warnings.append(f"no result on {stage} with {found.units} more {self.plan.buy.unit}s: {reason}")
+        found.judgements += [Judgement(line, Result.UNCERTAIN, None, None) for line in self._requirements(stage)]
+
+    def _durability(self, found: Evaluation, effort: int) -> Steps[None]:
+        precision = (self.today.scenario.durability or DurabilityConfig()).precision
+        loaded = self.grown(found.units, *[f"durability.precision={precision / effort}"] * (effort > 1))
+        folder = confined(self.folder, "runs", f"durability-{loaded.config_hash}")
+        given = loaded.origin, loaded.overrides, loaded.scenario.seed, folder, effort * self.runs
+        (document,) = yield [AssessmentTask(*given, loaded.data_dirs, loaded.run_hash)]
+        if isinstance(document, str):
+            return self._fail(found, "durability", document)
+        if limit := document["bottleneck"]:
+            found.limits["durability"] = limit["resource"], limit["key"]
+        refusal = f"the durability methods give no estimate: {document['remedy']}" if document["method"] is None else ""
+        bound = f"the losses are only a lower bound: {document['left_out']}" if document["left_out"] else ""
+        found.notes["durability"] = refusal or bound
+        found.warnings += filter(None, [refusal or bound])
+        figures = {name: _from_cell(cell) for name, cell in document["figures"].items()}
+        if "durability.nines" in figures:
+            found.figures["nines"] = _estimate(*figures["durability.nines"])
+        for line in self._requirements("durability"):
+            judged = judge(line, *figures.get(line.metric, (None, None)))
+            if line.metric not in figures or (bound and judged.result is Result.MET):
+                judged = replace(judged, result=Result.UNCERTAIN)
+            found.judgements.append(judged)
+        return None
+
+    def _incident(self, found: Evaluation, effort: int) -> Steps[None]:
+        faults = self._incident_faults(found.units)
+        start_s = min((fault.at or 0 for fault in self.plan.incident), default=60 * SECOND) // SECOND
+        ends_ns = [(fault.at or 0) + (fault.lasting.expected() if fault.lasting else 0) for fault in self.plan.incident]
+        faults_s = max(0, max(ends_ns, default=0) / SECOND - start_s)
+
+        def scenario(window_s: float, *settings: str) -> Loaded:
+            times = f"warmup={start_s}s", f"duration={start_s + math.ceil(window_s)}s", "sample_every=null"
+            return self.grown(found.units, f"faults={json.dumps(faults)}", *times, *settings)
+
+        runs = yield from self._simulate(scenario(_PROBE_S, "load=[]"), 1, [])
+        if isinstance(runs, str):
+            return self._fail(found, "incident", runs)
+        repair_s = runs[0].get(_AT_RISK, 0.0)
+        is_endless = math.isinf(upper_bound(repair_s))
+        window_s = _ENDLESS_WINDOW_S if is_endless else max(_MIN_WINDOW_S, faults_s, _SLACK * repair_s)
+        # The scenario's faults may follow one another, and a load slows the repair.
+        for doubling in range(_DOUBLINGS + 1):
+            found.incident = scenario(max(faults_s, window_s) * 2**doubling)
+            runs = yield from self._simulate(found.incident, self.runs, [])
+            if isinstance(runs, str) or is_endless or not any(map(_is_unfinished, runs)):
+                break
+        assert found.incident is not None, "the loop runs at least once"
+        runs = yield from self._simulate(found.incident, effort * self.runs, found.warnings)
+        if isinstance(runs, str):
+            return self._fail(found, "incident", runs)
+        if any(map(_is_unfinished, runs)):
+            found.notes["incident"] = "full redundancy did not return after the incident"
+            found.warnings.append(f"with {found.units} more {self.plan.buy.unit}s, {found.notes['incident']}")
+        self._judge_incident(found, [_during_repair(metrics) for metrics in runs])
+        return None
+
+    def _judge_incident(self, found: Evaluation, runs: Sequence[Mapping[str, float]]) -> None:
+        means = {name: statistics.mean([metrics[name] for metrics in runs if name in metrics]) for name in runs[0]}
+        for line in self._requirements("incident"):
+            if not any(line.metric in metrics for metrics in runs):
+                raise ScenarioError(
+                    f"{self.today.path}: expect: {line.text}: the incident gives no value of {line.metric}. It runs in "
+                    "the batched model, which has Pangu's metrics and only read and write loads with an arrival rate"
+                )
+            found.judgements.append(judge_runs(line, runs))
+        found.figures["time_at_risk_s"] = means.get(_AT_RISK)
+        required = [line.metric for line in self._requirements("incident") if line.metric.endswith("latency_s.p99")]
+        if name := next((name for name in (*required, *_P99) if name in means), None):
+            values = [metrics[name] for metrics in runs if name in metrics]
+            found.figures["p99_s"] = _estimate(means[name], statistics.interval(values))
+        is_slow = any(each.result is not Result.MET and "latency" in each.expectation.metric for each in found.judgements)
+        if limit := load_bottleneck(means) if is_slow else detection_bottleneck(means) or repair_bottleneck(means):
+            found.limits["incident"] = limit.resource, limit.key
+
+    def _incident_faults(self, units: int) -> list[dict[str, Any]]:
+        if self.plan.incident:
+            return list(resolved_data(self.today.scenario)["plan"]["incident"])
+        machines = self.grown(units).scenario.cluster.inventory.named()
+        name, _ = max(machines, key=lambda named: named[1].machine.capacity_bytes)
+        return [{"kind": "machine-loss", "at": "1m", "target": {"machine": name}}]
+
+    def _simulate(self, loaded: Loaded, count: int, warnings: list[str]) -> Steps[list[Mapping[str, float]] | str]:
+        """Return the metrics of the first ``count`` runs, or why one failed. Adds their warnings to ``warnings``."""
+        run_hash, scenario = loaded.run_hash, loaded.scenario
+        folder = confined(self.folder, "runs", f"incident-{run_hash}")
+        given = loaded.origin, loaded.overrides, scenario.seed, 2 * self.runs, loaded.data_dirs, run_hash
+        records = yield [Task(*given, run, folder, shares_layout=scenario.shares_layout) for run in range(count)]
+        for record in records:
+            if isinstance(record, str):
+                return record
+        warnings += records[0].warnings
+        return [record.metrics for record in records]
+
+
+def together(parts: Iterable[Steps[_T]]) -> Steps[list[_T]]:
+    """Advance several evaluations side by side, so that their tasks run at the same time; return their values."""
+    running = dict(enumerate(parts))
+    replies: dict[int, Any] = dict.fromkeys(running)
+    values: dict[int, _T] = {}
+    while running:
+        asked = {}
+        for number, steps in list(running.items()):
+            try:
+                asked[number] = steps.send(replies[number])
+            except StopIteration as stop:
+                values[number] = stop.value
+                del running[number]
+        results = iter((yield [task for tasks in asked.values() for task in tasks]))
+        replies = {number: [next(results) for _ in tasks] for number, tasks in asked.items()}
+    return [values[number] for number in sorted(values)]
+
+
+def _is_unfinished(metrics: Mapping[str, float]) -> bool:
+    return isinstance(metrics.get(_AT_RISK), AtLeast)
+
+
+def _during_repair(metrics: Mapping[str, float]) -> dict[str, float]:
+    """Raise each latency to that during the repair, so that the quiet end of a run does not improve it."""
+    return {
+        name: max(value, metrics.get(name.replace("pangu.", "pangu.repair_", 1), value))
+        if "_latency_s." in name and not name.endswith("count")
+        else value
+        for name, value in metrics.items()
+    }
+
+
+def _from_cell(cell: Mapping[str, Any]) -> tuple[float, tuple[float, float]]:
+    value, low, high = (math.inf if number is None else number for number in (cell["value"], *cell["interval"]))
+    return value, (low, high)
+
+
+def _estimate(value: float, interval: tuple[float, float] | None) -> Estimate:
+    low, high = (float(end) if math.isfinite(end) else None for end in interval or (math.inf, math.inf))
+    return Estimate(value=float(value), low=low, high=high)
