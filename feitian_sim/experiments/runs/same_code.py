@@ -15,7 +15,7 @@ from functools import cache
 from hashlib import sha256
 from pathlib import Path
 
-_PACKAGE = Path(__file__).absolute().parents[1]
+_PACKAGE = Path(__file__).absolute().parents[2]
 _ROOT = str(_PACKAGE.parent)
 
 
