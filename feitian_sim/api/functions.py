@@ -235,6 +235,7 @@ def durability(
     overrides: Overrides = None,
     seed: Integer | None = None,
     runs: Integer | None = None,
+    jobs: Integer = 1,
     output: PathLike = "results",
     data: PathLike | None = None,
     figures: bool = False,
@@ -255,7 +256,8 @@ def durability(
         data=() if data is None else (Path(data),),
     )
     with call.running():
-        return DurabilityResults(study(call.origin, options, Path(output), _report if figures else None)[1])
+        engine = engine_of("local", whole(jobs, "jobs", 1))
+        return DurabilityResults(study(call.origin, options, Path(output), _report if figures else None, engine)[1])
 
 
 def check(

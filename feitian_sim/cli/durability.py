@@ -3,17 +3,24 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
+from feitian_sim.cli.progress import progress_listener
 from feitian_sim.cli.run import draw
 from feitian_sim.cli.summary import shown_path
+from feitian_sim.cli.sweep import engine_options
+
+if TYPE_CHECKING:
+    from feitian_sim.experiments.runs.executors import Engine
 
 #: Maximum number of variants side by side; more are split into several tables.
 _SIDE_BY_SIDE = 5
+#: Shortest time between two lines of progress without a terminal.
+_STEP_EVERY_S = 2.0
 
 
 @click.command("durability", short_help="Compare policies and codes by durability, traffic and cost.")
@@ -30,6 +37,7 @@ _SIDE_BY_SIDE = 5
 @click.option(
     "--runs", type=click.IntRange(1, 100_000), help="Simulated runs of each variant. Default: the file's, or 3."
 )
+@engine_options
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("results"), show_default=True,
               metavar="DIR", help="Folder for the results folder.")  # fmt: skip
 @click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces.")
@@ -39,42 +47,49 @@ _SIDE_BY_SIDE = 5
 def durability_command(
     file: Path, *, varied: tuple[str, ...], settings: tuple[str, ...], target: float | None, horizon: str | None,
     method: str | None, seed: int | None, runs: int | None, output: Path, data: Path | None, no_figures: bool,
-    as_json: bool, quiet: bool,
+    as_json: bool, quiet: bool, jobs: int, engine: str, scheduler: str | None,
 ) -> ExitCode:  # fmt: skip
     """Simulate years of faults on the dataset of FILE, with the same failures for every variant.
 
     Data loss is estimated by plain simulation, by counting and by failure biasing. A result is rejected if its effective
     sample size is below 100, or if the methods disagree. Confidence intervals are 95 %. The exit code is 1 when no
     variant reaches the target, 2 when no variant has an accepted estimate, and 4 when only some have one.
+    Each variant is one job; `feitian resume` continues a study that was stopped.
     """
     from feitian_sim.experiments.durability.study import Options, study
     from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.runs.executors import engine_of
     from feitian_sim.scenario.source.overrides import split_axes
 
     named = [f"durability.{key}={value}" for key, value in (("horizon", horizon), ("method", method)) if value]
     overrides, axes = split_axes((*settings, *varied, *named))
     options = Options(overrides, axes, seed, runs, target, (data,) if data else ())
-    with interruptible():
-        document, directory = study(file, options, output, None if no_figures else draw, _Steps(quiet).notify)
+    with interruptible(), progress_listener(quiet, _describe, _STEP_EVERY_S) as listener:
+        render = None if no_figures else draw
+        document, directory = study(file, options, output, render, engine_of(engine, jobs, scheduler), listener)
+    return _answer(document, directory, as_json)
+
+
+def resume_durability(directory: Path, engine: Engine, no_figures: bool, as_json: bool, quiet: bool) -> ExitCode:
+    """Continue a stopped durability study, and print its results."""
+    from feitian_sim.experiments.durability.study import resume
+    from feitian_sim.experiments.results.signals import interruptible
+
+    with interruptible(), progress_listener(quiet, _describe, _STEP_EVERY_S) as listener:
+        document, directory = resume(directory, None if no_figures else draw, engine, listener)
+    return _answer(document, directory, as_json)
+
+
+def _describe(progress: tuple[float, str]) -> tuple[float, str]:
+    return progress
+
+
+def _answer(document: dict[str, Any], directory: Path, as_json: bool) -> ExitCode:
     if as_json:
         print_json({**document, "directory": str(directory)})
     else:
         _print(document, directory)
     return _exit_code(document, as_json)
-
-
-class _Steps:
-    """Prints the current step on stderr, at most every few seconds."""
-
-    def __init__(self, quiet: bool) -> None:
-        from time import monotonic
-
-        self._quiet, self._clock, self._last_s = quiet, monotonic, monotonic()
-
-    def notify(self, text: str) -> None:
-        if not self._quiet and self._clock() - self._last_s >= 2:
-            self._last_s = self._clock()
-            click.echo(f"{text} ...", err=True)
 
 
 def _print(document: dict[str, Any], directory: Path) -> None:

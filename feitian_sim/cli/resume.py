@@ -50,8 +50,13 @@ def _resumed(
 ) -> ExitCode:
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.runs.executors import engine_of
-    from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume
+    from feitian_sim.experiments.studies.study import read_plan
+    from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume, unfinished
 
+    if read_plan(unfinished(directory)[2])["kind"] == "durability":
+        from feitian_sim.cli.durability import resume_durability
+
+        return resume_durability(directory, engine_of(engine, jobs, scheduler), no_figures, as_json, quiet)
     options = SweepOptions(engine=engine_of(engine, jobs, scheduler), render=None if no_figures else sweep_figures)
     with interruptible(), study_progress(quiet) as listener:
         done = resume(directory, options, listener)

@@ -64,6 +64,8 @@ def no_figure_reason(folder: str | Path) -> str:
     """Why a results folder has no figures."""
     folder = Path(folder)
     # The manifest is written last, after the figures.
-    is_sweep = (folder / "plan.json").is_file() and not (folder / "comparison.json").is_file()
+    is_sweep = (folder / "plan.json").is_file() and not any(
+        (folder / name).is_file() for name in ("comparison.json", "durability.json")
+    )
     drawn = crossing.draw(folder) if is_sweep else None
     return drawn.reason if isinstance(drawn, Omitted) else "no fact has data for a figure"

@@ -9,29 +9,34 @@ from __future__ import annotations
 import csv
 import json
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.durability.assessment import checked_horizon_ns
 from feitian_sim.experiments.durability.figures import FIGURES
-from feitian_sim.experiments.durability.task import RUNS, variant_document
+from feitian_sim.experiments.durability.task import RUNS, AssessmentTask, variant_document
 from feitian_sim.experiments.results import manifest
-from feitian_sim.experiments.results.confinement import text_file, write_file
-from feitian_sim.experiments.results.store import staged_folder, wrapping_os_errors
-from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs, recorded_dirs
+from feitian_sim.experiments.results.confinement import confined, remove, text_file, write_file
+from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
+from feitian_sim.experiments.results.stored_scenario import input_dirs, recorded_dirs
 from feitian_sim.experiments.results.summary import write_json
+from feitian_sim.experiments.runs.executors import Engine, InProcessEngine
 from feitian_sim.experiments.runs.run import copy_own_classes, write_manifest
-from feitian_sim.experiments.studies.study import Axes, Point, axes_of, points_of
+from feitian_sim.experiments.studies.study import Axes, Point, Study, axes_of, points_of, study_of
+from feitian_sim.experiments.studies.sweep import reopened
 from feitian_sim.kernel import ScenarioError, SimulatedError
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.resolved import resolved_overrides
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import replaying
 
 DOCUMENT = "durability.json"
+Render = Callable[[Path], Sequence[Path]]
+#: Receives the share of the variants that are finished, and a description of the current step.
+Listener = Callable[[tuple[float, str]], None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,22 +56,33 @@ class Options:
     resolved_overrides: tuple[tuple[str, ...], ...] = ()
 
 
-def assessed(path: Origin, options: Options, notify: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
-    """Assess all variants and return the study's JSON document.
+def assessed(path: Origin, options: Options) -> dict[str, Any]:
+    """Assess all variants in this process and return the study's JSON document, without writing any file.
 
     Raises ScenarioError for a mistake in any variant, or if every variant fails.
     """
     base, axes, variants = _variants(path, options)
+    outcomes: list[tuple[Point, dict[str, Any] | str]] = []
+    for point, loaded in variants:
+        try:
+            outcomes.append((point, variant_document(loaded)))
+        except (ScenarioError, SimulatedError) as error:
+            outcomes.append((point, str(error)))
+    return _document(base, axes, outcomes, options.target)
+
+
+def _document(
+    base: Loaded, axes: Axes, outcomes: Iterable[tuple[Point, dict[str, Any] | str]], target: float | None
+) -> dict[str, Any]:
     done: list[dict[str, Any]] = []
     failed: list[dict[str, Any]] = []
-    for point, loaded in variants:
-        label = point.label or loaded.scenario.name
-        try:
-            found = variant_document(loaded, notify)
-            reaches = None if options.target is None else _reaches(found, options.target)
-            done.append({"label": label, "axes": dict(point.values), **found, "reaches_target": reaches})
-        except (ScenarioError, SimulatedError) as error:
-            failed.append({"label": label, "axes": dict(point.values), "reason": str(error)})
+    for point, found in outcomes:
+        head = {"label": point.label or base.scenario.name, "axes": dict(point.values)}
+        if isinstance(found, str):
+            failed.append({**head, "reason": found})
+            continue
+        kept = {key: value for key, value in found.items() if key not in ("cpu_seconds", "source_hash")}
+        done.append({**head, **kept, "reaches_target": None if target is None else _reaches(found, target)})
     if not done:
         reasons = dict.fromkeys(failure["reason"] for failure in failed)
         raise ScenarioError("\n".join(reasons if len(reasons) == 1 else (f"{o['label']}: {o['reason']}" for o in failed)))
@@ -89,15 +105,19 @@ def assessed(path: Origin, options: Options, notify: Callable[[str], None] = lam
         ],
         "variants": done,
         "failed": failed,
-        "target": None
-        if options.target is None
-        else {"nines": options.target, "reached_by": [o["label"] for o in reaching]},
+        "target": None if target is None else {"nines": target, "reached_by": [o["label"] for o in reaching]},
     }
 
 
+def _runs(path: Origin, options: Options) -> int | None:
+    is_default = (
+        options.runs is None and load(path, options.overrides, options.seed, None, options.data).scenario.runs == 1
+    )
+    return RUNS if is_default else options.runs
+
+
 def _variants(path: Origin, options: Options) -> tuple[Loaded, Axes, list[tuple[Point, Loaded]]]:
-    base = load(path, options.overrides, options.seed, options.runs, options.data)
-    runs = RUNS if options.runs is None and base.scenario.runs == 1 else options.runs
+    runs = _runs(path, options)
     base = load(path, options.overrides, options.seed, runs, options.data)
     axes = axes_of(base, options.axes) if options.axes or base.scenario.sweep else {}
     points = points_of(axes)
@@ -120,35 +140,86 @@ def _reaches(variant: Mapping[str, Any], target: float) -> str:
 
 
 def study(
-    path: Origin, options: Options, output: Path, render: Callable[[Path], Sequence[Path]] | None,
-    notify: Callable[[str], None] = lambda _: None,
+    path: Origin, options: Options, output: Path, render: Render | None, engine: Engine | None = None,
+    listener: Listener | None = None,
 ) -> tuple[dict[str, Any], Path]:  # fmt: skip
-    """Assess the variants and write the results; returns the document and its folder. Raises as :func:`assessed`."""
-    started = manifest.wall_clock()
+    """Assess the variants and write the results; returns the document and its folder. Raises as :func:`assessed`.
+
+    If the study is interrupted or killed, :func:`resume` continues from the finished variants.
+    """
     base, axes, variants = _variants(path, options)
     decides = repr((list(axes.items()), [loaded.config_hash for _, loaded in variants], options.target))
     name = f"{base.scenario.name}-{blake2b(decides.encode(), digest_size=4).hexdigest()}-durability"
-    with staged_folder(output, name) as folder:
-        document = assessed(path, options, notify)
+    plan = study_of("durability", path, options.overrides, axes, options.seed, _runs(path, options), options.data)
+    plan = replace(plan, target=options.target)
+    with staged_folder(output, name, keeping=True) as folder:
         with wrapping_os_errors(folder.final):
-            write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
-            copy_own_classes(tuple(part for _, loaded in variants for part in loaded.policies), folder.path)
-            for _, loaded in variants:
-                copy_inputs(loaded.portable_inputs, folder.path)
-            write_json(folder.path / DOCUMENT, document)
-            _write_csv(folder.path / "summary.csv", document)
-            if render is not None:
-                render(folder.path)
-            stored = base.resolved_data()
-            extra = {
-                "digest": document["digest"],
-                "axes": document["axes"],
-                "scenario_file": str(path.absolute()),
-                "data_dirs": [str(data_dir.absolute()) for data_dir in options.data],
-                "resolved_overrides": [resolved_overrides(stored, loaded.scenario) for _, loaded in variants],
-            }
-            write_manifest(folder.path, base, "finished", started, [], extra)
-        return document, folder.commit()
+            copy_own_classes(plan.policies, folder.path)
+            plan.write_source(folder.path)
+            plan.write_plan(folder.path)
+        return _completed(plan, folder, render, engine or InProcessEngine(), listener)
+
+
+@replaying()
+def resume(
+    directory: Path, render: Render | None, engine: Engine, listener: Listener | None = None
+) -> tuple[dict[str, Any], Path]:
+    """Assess the missing variants of a stopped study. Returns as :func:`study`, and raises as :func:`.sweep.resume`."""
+    with reopened(directory) as (plan, folder):
+        return _completed(plan, folder, render, engine, listener)
+
+
+def _completed(
+    plan: Study, folder: StagedFolder, render: Render | None, engine: Engine, listener: Listener | None
+) -> tuple[dict[str, Any], Path]:
+    started = manifest.wall_clock()
+    with wrapping_os_errors(folder.final):
+        outcomes = _executed(plan, folder, engine, listener or (lambda _: None))
+        document = _document(plan.base, plan.axes, zip(plan.points, outcomes, strict=True), plan.target)
+        write_file(folder.path, "scenario.resolved.yaml", plan.base.resolved_yaml())
+        write_json(folder.path / DOCUMENT, document)
+        _write_csv(folder.path / "summary.csv", document)
+        if render is not None:
+            render(folder.path)
+        extra = {
+            "digest": document["digest"],
+            "axes": document["axes"],
+            "scenario_file": str(plan.origin),
+            "base_dir": str(plan.origin.parent),
+            "data_dirs": [str(data_dir) for data_dir in plan.data],
+            "resolved_overrides": [list(settings) for settings in plan.resolved_overrides],
+        }
+        write_manifest(folder.path, plan.base, "finished", started, [], extra)
+    return document, folder.commit()
+
+
+def _executed(plan: Study, folder: StagedFolder, engine: Engine, listener: Listener) -> list[dict[str, Any] | str]:
+    """Return each variant's document, or the reason why it failed. Stored documents are not computed again."""
+    count = len(plan.points)
+
+    def report(label: str, step: str) -> None:
+        listener((len(outcomes) / count, f"{len(outcomes)} of {count} variants; {label or plan.base.label}: {step}"))
+
+    tasks = {
+        number: AssessmentTask(
+            plan.path, (*plan.overrides, *point.overrides), plan.seed, confined(folder.path, "runs", point.folder),
+            plan.run_count, plan.data, run_hash,
+            notify=partial(report, point.label) if isinstance(engine, InProcessEngine) else None,
+        )
+        for number, (point, run_hash) in enumerate(zip(plan.points, plan.hashes, strict=True))
+    }  # fmt: skip
+    outcomes: dict[int, dict[str, Any] | str] = {n: found for n, task in tasks.items() if (found := task.stored())}
+    try:
+        for number, outcome in engine.outcomes({n: task for n, task in tasks.items() if n not in outcomes}):
+            outcomes[number] = outcome
+            report(plan.points[number].label, "failed" if isinstance(outcome, str) else "finished")
+    except KeyboardInterrupt as error:
+        if finished := sum(task.result_file.is_file() for task in tasks.values()):
+            remove(folder.path, "manifest.json")
+            kept = folder.keep_interrupted()
+            error.add_note(f"{finished} of {count} variants are finished and kept; continue with feitian resume {kept}")
+        raise
+    return [outcomes[number] for number in tasks]
 
 
 @replaying()

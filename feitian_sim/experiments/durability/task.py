@@ -47,6 +47,8 @@ class AssessmentTask:
     #: The trust level of the process that created the task; it applies in the worker, too.
     trust: Trust = field(default_factory=trust_level)
     shares_layout: bool = False
+    #: Called before each long step. Only for a task that is executed in this process.
+    notify: Callable[[str], None] | None = None
 
     @property
     def result_file(self) -> Path:
@@ -69,12 +71,14 @@ class AssessmentTask:
                     return f"{self.path}, or a file that it names, has changed since the study started"
                 if self.runs is None and loaded.scenario.runs == 1:
                     loaded = load(self.path, self.overrides, self.seed, RUNS, self.data)
-                document = variant_document(loaded)
+                document = variant_document(loaded, self.notify or (lambda _: None))
         except (ScenarioError, SimulatedError) as error:
             return str(error)
         document |= {"cpu_seconds": round(process_time() - started_s, 3), "source_hash": source_hash()}
         text = json.dumps(document, indent=2)
         write_file(make_folder(self.folder), ASSESSMENT, text + "\n")
+        # The store keeps the folder of a stopped study if it has such a file.
+        write_file(self.folder, "DONE", "")
         return dict(json.loads(text))
 
 

@@ -7,6 +7,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.experiments.durability.task import ASSESSMENT, read_assessment
 from feitian_sim.experiments.results.lock import is_held
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.runs.run_folder import finished_runs, read_record
@@ -40,11 +41,16 @@ def status_of(directory: Path) -> Status:
     """
     root, name, present = unfinished(directory)
     plan = read_plan(present)
-    records = [read_record(path) for path in finished_runs(present)]
+    if plan["kind"] == "durability":
+        # Its unit of work is a variant with all its runs.
+        plan["runs_of_each"] = 1
+        found = [read_assessment(path.parent) for path in present.glob(f"runs/**/{ASSESSMENT}")]
+        spent_s = [document["cpu_seconds"] for document in found if document is not None]
+    else:
+        spent_s = [record.cpu_seconds for record in map(read_record, finished_runs(present)) if record is not None]
     if not present.is_dir():
         # The study has finished meanwhile, and its folder has its final name.
         return status_of(directory)
-    spent_s = [record.cpu_seconds for record in records if record is not None]
     runs = len(plan["points"]) * int(plan["runs_of_each"])
     left = runs - len(spent_s)
     pace_s = sum(spent_s) / len(spent_s) if spent_s else None
@@ -54,7 +60,7 @@ def status_of(directory: Path) -> Status:
         points=len(plan["points"]),
         runs=runs,
         finished=len(spent_s),
-        failed=_failed(present),
+        failed=_failed(present / ("durability.json" if plan["kind"] == "durability" else "summary.json")),
         cpu_seconds=round(sum(spent_s), 3),
         left_cpu_seconds=None if pace_s is None else round(left * pace_s, 3),
         directory=present,
@@ -69,8 +75,8 @@ def _state(folder: Path) -> str:
     return "stopped" if status == "interrupted" else str(status)
 
 
-def _failed(folder: Path) -> int:
+def _failed(file: Path) -> int:
     try:
-        return len(json.loads((folder / "summary.json").read_text(encoding="utf-8"))["failed"])
+        return len(json.loads(file.read_text(encoding="utf-8"))["failed"])
     except (OSError, ValueError, KeyError):
         return 0

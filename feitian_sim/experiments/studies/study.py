@@ -36,7 +36,7 @@ from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
 Axes = dict[str, tuple[str, ...]]
-Kind = Literal["sweep", "compare"]
+Kind = Literal["sweep", "compare", "durability"]
 PLAN = "plan.json"
 #: The scenario as written, with ``extends`` merged in. A study is resumed from this copy.
 SOURCE = "scenario.source.yaml"
@@ -99,6 +99,8 @@ class Study:
     baseline: int = 0
     #: Condition until which runs are added, as text; empty where their number is given.
     until: str = ""
+    #: The nines that the variants of a durability study must reach.
+    target: float | None = None
     #: The listed points that give no valid scenario and are not run, each with the reason.
     rejected: Mapping[Point, str] = field(default_factory=dict)
     #: The points whose runs share one layout of the dataset.
@@ -183,6 +185,7 @@ class Study:
                 "data": [str(path) for path in self.data],
                 "inputs": list(self.input_names),
                 "baseline": self.baseline,
+                **({} if self.target is None else {"target": self.target}),
                 "points": [
                     {"axes": dict(point.values), "run_hash": known}
                     for point, known in zip(self.points, self.hashes, strict=True)
@@ -213,7 +216,8 @@ def study_of(
     base = replace(base, inputs_then=base.inputs)
     # A worker, or ``feitian resume``, may start in another folder.
     folders = tuple(folder.absolute() for folder in base.data_dirs if folder.is_dir())
-    over = {} if listed else axes_of(base, axes)
+    is_single = kind == "durability" and not axes and not base.scenario.sweep
+    over = {} if listed or is_single else axes_of(base, axes)
     _check_folders(over)
     points, loaded, rejected = [], [], {}
     for point in dict.fromkeys(listed) or points_of(over):
@@ -300,7 +304,7 @@ def planned(folder: Path) -> Study:
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
             f"again with feitian {plan['kind']}"
         )
-    return replace(study, baseline=plan["baseline"], origin=origin)
+    return replace(study, baseline=plan["baseline"], origin=origin, target=plan.get("target"))
 
 
 def read_plan(folder: Path) -> dict[str, Any]:

@@ -183,15 +183,22 @@ def resume(directory: str | Path, options: SweepOptions, listener: Listener | No
     Raises EnvironmentFailure if there is no such sweep or its scenario has changed. Raises ScenarioProblems if the
     scenario names code or outside files, unless the trust level is ``Trust.ALL``.
     """
-    root, name, present = unfinished(Path(directory))
-    study = planned(present)
     started = wall_clock()
+    with reopened(Path(directory)) as (study, folder):
+        outcomes = execute(study, folder, options, started, listener)
+        return complete(study, folder, outcomes, started, options.render)
+
+
+@contextmanager
+def reopened(directory: Path) -> Iterator[tuple[Study, StagedFolder]]:
+    """Lock the folder of a stopped study, and load its plan. Raises as :func:`resume`."""
+    root, name, present = unfinished(directory)
+    study = planned(present)
     with staged_folder(root, name, resume=True, keeping=True) as folder:
         if present != folder.path and study.path.parent == present:
             # The folder has moved, and the copy of the scenario with it.
             study = planned(folder.path)
-        outcomes = execute(study, folder, options, started, listener)
-        return complete(study, folder, outcomes, started, options.render)
+        yield study, folder
 
 
 def unfinished(directory: Path) -> tuple[Path, str, Path]:
