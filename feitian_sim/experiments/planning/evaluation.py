@@ -151,7 +151,7 @@ class Evaluator:
         resource, key = next((found.limits[stage] for stage in stages if stage in found.limits), ("", ""))
         return Candidate(
             units=found.units,
-            machines=self.today.scenario.cluster.machine_count + price.machines,
+            machines=self.today.scenario.cluster.server_count + price.machines,
             verdict=overall(found.judgements).value,
             findings=findings,
             purchase_usd=price.purchase_usd,

@@ -1,0 +1,393 @@
+"""``feitian plan``: for each variant, the smallest purchase that meets ``expect:`` at the end of the horizon.
+
+Capacity gives a lower bound, from which the search simulates (:mod:`.evaluation`). The cheapest variant is then tested
+under worse assumptions and at the real chunk size. The results folder has ``decision.json``, the recommended scenarios,
+and every simulation under ``runs``.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any, TypeVar
+
+from feitian_sim.experiments.planning import purchase
+from feitian_sim.experiments.planning.document import DECISION_FILE, Decision, Sensitivity, Variant, Year
+from feitian_sim.experiments.planning.evaluation import FITS, Evaluation, Evaluator, Steps, stage_of, together
+from feitian_sim.experiments.planning.requirements import overall, tightest
+from feitian_sim.experiments.planning.search import Found, search, solve
+from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
+from feitian_sim.experiments.results.manifest import total_digest, wall_clock
+from feitian_sim.experiments.results.store import StagedFolder, wrapping_os_errors
+from feitian_sim.experiments.results.stored_scenario import copy_inputs
+from feitian_sim.experiments.runs.executors import Engine, InProcessEngine
+from feitian_sim.experiments.runs.run import copy_own_classes, write_manifest
+from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinished
+from feitian_sim.experiments.runs.task import Task
+from feitian_sim.experiments.studies.study import Axes, Point, Study, axes_of, points_of, study_of
+from feitian_sim.experiments.studies.sweep import Render, reopened, study_folder
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.data_files import copy_name
+from feitian_sim.kernel.units import format_frequency, format_size
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.enlarged_chunks import enlarged_size, real_chunk_size, with_chunk_size
+from feitian_sim.scenario.lint.batched_limits import batched_bytes, machine_bytes, simulated_loads
+from feitian_sim.scenario.resolved import resolved_yaml
+from feitian_sim.scenario.source.in_memory import Origin
+from feitian_sim.trust import replaying
+
+_T = TypeVar("_T")
+RECOMMENDED = "recommended"
+#: Faster growth is this many times the stated one, or else this share in a year.
+_FASTER, _SOME_GROWTH = 1.25, 0.1
+#: Placement tables that a durability assessment has in memory at once.
+_TABLES = 3
+#: Receives the share of the work that is done, roughly, and a description of the present step.
+Listener = Callable[[tuple[float, str]], None]
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """Where and how a plan is executed; none of this changes the search. ``jobs`` share this machine's memory."""
+
+    engine: Engine = field(default_factory=InProcessEngine)
+    jobs: int = 1
+    render: Render | None = None
+    listener: Listener | None = None
+
+
+def plan(
+    path: str | Origin, overrides: Sequence[str], axes: Axes, output: Path, options: Options, *, seed: int | None = None,
+    runs: int | None = None, data: Sequence[Path] = (), confirm: bool = True,
+) -> tuple[Decision, Path]:  # fmt: skip
+    """Search every variant of ``axes``, or of the scenario's sweep; return the decision and its results folder.
+
+    Without ``confirm``, the result is not checked at the real chunk size. Raises ScenarioError for mistakes in the input.
+    """
+    study = study_of("plan", path, overrides, {}, seed, runs, data)
+    varied = axes_of(study.base, axes) if axes or study.base.scenario.sweep else {}
+    study = replace(study, request={"axes": {key: list(values) for key, values in varied.items()}, "confirm": confirm})
+    variants = _variants(study)
+    with study_folder(output, study) as folder:
+        for today in variants.values():
+            copy_own_classes(today.policies, folder.path)
+            copy_inputs(today.portable_inputs, folder.path)
+        return _Planner(study, folder, options).complete()
+
+
+@replaying()
+def resume(directory: Path, options: Options) -> tuple[Decision, Path]:
+    """Continue a plan from its stored simulations, with the errors of :func:`~feitian_sim.experiments.studies.sweep.resume`."""
+    with reopened(directory) as (study, folder):
+        return _Planner(study, folder, options).complete()
+
+
+def _variants(study: Study) -> dict[Point, Loaded]:
+    """Load each variant as it would be today. It need not fit today's cluster, so only its grown form is linted."""
+    if study.base.scenario.plan is None:
+        raise ScenarioError(
+            f"{study.origin}: there is no section plan: add one, such as plan: {{horizon: 3year, growth: {{data: "
+            "40%/year}}, or search one key with --find KEY=LOW..HIGH"
+        )
+    variants = {point: _with(study.base, point.overrides, study.runs) for point in points_of(study.request["axes"])}
+    for today in variants.values():
+        purchase.data_bytes(today, 0)
+        for line in today.requirements:
+            if stage_of(line) == "durability" and all(fault.at is not None for fault in today.scenario.faults):
+                raise ScenarioError(
+                    f"{study.origin}: expect: {line.text} needs failure rates: add under faults, for example, {{kind: "
+                    "disk-fail, rate: 2%/year, replace_after: 1d, target: {role: pangu.chunkserver, mode: all}}"
+                )
+            if "_latency_s" in line.metric and not simulated_loads(today.scenario):
+                raise ScenarioError(
+                    f"{study.origin}: expect: {line.text} needs a load with an arrival rate: add under load, for example, "
+                    "{kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 2000/s}}"
+                )
+    return variants
+
+
+def _with(loaded: Loaded, settings: Sequence[str], runs: int | None) -> Loaded:
+    return load(loaded.origin, (*loaded.overrides, *settings), loaded.scenario.seed, runs, loaded.data_dirs, lint=False)
+
+
+@dataclass(frozen=True, slots=True)
+class _Searched:
+    """The search of one variant; ``best`` is the evaluation of its result or of its nearest candidate."""
+
+    variant: Variant
+    evaluator: Evaluator
+    best: Evaluation
+
+
+def _first_met(evaluator: Evaluator, candidates: range, seen: dict[int, Evaluation], *, confirm: bool) -> Steps[Found]:
+    """Search from the first of the ``candidates`` that has the capacity, and record each evaluation in ``seen``."""
+
+    def room(units: int) -> Evaluation:
+        return seen.setdefault(units, evaluator.capacity(units))
+
+    bound = solve(search(candidates, confirm=False), lambda ask: room(ask.value).judgements)
+    if bound.value is None:
+        return bound
+    steps = search(range(bound.value, candidates.stop), confirm=confirm)
+    ask = next(steps)
+    while True:
+        seen[ask.value] = yield from evaluator.evaluate(ask.value, confirm=ask.confirm)
+        try:
+            ask = steps.send(seen[ask.value].judgements)
+        except StopIteration as stop:
+            found: Found = stop.value
+            return replace(found, non_monotonic=(*bound.non_monotonic, *found.non_monotonic))
+
+
+def _search_variant(point: Point, evaluator: Evaluator) -> Steps[_Searched]:
+    buy, seen = evaluator.plan.buy, dict[int, Evaluation]()
+    found = yield from _first_met(evaluator, range(buy.max + 1), seen, confirm=True)
+    units, is_accepted = found.nearest, found.value is not None
+    judged = seen[units - 1 if is_accepted and units else units]
+    binding = judged.finding(tightest(judged.judgements))
+    best = seen[units] = yield from evaluator.evaluate(units, confirm=is_accepted, complete=True)
+    assert evaluator.today.scenario.pangu is not None
+    variant = Variant(
+        name=point.label or evaluator.today.scenario.pangu.scheme.name,
+        overrides=point.overrides,
+        accepted=is_accepted,
+        candidate=evaluator.candidate(best),
+        binding=None if is_accepted and not units else binding,
+        reason="" if is_accepted else f"No purchase of up to {buy.max} {buy.unit}s (plan.buy.max) is enough.",
+        monotonic=not found.non_monotonic,
+        evaluated=tuple(evaluator.candidate(seen[units]) for units in sorted(seen)),
+    )
+    return _Searched(variant, evaluator, best)
+
+
+def _sensitivity(change: str, evaluator: Evaluator, units: int, *, searching: bool = True) -> Steps[Sensitivity]:
+    """Evaluate a purchase after a change and, if it fails, search up to a cluster about twice as large."""
+    found = yield from evaluator.evaluate(units)
+    needed: int | None = units if found.is_met else None
+    if searching and not found.is_met:
+        per_unit = purchase.price(evaluator.today, 1).machines
+        last = min(evaluator.plan.buy.max, 2 * units + evaluator.today.scenario.cluster.server_count // per_unit)
+        needed = (yield from _first_met(evaluator, range(units, max(units, last) + 1), {}, confirm=False)).value
+    findings = tuple(map(found.finding, found.judgements))
+    return Sensitivity(change=change, verdict=overall(found.judgements).value, findings=findings, units_needed=needed)
+
+
+def _rank(searched: _Searched) -> tuple[float, ...]:
+    """Order accepted variants by price, and rejected ones by the number of requirements met, then by the least margin."""
+    candidate = searched.variant.candidate
+    assert candidate is not None
+    if searched.variant.accepted:
+        return 0, candidate.purchase_usd or 0, candidate.yearly_usd or 0, -(candidate.usable_bytes or 0)
+    met = sum(finding.verdict == "met" for finding in candidate.findings)
+    return 1, -met, -tightest(searched.best.judgements).margins[0]
+
+
+class _Planner:
+    """One execution of a plan in its results folder."""
+
+    def __init__(self, study: Study, folder: StagedFolder, options: Options) -> None:
+        self._study, self._folder, self._options = study, folder, options
+        self._results: dict[Path, Any] = {}
+        self._warnings: list[str] = []
+
+    def complete(self) -> tuple[Decision, Path]:
+        """Decide, write the results, and move the folder into place."""
+        folder, started = self._folder, wall_clock()
+        with wrapping_os_errors(folder.final):
+            try:
+                decision = self._decide()
+            except KeyboardInterrupt as error:
+                if self._results:
+                    kept = folder.keep_interrupted()
+                    error.add_note(f"the finished simulations are kept; continue with feitian resume {kept}")
+                raise
+            remove_unfinished(folder.path)
+            text = decision.model_dump_json(indent=2)
+            write_file(folder.path, DECISION_FILE, text + "\n")
+            write_file(folder.path, "scenario.resolved.yaml", self._study.base.resolved_yaml())
+            if self._options.render is not None:
+                self._options.render(folder.path)
+            origin = self._study.origin
+            about = {"digest": total_digest([text, ""]), "scenario_file": str(origin), "base_dir": str(origin.parent)}
+            write_manifest(folder.path, self._study.base, "finished", started, [], about)
+        return decision, folder.commit()
+
+    def _decide(self) -> Decision:
+        searches = [_search_variant(point, self._evaluator(today)) for point, today in _variants(self._study).items()]
+        ranked = sorted(self._execute(together(searches), "searching", 0, 0.7), key=_rank)
+        first = ranked[0]
+        evaluator, today, section = first.evaluator, first.evaluator.today, first.evaluator.plan
+        chosen = self._examine(first) if first.variant.accepted else {}
+        notes = (f"{searched.variant.name}: {warning}" for searched in ranked for warning in searched.best.warnings)
+        kinds = ", ".join(fault.kind for fault in section.incident)
+        return Decision(
+            scenario=today.scenario.name,
+            horizon_years=section.years,
+            data_growth=section.growth.data,
+            load_growth=section.growth.load_ratio,
+            fill_limit=today.scenario.fill_limit,
+            unit=section.buy.unit,
+            max_units=section.buy.max,
+            machines_today=today.scenario.cluster.server_count,
+            data_bytes_today=purchase.data_bytes(today, 0),
+            incident=f"the stated incident ({kinds})" if kinds else "the permanent loss of the largest machine",
+            requirements=(FITS, *today.scenario.expect),
+            variants=tuple(searched.variant for searched in ranked),
+            assumptions=(*purchase.assumptions(today), *_assumptions(evaluator)),
+            warnings=tuple(dict.fromkeys((*self._warnings, *notes))),
+            evaluations=len(self._results),
+            **chosen,
+        )
+
+    def _evaluator(self, today: Loaded) -> Evaluator:
+        """Return an evaluator whose chunks are large enough for a quick search."""
+        scenario = today.scenario
+        assert scenario.pangu is not None
+        stored = purchase.data_bytes(today, purchase.plan_of(today).years) / scenario.pangu.scheme.data_share_ratio
+        growth = max(1.0, stored / (scenario.fill_limit * scenario.cluster.capacity_bytes))
+        size = enlarged_size(scenario.pangu.chunk_size, stored, math.ceil(growth * scenario.cluster.disk_count))
+        return Evaluator(today, self._folder.path, with_chunk_size(scenario, size))
+
+    def _examine(self, chosen: _Searched) -> dict[str, Any]:
+        """Return the parts of the decision that concern only the chosen variant, and write its scenarios."""
+        evaluator, units = chosen.evaluator, chosen.best.units
+        today, growth = evaluator.today, evaluator.plan.growth
+        data, loads = (_FASTER * ratio or _SOME_GROWTH for ratio in (growth.data, growth.load_ratio))
+        changes = {
+            f"data that grows by {100 * data:.3g}% a year": [
+                f"plan.growth={{data: {100 * data:.6g}%/year, load: {100 * loads:.6g}%/year}}"
+            ]
+        }
+        if any(stage_of(line) == "durability" for line in today.requirements):
+            faults = [(index, fault) for index, fault in enumerate(today.scenario.faults) if fault.at is None]
+            doubled = [f"faults[{index}].rate={format_frequency(2 * fault.rate)}" for index, fault in faults if fault.rate]
+            changes = {"twice the failure rate": doubled, **changes} if doubled else changes
+            if len(doubled) < len(faults):
+                self._warnings.append("only faults with a rate are doubled in the test of twice the failure rate")
+        cases = [
+            _sensitivity(change, replace(evaluator, today=_with(today, settings, self._study.runs)), units)
+            for change, settings in changes.items()
+        ]
+        return {
+            "sensitivity": tuple(self._execute(together(cases), "testing worse assumptions", 0.7, 0.85)),
+            "confirmation": self._confirm(evaluator, units),
+            "schedule": _schedule(today, units),
+            "scenario_file": self._write_scenarios(chosen),
+        }
+
+    def _confirm(self, evaluator: Evaluator, units: int) -> Sensitivity | None:
+        """Evaluate the purchase at the real chunk size, or at the smallest that fits into memory."""
+        today, grown = evaluator.today.scenario, evaluator.grown(units).scenario
+        assert grown.pangu is not None
+        size = real = real_chunk_size(today)
+        searched = grown.pangu.chunk_size
+        if real >= searched or all(stage_of(line) == "capacity" for line in evaluator.today.requirements):
+            return None
+        used = f"the search used chunks of {format_size(searched)}, not {format_size(real)}"
+        if not self._study.request["confirm"]:
+            self._warnings.append(f"{used}; leave out --no-confirm to confirm the result at the real size")
+            return None
+        while size < searched:
+            finer = replace(evaluator, changes=with_chunk_size(today, size))
+            if self._options.jobs * batched_bytes(finer.grown(units).scenario, _TABLES) <= machine_bytes():
+                break
+            size *= 2
+        if size > real:
+            outcome = f"is confirmed at {format_size(size)}" if size < searched else "is not confirmed"
+            self._warnings.append(f"{used}; the real size does not fit into memory, so the result {outcome}")
+        if size >= searched:
+            return None
+        change = f"{'the real ' * (size == real)}chunks of {format_size(size)}"
+        return self._execute(_sensitivity(change, finer, units, searching=False), f"confirming with {change}", 0.85, 1)
+
+    def _write_scenarios(self, chosen: _Searched) -> str:
+        """Write the chosen cluster at the end of the horizon: in its incident, and with its recurring faults."""
+        lasting = chosen.evaluator.grown(chosen.best.units)
+        remove(self._folder.path, RECOMMENDED)
+        folder = make_folder(self._folder.path, RECOMMENDED)
+        copy_own_classes(lasting.policies, folder)
+        names = {name: copy_name(name) for name in lasting.portable_inputs}
+        for name, file in lasting.portable_inputs.items():
+            make_folder(folder, *Path(names[name]).parent.parts)
+            write_file(folder, names[name], file.read_bytes())
+        for name, loaded, purpose in (
+            ("scenario.yaml", chosen.best.incident or lasting, "`feitian run` simulates its incident."),
+            ("durability.yaml", lasting, "Assess it with `feitian durability`, or all requirements with `feitian plan`."),
+        ):
+            data = _renamed(loaded.resolved_data(), names)
+            # Its clock starts at the end of the horizon.
+            data["expect"] = [line.text for line in loaded.requirements if line.metric != "plan.time_to_fill_limit_s"]
+            write_file(folder, name, f"# The recommended cluster at the end of the horizon. {purpose}\n{resolved_yaml(data)}")
+        return f"{RECOMMENDED}/scenario.yaml"
+
+    def _execute(self, steps: Steps[_T], phase: str, low: float, high: float) -> _T:
+        """Execute the tasks that ``steps`` asks for, unless their results are stored; return its value."""
+        results, at_first, replies = self._results, len(self._results), None
+        while True:
+            try:
+                tasks = steps.send(replies)  # type: ignore[arg-type]
+            except StopIteration as stop:
+                value: _T = stop.value
+                return value
+            new = {task.result_file: task for task in tasks if task.result_file not in results}
+            missing = {}
+            for number, (file, task) in enumerate(new.items()):
+                if (stored := read_record(task.run_folder) if isinstance(task, Task) else task.stored()) is not None:
+                    results[file] = stored
+                else:
+                    remove(self._folder.path, file.parent.relative_to(self._folder.path).as_posix())
+                    missing[number] = task
+            for number, result in self._options.engine.outcomes(missing) if missing else ():
+                results[missing[number].result_file] = result
+                if self._options.listener is not None:
+                    # A search does not know its length, so the bar approaches the end of its phase.
+                    share = 1 - 0.95 ** (len(results) - at_first)
+                    self._options.listener((low + share * (high - low), f"{phase}: {len(results)} simulations done"))
+            replies = [results[task.result_file] for task in tasks]
+
+
+def _renamed(data: Any, names: dict[str, str]) -> Any:
+    """Return plain data with the file names replaced by those of their copies."""
+    text = json.dumps(data)
+    for old, new in names.items():
+        text = text.replace(json.dumps(old), json.dumps(new))
+    return json.loads(text)
+
+
+def _schedule(today: Loaded, units: int) -> tuple[Year, ...]:
+    def year(years: float, total: int, **more: Any) -> Year:
+        machines = today.scenario.cluster.server_count + purchase.price(today, total).machines
+        return Year(year=years, machines=machines, demand_bytes=purchase.data_bytes(today, years), **more)
+
+    horizon = purchase.plan_of(today).years
+    return (
+        year(0, 0, add_units=0, usable_bytes=purchase.capacity(today, 0).usable_bytes),
+        *(
+            year(
+                min(step.year, horizon),
+                step.total_units,
+                add_units=step.added_units,
+                usable_bytes=step.usable_bytes,
+                purchase_usd=step.purchase_usd,
+                rebalance_s=step.rebalance_s,
+            )
+            for step in purchase.schedule(today, units)
+        ),
+    )
+
+
+def _assumptions(evaluator: Evaluator) -> list[str]:
+    faults = [
+        f"{fault.kind} at {format_frequency(fault.rate)}" if fault.rate else f"{fault.kind} by {fault.trigger}"
+        for fault in evaluator.today.scenario.faults
+        if fault.at is None
+    ]
+    return [
+        *[f"Durability counts these failures and no others: {', '.join(faults)}."] * bool(faults),
+        "The incident is simulated without other faults, at the load of the end of the horizon, until it is repaired.",
+        f"A requirement is met only if its 95 % interval is, over {evaluator.runs} runs with the same random draws for all "
+        f"candidates. The incident of the result is confirmed with {2 * evaluator.runs}.",
+    ]
