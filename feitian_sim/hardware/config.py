@@ -5,11 +5,19 @@ from __future__ import annotations
 from itertools import groupby
 from typing import Annotated, Any, Self
 
-from pydantic import Field, PrivateAttr, ValidationInfo, ValidatorFunctionWrapHandler, field_validator, model_validator
+from pydantic import (
+    Field,
+    PrivateAttr,
+    ValidationInfo,
+    ValidatorFunctionWrapHandler,
+    field_serializer,
+    field_validator,
+    model_validator,
+)
 from pydantic_core import PydanticKnownError
 
 from feitian_sim.hardware.disk_models import DISKS, DiskConfig, DiskGroup, known_disk
-from feitian_sim.hardware.inventory import Inventory, Kind, ListedMachines, inventory_of, problem_of_kinds
+from feitian_sim.hardware.inventory import Inventory, Kind, ListedMachine, ListedMachines, inventory_of, problem_of_kinds
 from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork, ZonesConfig
 from feitian_sim.hardware.power_models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
@@ -178,6 +186,35 @@ class MachineList(StrictModel):
     )
 
 
+class AddedMachines(StrictModel):
+    """Machines that were bought for the cluster, and are there from the start of a run."""
+
+    machines: int = Field(
+        default=0,
+        ge=0,
+        le=100_000,
+        description="Single machines (count), which take the free slots of racks and then new racks, in the zone with "
+        "the least capacity; default 0. Source: set by the experiment.",
+    )
+    racks: int = Field(
+        default=0,
+        ge=0,
+        le=100_000,
+        description="Racks of cluster.machines_per_rack machines (count); default 0. Source: set by the experiment.",
+    )
+    kind: str | None = Field(
+        default=None,
+        description="Kind of the new machines (a name of cluster.machines or of the machine list); default: like the "
+        "last machine that has disks. Source: an assumption, that the newest is listed last.",
+    )
+    rebalanced: bool = Field(
+        default=False,
+        description="Whether the dataset is spread over all machines, so that the column fill of the machine list no "
+        "longer applies (no unit); default false: beside such a column, new machines are empty. Source: set by the "
+        "experiment.",
+    )
+
+
 class PowerConfig(StrictModel):
     """Power domains: the racks that lose their power together."""
 
@@ -293,6 +330,12 @@ class ClusterConfig(StrictModel):
         description="A file that lists the machines (no unit), instead of machines; default none. Source: set by the "
         "experiment.",
     )
+    added: AddedMachines | None = Field(
+        default=None,
+        description="Machines or racks in addition to those above (no unit), as `feitian plan` recommends them; default "
+        "none. Source: set by the experiment.",
+        examples=[{"machines": 8}],
+    )
     network: Annotated[TreeNetwork | FatTreeNetwork, Field(discriminator="kind")] = Field(
         default_factory=TreeNetwork,
         description="Switches and links (no unit); default: a tree without oversubscription. Source: the "
@@ -326,6 +369,12 @@ class ClusterConfig(StrictModel):
 
     #: The machines of ``machine_list``, once the file was read.
     _listed: ListedMachines | None = PrivateAttr(default=None)
+    #: The racks that ``added`` has started. ``racks`` includes them, but is written without them.
+    _added_racks: int = PrivateAttr(default=0)
+
+    @field_serializer("racks")
+    def _racks_as_stated(self, racks: int) -> int:
+        return racks - self._added_racks
 
     @model_validator(mode="before")
     @classmethod
@@ -390,11 +439,21 @@ class ClusterConfig(StrictModel):
         if listed.rows[0].zone and self.zones is None:
             vars(self).update(zones=ZonesConfig())
 
+    def extend(self, listed: ListedMachines) -> None:
+        """Replace the machines by ``listed``, which includes those of ``added``; called once."""
+        stated = self.racks
+        self.install(listed)
+        self._added_racks = self.racks - stated
+
+    @property
+    def listed_rows(self) -> tuple[ListedMachine, ...]:
+        """The installed machines; empty without ``machine_list`` and ``added``."""
+        return self._listed.rows if self._listed else ()
+
     @property
     def own_names(self) -> frozenset[str]:
         """The full names (``A/h1``) of the servers that the machine list names."""
-        rows = self._listed.rows if self._listed else ()
-        return frozenset(f"{row.rack}/{row.name}" for row in rows if row.name == row.label)
+        return frozenset(f"{row.rack}/{row.name}" for row in self.listed_rows if row.name == row.label)
 
     @property
     def initial_fill(self) -> tuple[float, ...] | None:

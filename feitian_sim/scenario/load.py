@@ -10,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.hardware.added_machines import install_added
 from feitian_sim.hardware.machine_list import install_listed, problem_of_zones
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
@@ -276,7 +277,7 @@ def _forbidden_files(draft: PartialScenario, base_dir: Path, folders: tuple[Path
 def _with_listed_machines(
     draft: PartialScenario, base_dir: Path, folders: tuple[Path, ...]
 ) -> tuple[PartialScenario, list[Problem]]:
-    """Load the machines of ``cluster.machine_list`` into the scenario. Return it and that file's problems."""
+    """Install ``cluster.machine_list`` and ``cluster.added``. Return the scenario and their problems."""
     if not draft.is_valid(("cluster",)):
         # The list is not read and the zones are not checked, so other rules cannot know the racks of such a cluster.
         cluster = draft.scenario.cluster
@@ -289,6 +290,10 @@ def _with_listed_machines(
         return replace(draft, unsound=draft.unsound | {key[:1]}), [draft.problem(key, str(error))]
     if problem := problem_of_zones(draft.scenario.cluster):
         return replace(draft, unsound=draft.unsound | {("cluster",)}), [draft.problem(("cluster", "zones"), problem)]
+    try:
+        install_added(draft.scenario.cluster)
+    except ScenarioError as error:
+        return replace(draft, unsound=draft.unsound | {("cluster",)}), [draft.problem(("cluster", "added"), str(error))]
     return draft, []
 
 

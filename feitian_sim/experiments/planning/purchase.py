@@ -5,9 +5,27 @@ A purchase is a number of ``units``: machines or racks, as ``plan.buy`` says. Ev
 
 from __future__ import annotations
 
+import json
+import math
+from bisect import bisect_left
 from dataclasses import dataclass
+from functools import cache
 
-from feitian_sim.scenario import Loaded
+from feitian_sim.experiments.studies.place import survey_of
+from feitian_sim.hardware.added_machines import kind_to_add
+from feitian_sim.hardware.config import AddedMachines, ClusterConfig
+from feitian_sim.kernel import SECOND, YEAR, ScenarioError, SimulatedError
+from feitian_sim.kernel.units import bytes_per_s, format_frequency, rounded_size
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.rebalance import REBALANCERS, rebalancer_from
+from feitian_sim.pangu.survey.measures import price_usd, usd_per_year
+from feitian_sim.runtime.lint import ScenarioProblems
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.plan_config import PlanConfig
+
+#: Chunks or stripes of the sample layout. Capacity does not depend on the dataset's size (see ``survey.capacity``).
+_SAMPLE_GROUPS = 2000
+_SCHEME_KEYS = ("pangu.redundancy", "pangu.replicas")
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,7 +41,7 @@ class Price:
 class Capacity:
     """The user data that a cluster holds at the fill limit, with room to rebuild one failure domain.
 
-    ``usable_bytes`` is 0 if the cluster cannot place or rebuild the data at all; ``reason`` then says why.
+    ``usable_bytes`` is 0 if the cluster cannot place the data or rebuild even a disk; ``reason`` then says why.
     ``margin_ratio``: its relative uncertainty. ``needed_bytes``: the data at the end of the horizon.
     ``time_to_fill_limit_s``: from today; infinite without growth, 0 if the limit is already exceeded.
     """
@@ -57,31 +75,173 @@ class Expansion:
     rebalance_s: float
 
 
+def plan_of(loaded: Loaded) -> PlanConfig:
+    """Return the scenario's ``plan`` section, or its defaults."""
+    return loaded.scenario.plan or PlanConfig()
+
+
 def data_bytes(loaded: Loaded, years: float) -> int:
-    """Return the user data after ``years``."""
-    raise NotImplementedError
+    """Return the user data after ``years``. Raises ScenarioError if the scenario has no dataset.
+
+    Where the column ``fill`` implies the dataset, it was written with the file's own redundancy, so every variant stores
+    the same user data.
+    """
+    is_stated = "bytes" in ((loaded.data.get("pangu") or {}).get("dataset") or {})
+    dataset = _pangu(loaded if is_stated else _as_deployed(loaded)).dataset
+    assert dataset is not None
+    return round(dataset.bytes * math.pow(1 + plan_of(loaded).growth.data, years))
 
 
 def grown(loaded: Loaded, units: int, years: float) -> tuple[str, ...]:
-    """Return the ``--set`` options, to follow ``loaded.overrides``, for the cluster and the demand after ``years``."""
-    raise NotImplementedError
+    """Return the ``--set`` options, to follow ``loaded.overrides``, for the cluster and the demand after ``years``.
+
+    The dataset is spread over old and new machines alike. A stated number of placement groups keeps the number of pieces
+    of groups on a disk, as Ceph's autoscaler does. Raises ScenarioError.
+    """
+    plan, cluster, pangu = plan_of(loaded), loaded.scenario.cluster, _pangu(loaded)
+    kind, added = kind_to_add(cluster, plan.buy.kind), cluster.added or AddedMachines()
+    if (added.machines or added.racks) and kind_to_add(cluster, added.kind).name != kind.name:
+        raise ScenarioError(f"cluster.added and plan.buy name different kinds: write plan.buy.kind: {added.kind}")
+    counts = {"machines": added.machines, "racks": added.racks}
+    counts[f"{plan.buy.unit}s"] += units
+    keys = {key: value for key, value in {**counts, "kind": plan.buy.kind or added.kind}.items() if value}
+    settings = [
+        f"cluster.added={json.dumps(keys | {'rebalanced': True})}",
+        f"pangu.dataset.bytes={data_bytes(loaded, years)}B",
+    ]
+    if isinstance(pangu.placement, dict) and pangu.placement.get("groups"):
+        disks = 1 + _machines(loaded, units) * kind.machine.disk_count / cluster.disk_count
+        widths = _pangu(_as_deployed(loaded)).scheme.width / pangu.scheme.width
+        settings.append(f"pangu.placement.groups={max(1, round(int(pangu.placement['groups']) * disks * widths))}")
+    factor = math.pow(1 + plan.growth.load_ratio, years)
+    for index, each in enumerate(loaded.scenario.load):
+        if factor != 1 and (rate := _open_rate(each)):
+            settings.append(f"load[{index}].arrival.rate={format_frequency(float(f'{rate * factor:.9g}'))}")
+    return tuple(settings)
 
 
 def price(loaded: Loaded, units: int) -> Price:
-    """Return the price of a purchase."""
-    raise NotImplementedError
+    """Return the price of a purchase, by ``cluster.costs`` and the prices of the kind. Switches are not included."""
+    cluster, machines = loaded.scenario.cluster, _machines(loaded, units)
+    machine = kind_to_add(cluster, plan_of(loaded).buy.kind).machine
+    one = ClusterConfig(racks=1, machines_per_rack=1, machine=machine, costs=cluster.costs)
+    return Price(machines, machines * price_usd(one), usd_per_year(cluster) + machines * usd_per_year(one))
 
 
 def capacity(loaded: Loaded, units: int) -> Capacity:
-    """Return the capacity of the cluster after a purchase."""
-    raise NotImplementedError
+    """Return the capacity after a purchase, as ``feitian place`` computes it, from a small sample of the dataset.
+
+    It can fall when a purchase starts a rack, since the loss of a rack may only then have a place to be rebuilt.
+    """
+    plan, pangu, today = plan_of(loaded), _pangu(loaded), data_bytes(loaded, 0)
+    needed = data_bytes(loaded, plan.years)
+    assert pangu.dataset is not None
+    group_bytes = min(pangu.chunk_size, pangu.dataset.file_size.expected()) * pangu.scheme.data_count
+    # The sample must fit even where the dataset does not.
+    sample = math.ceil(min(_SAMPLE_GROUPS * group_bytes, loaded.scenario.cluster.capacity_bytes / pangu.scheme.width / 4))
+    survey = f"pangu.survey={{bursts: [1], fill_limit: {loaded.scenario.fill_limit!r}}}"
+    settings = (*loaded.overrides, *grown(loaded, units, 0), f"pangu.dataset.bytes={sample}B", survey)
+    try:
+        found = survey_of(_reloaded(loaded, settings))
+    except ScenarioProblems as error:
+        return Capacity(0, needed, 0.0, reason=error.problems[0].message)
+    except (ScenarioError, SimulatedError) as error:
+        return Capacity(0, needed, 0.0, reason=str(error))
+    if found.usable_with_reserve_tb is None:
+        return Capacity(0, needed, 0.0, reason=f"a lost disk cannot be rebuilt: {found.levels['disk'].rebuild}")
+    usable = round(found.usable_with_reserve_tb * 1e12)
+    if usable < today:
+        years = 0.0
+    else:
+        years = math.log(usable / today) / math.log1p(plan.growth.data) if plan.growth.data else math.inf
+    return Capacity(usable, needed, years * YEAR / SECOND, found.capacity_margin_ratio)
 
 
 def schedule(loaded: Loaded, units: int) -> tuple[Expansion, ...]:
-    """Divide a purchase among the years of the horizon."""
-    raise NotImplementedError
+    """Divide a purchase among the years of the horizon; the last year completes it.
+
+    At the end of each year the data fits, and there are at least as many machines per byte and per request as at the end
+    of the horizon. Only the end of the horizon is simulated.
+    """
+    plan, cluster = plan_of(loaded), loaded.scenario.cluster
+    usable = cache(lambda total: capacity(loaded, total).usable_bytes)
+    has_load = any(map(_open_rate, loaded.scenario.load))
+    slowest = min(plan.growth.data, plan.growth.load_ratio) if has_load else plan.growth.data
+    steps: list[Expansion] = []
+    before = 0
+    for year in range(1, max(1, math.ceil(plan.years)) + 1):
+        end = min(year, plan.years)
+        needed = data_bytes(loaded, end)
+        machines = (cluster.server_count + _machines(loaded, units)) * math.pow(1 + slowest, end - plan.years)
+        total = max(before, math.ceil((machines - cluster.server_count) / _machines(loaded, 1)))
+        if total < units and usable(total) < needed:
+            total = bisect_left(range(units), needed, lo=total + 1, key=usable)
+        moved, time_s = _rebalance(loaded, before, total, data_bytes(loaded, year - 1))
+        usd = price(loaded, total - before).purchase_usd
+        steps.append(Expansion(year, total - before, total, usd, needed, usable(total), moved, time_s))
+        before = total
+    return tuple(steps)
 
 
 def assumptions(loaded: Loaded) -> tuple[str, ...]:
     """Return what this module assumes about the scenario, in sentences."""
-    raise NotImplementedError
+    plan, cluster, pangu = plan_of(loaded), loaded.scenario.cluster, _pangu(loaded)
+    machine, one = kind_to_add(cluster, plan.buy.kind).machine, price(loaded, 1)
+    found = [
+        f"Data grows by {100 * plan.growth.data:.3g}% a year, from {rounded_size(data_bytes(loaded, 0))} to "
+        f"{rounded_size(data_bytes(loaded, plan.years))}, and open loads by {100 * plan.growth.load_ratio:.3g}% a year.",
+        f"A new machine has {machine.disk_count} disks with {rounded_size(machine.capacity_bytes)} and costs "
+        f"{one.purchase_usd / one.machines:,.0f} USD, without switches. A rack has room for {cluster.machines_per_rack}.",
+        f"No server is more than {loaded.scenario.fill_limit:.0%} full, even after one failure domain is rebuilt.",
+        "Data is rebalanced after each expansion. Converting it to another redundancy scheme is not included.",
+    ]
+    stated = (loaded.data["cluster"].get("costs") or {}).keys()
+    own = {
+        "machine_usd": machine.price_usd is not None,
+        "raw_tb_usd": all(group.raw_tb_usd is not None for group in machine.disk_groups),
+    }
+    if missing := [f"cluster.costs.{key}" for key, is_own in own.items() if not is_own and key not in stated]:
+        found.append(f"Prices are defaults, not yours: state {' and '.join(missing)} before you rely on them.")
+    if isinstance(pangu.placement, dict) and pangu.placement.get("groups"):
+        found.append("The number of placement groups follows the disks and the scheme, so a disk has as many as today.")
+    if fixed := [f"load[{index}]" for index, each in enumerate(loaded.scenario.load) if not _open_rate(each)]:
+        found.append(f"Loads without an arrival rate do not grow: {', '.join(fixed)}.")
+    return tuple(found)
+
+
+def _rebalance(loaded: Loaded, before: int, after: int, data: int) -> tuple[int, float]:
+    """Return the raw bytes that fill the new machines as the others, and the seconds at the limits of the rebalancer."""
+    cluster, pangu = loaded.scenario.cluster, _pangu(loaded)
+    machine = kind_to_add(cluster, plan_of(loaded).buy.kind).machine
+    earlier, new = _machines(loaded, before), _machines(loaded, after - before)
+    share = new * machine.capacity_bytes / (cluster.capacity_bytes + (earlier + new) * machine.capacity_bytes)
+    moved = round(data / pangu.scheme.data_share_ratio * share)
+    kind = pangu.rebalance if isinstance(pangu.rebalance, str) else pangu.rebalance.get("kind")
+    limits = rebalancer_from(pangu.rebalance if kind in REBALANCERS else "none")
+    servers = min(new, cluster.inventory.with_disks[0] + earlier, limits.per_cluster / limits.per_server)
+    return moved, moved / (servers * bytes_per_s(min(limits.bandwidth, machine.nic))) if moved else 0.0
+
+
+def _machines(loaded: Loaded, units: int) -> int:
+    return units * (loaded.scenario.cluster.machines_per_rack if plan_of(loaded).buy.unit == "rack" else 1)
+
+
+def _open_rate(config: object) -> float:
+    return float(getattr(getattr(config, "arrival", None), "rate", 0))
+
+
+def _pangu(loaded: Loaded) -> PanguConfig:
+    pangu = loaded.scenario.pangu
+    if pangu is None or pangu.dataset is None:
+        raise ScenarioError(f"{loaded.path}: there is no data to plan for: add pangu.dataset, as in {{bytes: 500TB}}")
+    return pangu
+
+
+def _as_deployed(loaded: Loaded) -> Loaded:
+    """Return the scenario without the options that change its redundancy."""
+    kept = tuple(setting for setting in loaded.overrides if not setting.lstrip().startswith(_SCHEME_KEYS))
+    return loaded if kept == loaded.overrides else _reloaded(loaded, kept)
+
+
+def _reloaded(loaded: Loaded, overrides: tuple[str, ...]) -> Loaded:
+    return load(loaded.origin, overrides, loaded.scenario.seed, None, loaded.data_dirs, loaded.scenario.subsystems)

@@ -36,6 +36,7 @@ _LAYOUT_KEYS = (
     PLACEMENT, "pangu.dataset", "pangu.replicas", "pangu.redundancy", "pangu.chunk_size", "pangu.survey", "operations",
     "seed", "cluster.racks", "cluster.machines_per_rack", "cluster.machine", "cluster.machines", "cluster.machine_list",
     "cluster.power", "cluster.zones", "pangu.spread", "pangu.masters", "nuwa.servers", "cluster.costs",
+    "cluster.added", "plan.fill_limit",
 )  # fmt: skip
 
 
@@ -122,7 +123,7 @@ def survey_of(loaded: Loaded) -> Survey:
     view = ClusterView.of(machines)
     view.alive[:] = [machine.up for machine in machines]
     policy = with_spread(policy, config, view, config.scheme)
-    requested = config.survey or SurveyConfig()
+    requested = config.survey or SurveyConfig(fill_limit=loaded.scenario.fill_limit)
     hosts = roles(loaded.scenario)
     quorums = {
         role: [datacenter.machine(name).index for name in hosts[role]]

@@ -11,7 +11,9 @@ from collections.abc import Callable, Iterator, Sequence
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.targets import check_target
 from feitian_sim.faults.traces import check_trace
+from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.inventory import matches
+from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left
@@ -338,11 +340,28 @@ def expectations_parse(draft: PartialScenario) -> Iterator[Problem]:
     """Check that every expectation names a metric that the scenario can measure, and a value in its unit."""
     for path, text in draft.items("expect"):
         try:
-            metric = parse_expectation(text, library(draft.scenario.subsystems)).metric
+            line = parse_expectation(text, library(draft.scenario.subsystems))
         except ValueError as error:
             yield draft.problem(path, str(error))
-        else:
-            yield from (draft.problem(path, message) for message in _unmeasurable(draft, metric))
+            continue
+        if not line.needs_study:
+            yield from (draft.problem(path, message) for message in _unmeasurable(draft, line.metric))
+        elif draft.scenario.pangu is None and draft.is_valid(("pangu",)):
+            yield draft.problem(path, f"{line.metric} is about stored data: add the section pangu with a dataset")
+
+
+def plan_fits(draft: PartialScenario) -> Iterator[Problem]:
+    """Check that ``plan`` buys a kind of machine that exists, and that the scenario has one fill limit."""
+    plan, pangu = draft.scenario.plan, draft.scenario.pangu
+    if plan is None or not draft.is_valid(("plan",), ("cluster",), ("pangu",)):
+        return
+    try:
+        kind_to_add(draft.scenario.cluster, plan.buy.kind)
+    except ScenarioError as error:
+        yield draft.problem(("plan", "buy", "kind"), str(error))
+    if pangu is not None and pangu.survey is not None and plan.fill_limit not in (None, pangu.survey.fill_limit):
+        message = f"pangu.survey.fill_limit is {pangu.survey.fill_limit:.0%}: write the limit there, and leave this out"
+        yield draft.problem(("plan", "fill_limit"), message)
 
 
 def shown_metrics_exist(draft: PartialScenario) -> Iterator[Problem]:
@@ -604,6 +623,7 @@ CHECKS: tuple[Check, ...] = (
     _if_configured("dayu", "feitian_sim.scenario.lint.rollouts:ERRORS"),
     check_is_possible,
     expectations_parse,
+    plan_fits,
     shown_metrics_exist,
     published_metrics_exist,
 )
