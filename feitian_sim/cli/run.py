@@ -56,9 +56,8 @@ def run_command(
         progress.close()
         for warning in done.warnings:
             click.echo(f"warning: {warning}", err=True)
-        for line in done.loaded.requirements:
-            if line.needs_study:
-                click.echo(f"note: `feitian run` does not evaluate {line.text}: use `feitian plan`", err=True)
+        for line in done.unevaluated:
+            click.echo(f"note: `feitian run` does not evaluate {line}: use `feitian plan`", err=True)
         if done.ignored_axes:
             axes = ", ".join(done.ignored_axes)
             click.echo(f"warning: sweep has no effect in `feitian run`: use `feitian sweep` to vary {axes}", err=True)

@@ -121,9 +121,23 @@ def grown(loaded: Loaded, units: int, years: float) -> tuple[str, ...]:
 
 
 def price(loaded: Loaded, units: int) -> Price:
-    """Return the price of a purchase, by ``cluster.costs`` and the prices of the kind. Switches are not included."""
+    """Return the price of a purchase, by ``cluster.costs`` and the prices of the kind. Switches are not included.
+
+    Raises ScenarioError unless the scenario states the prices of the machine and its disks.
+    """
     cluster, machines = loaded.scenario.cluster, _machines(loaded, units)
     machine = kind_to_add(cluster, plan_of(loaded).buy.kind).machine
+    stated = loaded.data["cluster"].get("costs") or {}
+    own = {
+        "machine_usd": machine.price_usd is not None,
+        "raw_tb_usd": all(group.raw_tb_usd is not None for group in machine.disk_groups),
+    }
+    if missing := [key for key, is_own in own.items() if not is_own and key not in stated]:
+        example = ", ".join(f"{key}: {getattr(cluster.costs, key):g}" for key in missing)
+        raise ScenarioError(
+            f"{loaded.path}: cluster.costs: a plan needs your prices: add {' and '.join(missing)}, as in "
+            f"costs: {{{example}}} (US dollars for a machine without disks, and for a raw terabyte)"
+        )
     one = ClusterConfig(racks=1, machines_per_rack=1, machine=machine, costs=cluster.costs)
     return Price(machines, machines * price_usd(one), usd_per_year(cluster) + machines * usd_per_year(one))
 
@@ -195,13 +209,6 @@ def assumptions(loaded: Loaded) -> tuple[str, ...]:
         f"No server is more than {loaded.scenario.fill_limit:.0%} full, even after one failure domain is rebuilt.",
         "Data is rebalanced after each expansion. Converting it to another redundancy scheme is not included.",
     ]
-    stated = (loaded.data["cluster"].get("costs") or {}).keys()
-    own = {
-        "machine_usd": machine.price_usd is not None,
-        "raw_tb_usd": all(group.raw_tb_usd is not None for group in machine.disk_groups),
-    }
-    if missing := [f"cluster.costs.{key}" for key, is_own in own.items() if not is_own and key not in stated]:
-        found.append(f"Prices are defaults, not yours: state {' and '.join(missing)} before you rely on them.")
     if isinstance(pangu.placement, dict) and pangu.placement.get("groups"):
         found.append("The number of placement groups follows the disks and the scheme, so a disk has as many as today.")
     if fixed := [f"load[{index}]" for index, each in enumerate(loaded.scenario.load) if not _open_rate(each)]:

@@ -78,6 +78,8 @@ class Experiment:
     query_answers: Mapping[Path, str] = field(default_factory=dict)
     #: The axes under ``sweep``, which a single experiment does not vary.
     ignored_axes: tuple[str, ...] = ()
+    #: The lines of ``expect`` on durability and capacity, which only a study evaluates.
+    unevaluated: tuple[str, ...] = ()
     #: The number of the run that violated an invariant; None if none did, or only the baseline.
     violated_run: int | None = None
 
@@ -153,6 +155,7 @@ def _experiment(loaded: Loaded, folder: StagedFolder, records: list[RunRecord], 
         duration_s=loaded.scenario.duration / SECOND,
         wall_seconds=wall_seconds,
         query_answers={_final(folder, path): path.read_text(encoding="utf-8") for path in answers},
+        unevaluated=tuple(line.text for line in loaded.requirements if line.needs_study),
         ignored_axes=tuple(loaded.scenario.sweep),
     )
 
