@@ -1,6 +1,6 @@
 """Feitian, simulated: a deterministic discrete-event simulator of the Feitian (Apsara) cloud platform.
 
-Each function does what the command of the same name does::
+Each function does what the command of the same name does (``find`` is ``feitian plan --find``)::
 
     import feitian_sim
 
@@ -46,11 +46,12 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from feitian_sim.api.functions import check, compare, durability, load, place, run, sweep, why
+    from feitian_sim.api.functions import check, compare, durability, find, load, place, run, sweep, why
     from feitian_sim.api.results import (
         CheckResults,
         ComparisonResults,
         DurabilityResults,
+        FindResults,
         PlacementResults,
         Results,
         WhyResults,
@@ -64,6 +65,7 @@ __all__ = [
     "DurabilityResults",
     "EnvironmentFailure",
     "FeitianError",
+    "FindResults",
     "InvariantError",
     "PlacementResults",
     "Results",
@@ -72,6 +74,7 @@ __all__ = [
     "check",
     "compare",
     "durability",
+    "find",
     "load",
     "paper_style",
     "place",

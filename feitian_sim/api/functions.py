@@ -27,6 +27,7 @@ from feitian_sim.api.results import (
     CheckResults,
     ComparisonResults,
     DurabilityResults,
+    FindResults,
     PlacementResults,
     Results,
     WhyResults,
@@ -206,6 +207,42 @@ def compare(
     results = ComparisonResults(done.directory)
     results.session_classes = call.classes
     return results
+
+
+def find(
+    scenario: ScenarioLike,
+    key: str,
+    low: float | str,
+    high: float | str,
+    *,
+    step: float | str | None = None,
+    overrides: Overrides = None,
+    seed: Integer | None = None,
+    runs: Integer | None = None,
+    jobs: Integer = 1,
+    output: PathLike = "results",
+    data: PathLike | None = None,
+) -> FindResults:
+    """Find the smallest or largest value of ``key`` that meets ``expect``, as ``feitian plan --find`` does.
+
+    ``low``, ``high`` and ``step`` are numbers, or text with a unit. If exactly one end meets the requirements, the answer
+    is the value farthest from it that still does; otherwise it is the value nearest to ``low``. Raises ScenarioError for
+    mistakes in the range or the scenario. If no value meets the requirements, the result's ``value`` is None.
+    """
+    from feitian_sim.experiments.planning import find as finding
+
+    call, count = Call(scenario, overrides), whole(jobs, "jobs", 1)
+    text = f"{key}={call.text(low, key)}..{call.text(high, key)}" + ("" if step is None else f":{call.text(step, key)}")
+    options = sweeping.SweepOptions(
+        overrides=call.overrides,
+        seed=optional(seed, "seed", 0),
+        runs=optional(runs, "runs", 1),
+        engine=engine_of("local", count),
+        output=Path(output),
+        data=None if data is None else Path(data),
+    )
+    with call.running(count):
+        return FindResults(finding.find(call.origin, text, options))
 
 
 def place(

@@ -15,6 +15,7 @@ from feitian_sim.experiments.answer.answer import Answer
 from feitian_sim.experiments.answer.text import opening_sentences, verdict_sentence
 from feitian_sim.experiments.durability import formatting
 from feitian_sim.experiments.durability import results as durability_results
+from feitian_sim.experiments.planning import find
 from feitian_sim.experiments.results import comparison_results, reader
 from feitian_sim.experiments.studies import place_text
 from feitian_sim.experiments.studies.compare import stored_verdicts
@@ -147,6 +148,48 @@ class DurabilityResults(Displayed, durability_results.DurabilityResults):
 
     def _details(self) -> tuple[pd.DataFrame, list[str]]:
         return self.table, [*self.remarks, f"Digest {self.digest[:12]}, in {self.directory}"]
+
+
+class FindResults(Displayed):
+    """Results of ``find``: the value, and every candidate that was evaluated."""
+
+    def __init__(self, document: dict[str, Any]) -> None:
+        self._document = document
+        #: The value in the syntax of ``--set``, such as ``"12"`` or ``"40MB/s"``; None if none meets the requirements.
+        self.value: str | None = document["value"]
+        #: The requirement that rules out the next value.
+        self.binding: str = document["binding"]
+        #: The results folder. It is that of a sweep, so ``load`` gives all metrics of all candidates.
+        self.directory = Path(document["directory"])
+        #: The digest over all runs.
+        self.digest: str = document["digest"]
+
+    @property
+    def answer(self) -> str:
+        """The value, and why the next one does not meet the requirements."""
+        return "\n".join(find.answer_lines(self._document))
+
+    @property
+    def table(self) -> pd.DataFrame:
+        """A row per ``candidate`` and ``requirement``: ``result``, ``runs``, ``value``, ``low``, ``high``, ``unit``."""
+        rows = [
+            (
+                at["value"],
+                row["text"],
+                row["result"],
+                at["runs"],
+                row["value"],
+                *(row["interval"] or (None, None)),
+                row["unit"],
+            )
+            for at in self._document["candidates"]
+            for row in at["requirements"]
+        ]
+        return pd.DataFrame(rows, columns=["candidate", "requirement", "result", "runs", "value", "low", "high", "unit"])
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        failed = [f"cannot be run: {at['value']}: {at['error']}" for at in self._document["candidates"] if at["error"]]
+        return self.table, [*failed, *(f"warning: {warning}" for warning in self._document["warnings"])]
 
 
 class PlacementResults(Displayed):

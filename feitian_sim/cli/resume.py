@@ -58,6 +58,13 @@ def _resumed(
 
         return resume_durability(directory, engine_of(engine, jobs, scheduler), no_figures, as_json, quiet)
     options = SweepOptions(engine=engine_of(engine, jobs, scheduler), render=None if no_figures else sweep_figures)
+    if "find" in read_plan(unfinished(directory)[2]):
+        from feitian_sim.cli.find import answer_found
+        from feitian_sim.experiments.planning import find
+
+        with interruptible(), study_progress(quiet) as listener:
+            found = find.resume(directory, options, listener)
+        return answer_found(found, as_json)
     with interruptible(), study_progress(quiet) as listener:
         done = resume(directory, options, listener)
     if done.study.kind == "compare":

@@ -13,8 +13,10 @@ from decimal import Decimal
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.planning.requirements import Judgement, Result, judge_runs, overall
+from feitian_sim.experiments.durability.task import AssessmentTask
+from feitian_sim.experiments.planning.requirements import Judgement, Result, judge, judge_figure, judge_runs, overall
 from feitian_sim.experiments.planning.search import Answer, Ask, Found, search, solve
+from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, wall_clock
 from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
 from feitian_sim.experiments.results.summary import plain, write_json
@@ -107,6 +109,9 @@ def find(
     study = study_of("sweep", path, options.overrides, {}, options.seed, options.runs, data, listed=listed)
     if not study.base.scenario.expect:
         raise ScenarioError(f"{path}: --find needs requirements: add lines under expect:, such as pangu.chunks_lost == 0")
+    for line in study.base.requirements:
+        if line.metric.startswith("plan."):
+            raise ScenarioError(f"{path}: {line.text} is about a purchase: remove it, or run feitian plan without --find")
     if options.runs is None and study.run_count == 1:
         study = study.with_runs(RUNS)
     study = replace(study, find=text)
@@ -143,7 +148,7 @@ class _Finder:
             return False
         setting = f"{ends.key}={(ends.low + ends.high) // 2 + Decimal('0.5')}"
         try:
-            load(self._study.path, (*self._study.overrides, setting), data_dirs=self._study.data)
+            load(self._study.path, (*self._study.overrides, setting), data=self._study.data)
         except ScenarioError:
             return True
         return False
@@ -171,23 +176,44 @@ class _Finder:
         if self._runs.get(ask.value, 0) >= runs or ask.value in self._errors:
             return self._answers[ask.value]
         self._runs[ask.value] = runs
-        more = {self._range.point(index): count for index, count in sorted(self._runs.items())}
-        # The stored points keep the list valid while only an invalid end has been asked for.
-        listed = [*more, *(() if self._outcomes else old.points)]
+        is_simulated = bool(old.base.expectations)
+        more = {self._range.point(index): count * is_simulated for index, count in sorted(self._runs.items())}
+        # The first end alone may be invalid, and a study needs a valid point.
+        listed = list(more) if len(more) > 1 else [*more, *old.points]
         new = study_of("sweep", old.path, old.overrides, {}, old.seed, old.runs, old.data, listed=listed)
         self._study = study = replace(new, origin=old.origin, find=old.find, runs_of=more)
         self._outcomes = sweep.execute(study, self._folder, self._options, self._started, self._listener)
         found = sweep.collect_outcomes(study, self._outcomes)
-        if reason := study.rejected.get(point) or next((run.reason for run in found.failed if run.point == point), ""):
-            self._errors[ask.value] = reason
-        metrics = [] if reason else [record.metrics for record in found.by_point[point]]
-        self._answers[ask.value] = [judge_runs(line, metrics) for line in study.base.expectations]
-        return self._answers[ask.value]
+        reason = study.rejected.get(point) or next((run.reason for run in found.failed if run.point == point), "")
+        lines = study.base.requirements
+        assessed = reason or (self._assess(point, runs) if any(line.needs_study for line in lines) else {})
+        if isinstance(assessed, str):
+            self._errors[ask.value] = assessed
+            answer = [judge(line, None) for line in lines]
+        else:
+            metrics = [record.metrics for record in found.by_point.get(point, ())]
+            answer = [judge_figure(line, assessed) if line.needs_study else judge_runs(line, metrics) for line in lines]
+        self._answers[ask.value] = answer
+        return answer
+
+    def _assess(self, point: Point, runs: int) -> dict[str, Any] | str:
+        """Return the durability assessment of a candidate, or the reason why there is none."""
+        study = self._study
+        folder = confined(self._folder.path, "assessments", point.folder, f"runs={runs}")
+        task = AssessmentTask(study.path, (*study.overrides, *point.overrides), study.seed, folder, runs, study.data)
+        found = task.stored() or dict(self._options.engine.outcomes({0: task}))[0]
+        if isinstance(found, str) or all(
+            line.metric in found["figures"] for line in study.base.requirements if line.needs_study
+        ):
+            return found
+        return str(found["remedy"]) or "the durability assessment does not give every figure under expect"
 
     def _document(self, found: Found, is_largest: bool) -> dict[str, Any]:
         text, study = self._range.text, self._study
         records = sweep.collect_outcomes(study, self._outcomes).by_point.get(self._range.point(found.nearest), [])
         warnings = [warning for record in records for warning in record.warnings]
+        ignored = {line.text for line in study.base.requirements if line.needs_study}
+        warnings = [text for text in (*map(str, study.base.warnings), *warnings) if not any(map(text.count, ignored))]
         if study.run_count == 1:
             warnings.append("a single run has no confidence interval: use --runs 5 or more")
         return {
@@ -210,7 +236,7 @@ class _Finder:
                 }
                 for index, answer in sorted(self._answers.items())
             ],
-            "warnings": list(dict.fromkeys([*map(str, study.base.warnings), *warnings])),
+            "warnings": list(dict.fromkeys(warnings)),
         }
 
 
@@ -242,7 +268,10 @@ def answer_lines(document: dict[str, Any]) -> list[str]:
     row = next(row for row in at["requirements"] if row["text"] == binding)
     why = f"the scenario cannot be run: {at['error']}" if at["error"] else f"{binding} is {requirement_text(row)}"
     if document["value"] is None:
-        lines = [f"No value of {key} from {span} was found to meet the requirements.", f"The nearest is {at['value']}: {why}."]
+        lines = [
+            f"No value of {key} from {span} was found to meet the requirements.",
+            f"The nearest is {at['value']}: {why}.",
+        ]
     else:
         lines = [f"The {document['goal']} {key} from {span} that meets the requirements is {document['value']}."]
         lines.append(f"At {at['value']}, {why}." if document["neighbour"] else "That is the end of the range: widen it.")

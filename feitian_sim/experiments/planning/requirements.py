@@ -10,6 +10,7 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from typing import Any
 
 from feitian_sim.experiments.results import statistics
 from feitian_sim.kernel.metric import AtLeast, upper_bound
@@ -70,6 +71,16 @@ def judge_runs(expectation: Expectation, runs: Sequence[Mapping[str, float]]) ->
     if len(values) < len(runs) or failed == len(runs) or (failed and expectation.op == "=="):
         return replace(found, result=Result.MISSED)
     if found.result is Result.MET and not all(outcome.held for outcome in outcomes):
+        return replace(found, result=Result.UNCERTAIN)
+    return found
+
+
+def judge_figure(expectation: Expectation, assessment: Mapping[str, Any]) -> Judgement:
+    """Judge a figure of a durability assessment. A loss figure is at best uncertain if its method left losses out."""
+    cell = assessment["figures"][expectation.metric]
+    value, low, high = (math.inf if number is None else number for number in (cell["value"], *cell["interval"]))
+    found = judge(expectation, value, (-math.inf if low > value else low, high))
+    if found.result is Result.MET and assessment["left_out"] and cell["method"] == assessment["method"]:
         return replace(found, result=Result.UNCERTAIN)
     return found
 

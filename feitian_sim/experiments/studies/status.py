@@ -51,7 +51,7 @@ def status_of(directory: Path) -> Status:
     if not present.is_dir():
         # The study has finished meanwhile, and its folder has its final name.
         return status_of(directory)
-    runs = len(plan["points"]) * int(plan["runs_of_each"])
+    runs = max(int(plan.get("runs_in_all", len(plan["points"]) * int(plan["runs_of_each"]))), len(spent_s))
     left = runs - len(spent_s)
     pace_s = sum(spent_s) / len(spent_s) if spent_s else None
     return Status(

@@ -107,6 +107,10 @@ class Study:
     sharing_layout: tuple[Point, ...] = ()
     #: By the label of each point, the result of :func:`tolerated_failures`.
     tolerated: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
+    #: The range of ``feitian plan --find``, if a search chooses the points.
+    find: str = ""
+    #: The number of runs of the points that do not have :attr:`run_count`.
+    runs_of: Mapping[Point, int] = field(default_factory=dict)
 
     @property
     def is_grid(self) -> bool:
@@ -127,14 +131,14 @@ class Study:
     @property
     def todo(self) -> list[tuple[Point, int]]:
         """All (parameter combination, run number) pairs, ordered by combination and then by run."""
-        return [(point, run) for point in self.points for run in range(self.run_count)]
+        return [(point, run) for point in self.points for run in range(self.runs_of.get(point, self.run_count))]
 
     @property
     def folder_name(self) -> str:
         """The results folder's name; it changes with the seed, the swept values or any input file."""
         decides = (self.base.config_hash, list(self.axes.items()), self.hashes, self.baseline, self.until)
-        over = blake2b(repr(decides).encode(), digest_size=4).hexdigest()
-        return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{self.kind}"
+        over = blake2b((repr(decides) + self.find).encode(), digest_size=4).hexdigest()
+        return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{'find' if self.find else self.kind}"
 
     def tasks(self, folder: Path) -> dict[int, Task]:
         """Return one task per run, keyed by sequence number, each writing its results under ``folder``."""
@@ -182,6 +186,7 @@ class Study:
                 "seed": self.seed,
                 "runs": self.runs,
                 "runs_of_each": self.run_count,
+                **({"find": self.find, "runs_in_all": len(self.todo)} if self.find else {}),
                 "data": [str(path) for path in self.data],
                 "inputs": list(self.input_names),
                 "baseline": self.baseline,
@@ -304,7 +309,9 @@ def planned(folder: Path) -> Study:
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
             f"again with feitian {plan['kind']}"
         )
-    return replace(study, baseline=plan["baseline"], origin=origin, target=plan.get("target"))
+    return replace(
+        study, baseline=plan["baseline"], origin=origin, target=plan.get("target"), find=str(plan.get("find", ""))
+    )
 
 
 def read_plan(folder: Path) -> dict[str, Any]:

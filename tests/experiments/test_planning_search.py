@@ -1,0 +1,91 @@
+"""The search and the judgement of requirements, without any simulation."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+
+from feitian_sim.experiments.planning.requirements import Result, judge, judge_figure, judge_runs
+from feitian_sim.experiments.planning.search import Answer, Ask, Found, search, solve
+from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.scenario.expectations import Expectation
+
+ENOUGH = Expectation("a >= 0", "a", ">=", 0, "")
+OTHER = Expectation("b >= 0", "b", ">=", 0, "")
+FAST = Expectation("t < 10", "t", "<", 10, "")
+
+
+def searched(candidates: range, evaluate: Callable[[Ask], Answer], gallop: bool = True) -> tuple[Found, list[Ask]]:
+    asked: list[Ask] = []
+
+    def counted(ask: Ask) -> Answer:
+        asked.append(ask)
+        return evaluate(ask)
+
+    return solve(search(candidates, gallop=gallop), counted), asked
+
+
+@pytest.mark.parametrize("gallop", [True, False])
+@pytest.mark.parametrize("sign", [1, -1])
+def test_every_threshold_equals_the_full_grid_with_a_third_of_the_evaluations(gallop: bool, sign: int) -> None:
+    grid = range(4, 52)[::sign]
+    for edge in range(3, 53):
+        found, asked = searched(grid, lambda ask, edge=edge: [judge(ENOUGH, sign * (ask.value - edge))], gallop)  # type: ignore[misc]
+        assert found.value == next((value for value in grid if sign * (value - edge) >= 0), None)
+        assert len(asked) <= len(grid) / 3
+        assert not found.non_monotonic
+        if found.value is None:
+            assert found.nearest == grid[-1]
+        elif found.value != grid[0]:
+            assert asked[-2:] == [Ask(edge, confirm=True), Ask(edge - sign, confirm=True)]
+
+
+@pytest.mark.parametrize("confirmed_edge", [17, 23])
+def test_the_search_goes_on_when_a_confirmation_changes_the_answer(confirmed_edge: int) -> None:
+    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - (confirmed_edge if ask.confirm else 20))])
+    assert (found.value, found.neighbour) == (confirmed_edge, confirmed_edge - 1)
+
+
+def test_an_uncertain_candidate_is_not_the_answer() -> None:
+    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - 20, (ask.value - 22, ask.value - 18))])
+    assert (found.value, found.binding.result) == (22, Result.UNCERTAIN)
+
+
+def test_a_requirement_that_falls_with_size_starts_a_scan() -> None:
+    # Galloping visits 15 and 31, on both sides of the window from 20 to 22.
+    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - 20), judge(OTHER, 22 - ask.value)])
+    assert (found.value, found.non_monotonic, found.binding.expectation) == (20, (OTHER.text,), ENOUGH)
+
+
+def test_a_skipped_peak_starts_a_scan() -> None:
+    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, 1 - abs(ask.value - 21))])
+    assert (found.value, found.non_monotonic) == (20, (ENOUGH.text,))
+
+
+@pytest.mark.parametrize(
+    ("values", "result"),
+    [
+        # With three runs the half width is 4.303 s / sqrt(3): 2.48 for s = 1.
+        ([6, 7, 8], Result.MET),
+        ([7, 8, 9], Result.UNCERTAIN),
+        ([9, 10, 11], Result.UNCERTAIN),
+        ([12, 13, 14], Result.MISSED),
+        ([11, 50, 90], Result.MISSED),
+        ([1] * 19 + [11], Result.UNCERTAIN),
+        ([1, 1, AtLeast(1)], Result.UNCERTAIN),
+        ([1, 1, None], Result.MISSED),
+    ],
+)
+def test_runs_are_judged_by_their_interval(values: list[float | None], result: Result) -> None:
+    assert judge_runs(FAST, [{} if value is None else {"t": value} for value in values]).result is result
+
+
+def test_one_run_with_a_loss_misses_an_equality() -> None:
+    assert judge_runs(Expectation("n == 0", "n", "==", 0, ""), [{"n": 0}, {"n": 0}, {"n": 1}]).result is Result.MISSED
+
+
+@pytest.mark.parametrize(("left_out", "result"), [("", Result.MET), ("rack failures", Result.UNCERTAIN)])
+def test_nines_that_leave_losses_out_are_uncertain(left_out: str, result: Result) -> None:
+    figures = {"a": {"value": 12, "interval": [11, None], "method": "cycles"}}
+    assert judge_figure(ENOUGH, {"figures": figures, "method": "cycles", "left_out": left_out}).result is result
