@@ -24,7 +24,10 @@ name: queue
 duration: {duration}
 cluster: {{racks: 1, machines_per_rack: 1, machine: {{cores: 4, disks: 1}}}}
 load:
-  - {{kind: requests, name: requests, arrival: {{kind: poisson, rate: 320/s}}, service: {{kind: exponential, mean: 10ms}}}}
+  - kind: requests
+    name: requests
+    arrival: {{kind: poisson, rate: 320/s}}
+    service: {{kind: exponential, mean: 10ms}}
 expect:
   - workloads.request_wait_s.mean < {limit}
 """
@@ -69,7 +72,7 @@ def test_without_an_answer_the_nearest_candidate_is_named(tmp_path: Path) -> Non
 
 
 def test_an_invalid_end_is_missed_unless_it_hides_the_answer(tmp_path: Path) -> None:
-    assert feitian_sim.find(queue(tmp_path, "1h"), CORES, 0, 2, runs=1, output=tmp_path).value == "1"
+    assert feitian_sim.find(queue(tmp_path, "1h"), CORES, 0, 8, step=8, runs=1, output=tmp_path).value == "8"
     with pytest.raises(ScenarioError, match="the range ends at 0, which cannot be run"):
         feitian_sim.find(queue(tmp_path), CORES, 0, 2, runs=1, output=tmp_path)
 

@@ -67,15 +67,15 @@ class Range:
 def parse_range(text: str, *, whole: bool = False) -> Range:
     """Parse ``KEY=LOW..HIGH[:STEP]``. Raises ScenarioError.
 
-    The default step is 1 for a ``whole`` key. Otherwise it is a round number, at most a thirtieth of the range and, unless
-    that gives more than 10,000 steps, a tenth of the lower end.
+    The default step is 1 for a ``whole`` key. Otherwise it is a round number, at most a thirtieth of the range and,
+    unless that gives more than 10,000 steps, a tenth of the lower end.
     """
     match = _RANGE.fullmatch(text.replace(" ", ""))
     texts = [part for part in match.group("first", "last", "step") if part] if match else []
     if match is None or (parsed := parse_numbers(texts)) is None:
         raise ScenarioError(
-            f"--find {text}: write KEY=LOW..HIGH or KEY=LOW..HIGH:STEP with numbers of one kind, each with its unit, as in "
-            "cluster.racks=4..40 or pangu.repair.rate=10MB/s..1GB/s"
+            f"--find {text}: write KEY=LOW..HIGH or KEY=LOW..HIGH:STEP with numbers of one kind, each with its unit, "
+            "as in cluster.racks=4..40 or pangu.repair.rate=10MB/s..1GB/s"
         )
     ends, steps = parsed[1][:2], parsed[1][2:]
     if ends[0] == ends[1] or any(step <= 0 for step in steps):

@@ -1,7 +1,7 @@
 """Search for the first candidate that meets all requirements. Pure: a generator asks, and the caller evaluates.
 
 The candidates are a range in order of preference: ``range(4, 91)`` for the smallest integer, a descending range for
-the largest, or the steps of a real range. Several searches can share an engine, because each only yields its next question::
+the largest, or the steps of a real range. Several searches can share an engine, because each only yields its question::
 
     steps = search(range(4, 91))
     ask = next(steps)
@@ -128,7 +128,7 @@ def _non_monotonic(answers: Sequence[Answer], by_margin: bool) -> Iterator[str]:
             yield text
 
 
-def _closeness(answer: Answer) -> tuple[int, int, float]:
-    """Rank a candidate that is not met: by its result, the number of requirements met, and the least margin."""
+def _closeness(answer: Answer) -> tuple[int, int, tuple[float, float]]:
+    """Rank a candidate that is not met: by its result, the number of requirements met, and its margins."""
     met = sum(judgement.result is Result.MET for judgement in answer)
-    return overall(answer) is Result.UNCERTAIN, met, tightest(answer).margins[0]
+    return overall(answer) is Result.UNCERTAIN, met, tightest(answer).margins
