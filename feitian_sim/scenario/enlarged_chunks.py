@@ -32,6 +32,19 @@ def real_chunk_size(scenario: Scenario) -> int:
     return (scenario.durability and scenario.durability.real_chunk_size) or scenario.pangu.chunk_size
 
 
+def effect_of_enlarging(chunk_size: int, real_size: int) -> str:
+    """State what simulating chunks of ``chunk_size`` bytes in place of ``real_size`` does to the estimates of loss.
+
+    Measured on 240 disks with replicas-3 and rs-6-3, under random and CRUSH placement: with chunks 16 times as large,
+    P(any loss) was 1.8 to 5.4 times too low, and the nines were 0.1 to 0.4 too low.
+    """
+    return (
+        f"chunks have {format_size(chunk_size)}, not {format_size(real_size)}, to save time. P(any loss) is up to "
+        f"{chunk_size / real_size:g} times too low, which its interval includes. The nines are rather too low, since a "
+        "larger chunk takes longer to repair"
+    )
+
+
 def with_chunk_size(scenario: Scenario, chunk_size: int) -> tuple[str, ...]:
     """Return the ``--set`` overrides that simulate a scenario's dataset in chunks of ``chunk_size`` bytes.
 

@@ -15,6 +15,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import MissingDataError
 from feitian_sim.scenario import load
+from feitian_sim.scenario.enlarged_chunks import real_chunk_size
 from feitian_sim.scenario.load import data_dirs
 
 TIB = 1 << 40
@@ -359,4 +360,5 @@ def test_larger_chunks_keep_the_fixed_cost_of_repair_per_byte(imported: Import, 
     nodes = [datanode(f"10.0.0.{n}", capacity=used_tb * 10**12) for n in range(4)]
     scenario = imported("hdfs", dfsadmin(Live=nodes))
     assert (scenario.pangu.chunk_size, scenario.pangu.repair.dispatch_cost) == (factor << 27, factor * 1_900_000_000)
+    assert real_chunk_size(scenario) == 1 << 27
     assert scenario.question.endswith(f"loss of machine {scenario.faults[0].target.machine[0]}?")

@@ -42,6 +42,7 @@ from feitian_sim.pangu.redundancy import LocalReconstruction
 from feitian_sim.pangu.repair_limits import LIMITS, NO_TARGET
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.enlarged_chunks import effect_of_enlarging, real_chunk_size
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
 from feitian_sim.scenario.lint.batched_limits import check_memory, simulated_loads
 from feitian_sim.scenario.platform.batched import BatchedRuns, Outcome
@@ -108,6 +109,10 @@ class Assessment:
         assert scenario.pangu is not None
         if warning := low_fill_warning(scenario.pangu, scenario.cluster, "nines, losses, repair times and traffic"):
             self.notes.append(warning)
+        #: The number of real chunks for which a simulated one stands.
+        self.enlarged = max(1.0, scenario.pangu.chunk_size / real_chunk_size(scenario))
+        if self.enlarged > 1:
+            self.notes.append(effect_of_enlarging(scenario.pangu.chunk_size, real_chunk_size(scenario)))
         self.table = self._table(self.runs.layout.disks)
         disk_bytes = [disk.capacity_bytes for machine in self.runs.datacenter.machines for disk in machine.disks]
         server_of = self.runs.layout.server_of.astype(np.int64)

@@ -195,10 +195,10 @@ def _completed(
 
 def _executed(plan: Study, folder: StagedFolder, engine: Engine, listener: Listener) -> list[dict[str, Any] | str]:
     """Return each variant's document, or the reason why it failed. Stored documents are not computed again."""
-    count = len(plan.points)
+    count, name = len(plan.points), plan.base.scenario.name
 
     def report(label: str, step: str) -> None:
-        listener((len(outcomes) / count, f"{len(outcomes)} of {count} variants; {label or plan.base.label}: {step}"))
+        listener((len(outcomes) / count, f"{len(outcomes)} of {count} variants; {label or name}: {step}"))
 
     tasks = {
         number: AssessmentTask(

@@ -14,10 +14,9 @@ from feitian_sim.hardware.machine_list import RESERVED
 from feitian_sim.kernel.units import format_duration, format_size
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.redundancy import Redundancy, Replication
+from feitian_sim.scenario.enlarged_chunks import effect_of_enlarging, enlarged_size
 
 _MIB = 1 << 20
-#: The chunk size is doubled until the dataset has at most this many pieces, or this many on each disk if that is more.
-_PIECES, _PIECES_PER_DISK = 2_000_000, 200
 #: Pangu's preloaded data needs some free space on every machine.
 _MAX_FILL = 0.98
 
@@ -129,9 +128,7 @@ def storage_scenario(
         f"Disks are as fast as the presets {some(sorted({row['disk'] for row in result.machines}))} (to measure yours, "
         "see `feitian import fio`). Cores, memory, the network and the repair limits are the defaults."
     )
-    chunk = chunk_size
-    while used / chunk > max(_PIECES, _PIECES_PER_DISK * disks):
-        chunk *= 2
+    chunk = enlarged_size(chunk_size, used, disks)
     repair = {}
     if (factor := chunk // chunk_size) > 1:
         repair = {"repair": {"dispatch_cost": format_duration(factor * RepairConfig().dispatch_cost)}}
@@ -139,11 +136,8 @@ def storage_scenario(
             f"{factor} times the default, since a chunk stands for {factor} of {format_size(chunk_size)}. Change it in "
             "proportion to chunk_size."
         )
-        result.assumed.append(
-            f"Chunks have {format_size(chunk)}, not {format_size(chunk_size)}, to keep runs short. The fixed cost of "
-            "repairing one is scaled alike, so the repair rate is the same, and so are the expected bytes lost. "
-            f"P(any loss) is up to {factor} times too low, unless each placement group or copyset still has many chunks."
-        )
+        result.assumed.append(f"The simulated {effect_of_enlarging(chunk, chunk_size)}.")
+        result.comments["durability"] = "The chunk size of the real cluster."
     dataset = {"file_size": format_size(chunk * scheme.data_count)}
     if used < _MIB * scheme.width:
         dataset["bytes"] = "1MiB"
@@ -164,6 +158,7 @@ def storage_scenario(
         | ({"spread": spread} if spread else {})
         | {"chunk_size": format_size(chunk), "dataset": dataset}
         | repair,
+        **({"durability": {"real_chunk_size": format_size(chunk_size)}} if factor > 1 else {}),
         "faults": [
             {"kind": "machine-loss", "at": "1h", "replace_after": "1d", "target": {"machine": lost}},
             {

@@ -63,9 +63,9 @@ class DurabilityConfig(StrictModel):
     real_chunk_size: Size | None = Field(
         default=None,
         gt=0,
-        description="The chunk size of the real cluster, if pangu.chunk_size is enlarged to save time; P(any loss), the "
-        "MTTDL and the loss in an incident are then corrected. In size units; default: pangu.chunk_size. Source: "
-        "`feitian import` and `feitian plan` set it.",
+        description="The chunk size of the real cluster, if pangu.chunk_size is enlarged to save time; the intervals of "
+        "P(any loss), MTTDL and the loss in an incident then allow for it. In size units; default: pangu.chunk_size. "
+        "Source: `feitian import` and `feitian plan` set it.",
         examples=["64MiB"],
     )
     repair: StatedRepair | None = Field(

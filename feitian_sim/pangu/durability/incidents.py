@@ -59,11 +59,20 @@ def _shares(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
     """Return each episode's mean 1/K for K redundancy groups lost together; 0 if data was lost earlier."""
     earlier = failed_disks(table, [episode.earlier for episode in episodes])
     last = failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
-    sets, groups = table.destroyed(earlier | last)
-    before = table.scheme.fatal(table.missing(earlier, sets, groups))
-    at_once = table.scheme.fatal(table.missing(last, sets, groups)) & ~before
-    others = groups != np.array([episode.group for episode in episodes])[sets]
-    counts = [np.bincount(sets[kind & others], minlength=len(episodes)) for kind in (before, at_once, ~before & ~at_once)]
+
+    def counted(of: PieceTable, sets: Ints, groups: Ints, weights: Ints | None) -> Floats:
+        before = of.scheme.fatal(of.missing(earlier, sets, groups))
+        at_once = of.scheme.fatal(of.missing(last, sets, groups)) & ~before
+        kinds = 3 * sets + np.where(before, 0, np.where(at_once, 1, 2))
+        return np.bincount(kinds, weights, minlength=3 * len(episodes)).reshape(-1, 3).T.astype(np.float64)
+
+    rows, alike = table.distinct or (table, None)
+    sets, groups = rows.destroyed(earlier | last)
+    counts = counted(rows, sets, groups, None if alike is None else alike[groups])
+    # An episode's own group is not one of the others.
+    numbers, own = np.arange(len(episodes)), np.array([episode.group for episode in episodes])
+    is_lost = table.scheme.fatal(table.missing(earlier | last, numbers, own))
+    counts -= counted(table, numbers[is_lost], own[is_lost], None)
     return np.array(
         [_share(episode.waiting, *map(int, found)) for episode, *found in zip(episodes, *counts, strict=True)]
     )

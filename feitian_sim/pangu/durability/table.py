@@ -52,6 +52,21 @@ class PieceTable:
             counts += np.bincount(block.ravel(), minlength=self.disk_count)
         return counts
 
+    @cached_property
+    def distinct(self) -> tuple[PieceTable, Ints] | None:
+        """A table with one row for all groups on the same disks, and the number of groups for each row.
+
+        None if that does not halve the table; it does under placement groups and copysets.
+        """
+        rows = np.ascontiguousarray(self.disks).view(f"V{self.disks.itemsize * self.disks.shape[1]}").ravel()
+        if 2 * len(np.unique(rows[: 16 * _BLOCK])) > len(rows[: 16 * _BLOCK]):
+            return None
+        # In blocks, so that the memory does not grow with the table.
+        found = [np.unique(rows[at : at + 64 * _BLOCK], return_counts=True) for at in range(0, len(rows), 64 * _BLOCK)]
+        kept, counts = (np.concatenate(column) for column in zip(*found, strict=True))
+        disks = kept.view(self.disks.dtype).reshape(len(kept), -1)
+        return PieceTable(self.scheme, disks, np.zeros(len(kept), dtype=np.int64), self.disk_count), counts
+
     def blocks(self, size: int = _BLOCK) -> Iterator[tuple[int, Ints]]:
         """Yield (first row index, rows of ``disks``) for consecutive blocks of ``size`` redundancy groups."""
         for first in range(0, self.groups, size):
