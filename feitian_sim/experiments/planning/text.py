@@ -112,7 +112,7 @@ def decision_table(document: Decision) -> Table:
         binds = binding.requirement + " (uncertain)" * (binding.verdict == "uncertain") if binding else "-"
         rows.append([variant.name + " (rejected)" * (not variant.accepted), *cells, binds])
     columns = ("variant", "buy", "price, USD", "USD a year", "usable", "nines", "at risk", "p99", "binding requirement")
-    note = f"After {_count(document.horizon_years, 'year')}, with 95 % intervals; -: no figure."
+    note = f"After {_count(document.horizon_years, 'year')}, with 95 % intervals."
     if any(variant.candidate and variant.candidate.time_at_risk_s is not None for variant in document.variants):
         note += f" Time at risk (until redundancy is restored) and p99 latency are for {document.incident}."
     if not all(variant.accepted for variant in document.variants):
@@ -160,7 +160,7 @@ def sensitivity_lines(document: Decision) -> list[str]:
     for case in filter(None, (*document.sensitivity, document.confirmation)):
         needed = ""
         if case.verdict != "met" and case.units_needed is not None:
-            needed = f" It would take {_count(case.units_needed, document.unit)}."
+            needed = f" It would have to be {_count(case.units_needed, document.unit)}."
         lines.append(f"With {case.change}, the purchase {_outcomes(case)}.{needed}")
     return lines
 
@@ -171,7 +171,7 @@ def _limit(variant: Variant, subject: str) -> str:
     if binding is None:
         return ""
     text = f" {subject} {_outcome(binding)}."
-    if found and found.bottleneck and binding.stage != "capacity" and found.bottleneck not in variant.reason:
+    if found and found.bottleneck and binding.stage != "capacity":
         setting = f", which is a setting: {found.bottleneck_key}" if found.bottleneck_key else ""
         text += f" Repair is limited by {found.bottleneck}{setting}."
     return text
