@@ -26,7 +26,7 @@ def _yearly(value: Any) -> float:
     if not (ratio >= 0 and math.log1p(ratio) * periods <= math.log(_MAX_FACTOR)):
         raise ValueError(f"growth must lie between 0%/year and a factor of {_MAX_FACTOR} in a year; found {value!r}")
     # Rounded, so that the resolved scenario loads to the same value.
-    return round((1 + ratio) ** periods - 1, 10)
+    return round(math.pow(1 + ratio, periods) - 1, 10)
 
 
 #: Compound growth, held as the share that is added in one year: ``40%/year`` is 0.4, and ``1%/week`` is 0.68.
