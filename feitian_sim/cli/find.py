@@ -1,29 +1,14 @@
-"""``feitian plan --find``: the search over one key, and its output."""
+"""The output of ``feitian plan --find``."""
 
 from __future__ import annotations
 
-from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table
-from feitian_sim.cli.progress import study_progress
 from feitian_sim.cli.untrusted_input import print_message
-
-if TYPE_CHECKING:
-    from feitian_sim.experiments.studies.sweep import SweepOptions
-
-
-def run_find(file: Path, text: str, options: SweepOptions, as_json: bool, quiet: bool) -> ExitCode:
-    """Search the range ``text`` of one key, and print the answer."""
-    from feitian_sim.experiments.planning.find import find
-    from feitian_sim.experiments.results.signals import interruptible
-
-    with interruptible(), study_progress(quiet) as listener:
-        found = find(file, text, options, listener)
-    return answer_found(found, as_json)
 
 
 def answer_found(document: dict[str, Any], as_json: bool) -> ExitCode:

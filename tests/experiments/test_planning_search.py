@@ -41,10 +41,11 @@ def test_every_threshold_equals_the_full_grid_with_a_third_of_the_evaluations(ga
             assert asked[-2:] == [Ask(edge, confirm=True), Ask(edge - sign, confirm=True)]
 
 
-@pytest.mark.parametrize("confirmed_edge", [17, 23])
+@pytest.mark.parametrize("confirmed_edge", [17, 23, 55])
 def test_the_search_goes_on_when_a_confirmation_changes_the_answer(confirmed_edge: int) -> None:
-    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - (confirmed_edge if ask.confirm else 20))])
+    found, asked = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - (confirmed_edge if ask.confirm else 20))])
     assert (found.value, found.neighbour) == (confirmed_edge, confirmed_edge - 1)
+    assert len(asked) < 30
 
 
 def test_an_uncertain_candidate_is_not_the_answer() -> None:

@@ -70,7 +70,7 @@ def search(candidates: range, *, gallop: bool = True, confirm: bool = True) -> S
     answers: dict[int, Answer] = {}
     confirmed: set[int] = set()
     irregular: dict[str, None] = {}
-    last = len(candidates) - 1
+    last, is_overturned = len(candidates) - 1, False
     while True:
         known = sorted(answers)
         best = next((at for at in known if overall(answers[at]) is Result.MET), None)
@@ -83,11 +83,15 @@ def search(candidates: range, *, gallop: bool = True, confirm: bool = True) -> S
         else:
             wanted.append((max((at for at in known if at < best), default=best) + best) // 2)
             doubtful = [best, best - 1] if best else [best]
+            if is_overturned and best not in confirmed:
+                # First answers have been too optimistic. Trusting them again would advance one candidate at a time.
+                wanted = []
         if (at := next((at for at in wanted if at not in answers), None)) is not None:
             answers[at] = yield Ask(candidates[at])
         elif confirm and (at := next((at for at in doubtful if at not in confirmed), None)) is not None:
             confirmed.add(at)
             answers[at] = yield Ask(candidates[at], confirm=True)
+            is_overturned |= at == best and overall(answers[at]) is not Result.MET
         else:
             break
     nearest = max(known, key=lambda at: _closeness(answers[at])) if best is None else best
