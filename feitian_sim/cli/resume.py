@@ -27,7 +27,7 @@ def resume_command(
 ) -> ExitCode:  # fmt: skip
     """Run what is missing or has failed in DIR; finished runs are kept.
 
-    DIR is the results folder of a sweep, comparison or durability study, even if it was killed before that folder existed.
+    DIR is the results folder of a sweep, comparison or durability study, even if it was killed before DIR existed.
     With several folders, the finished ones are skipped.
     """
     from feitian_sim.cli.summary import shown_path
