@@ -13,6 +13,7 @@ from typing import Any
 from feitian_sim.experiments.durability.assessment import Assessment
 from feitian_sim.experiments.durability.figures import loss_figures, run_figures
 from feitian_sim.experiments.results.confinement import child, make_folder, write_file
+from feitian_sim.experiments.runs.run_folder import ASSESSMENT, read_assessment
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.kernel import ScenarioError, SimulatedError
 from feitian_sim.pangu.durability.estimates import Amount
@@ -22,7 +23,6 @@ from feitian_sim.scenario.plugins import blamed
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.trust import Trust, trust_level, trusting
 
-ASSESSMENT = "assessment.json"
 #: Default number of simulated runs: the fewest that give traffic and repair times a useful interval.
 RUNS = 3
 #: Significant digits of the metrics that are stored, and over which the digest is taken.
@@ -80,15 +80,6 @@ class AssessmentTask:
         # The store keeps the folder of a stopped study if it has such a file.
         write_file(self.folder, "DONE", "")
         return dict(json.loads(text))
-
-
-def read_assessment(folder: Path) -> dict[str, Any] | None:
-    """Return the document in ``folder``; None if it is missing or damaged, or was written by other code."""
-    try:
-        found = json.loads(child(folder, ASSESSMENT).read_text(encoding="utf-8"))
-    except (OSError, ValueError):
-        return None
-    return found if isinstance(found, dict) and found.get("source_hash") == source_hash() else None
 
 
 def variant_document(loaded: Loaded, notify: Callable[[str], None] = lambda _: None) -> dict[str, Any]:

@@ -15,11 +15,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from time import time_ns
+from typing import Any
 
 from feitian_sim.experiments.results.confinement import child, confined, make_folder, move, remove, write_file
 from feitian_sim.experiments.results.event_files import write_events
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import plain, write_json
+from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.single_run import Done
 from feitian_sim.kernel.metric import AtLeast, Column, Tables
 from feitian_sim.kernel.tables import open_columns
@@ -27,6 +29,9 @@ from feitian_sim.kernel.tables import open_columns
 _UNFINISHED = ".run="
 #: The kind of fact with the answer of a query, in the form of a file.
 _ANSWER = "odps.answer"
+
+#: The result of a durability assessment, in the folder of its variant.
+ASSESSMENT = "assessment.json"
 
 
 def run_folder(folder: Path, number: int) -> Path:
@@ -139,3 +144,12 @@ def remove_unfinished(folder: Path) -> None:
     """Remove the partial folders of killed runs under ``folder``."""
     for path in sorted(folder.rglob(f"{_UNFINISHED}*")):
         remove(folder, path.relative_to(folder).as_posix())
+
+
+def read_assessment(folder: Path) -> dict[str, Any] | None:
+    """Return the durability assessment in ``folder``; None if it is missing or damaged, or was written by other code."""
+    try:
+        found = json.loads(child(folder, ASSESSMENT).read_text(encoding="utf-8"))
+    except (OSError, ValueError):
+        return None
+    return found if isinstance(found, dict) and found.get("source_hash") == source_hash() else None

@@ -7,10 +7,9 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.durability.task import ASSESSMENT, read_assessment
 from feitian_sim.experiments.results.lock import is_held
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
-from feitian_sim.experiments.runs.run_folder import finished_runs, read_record
+from feitian_sim.experiments.runs.run_folder import ASSESSMENT, finished_runs, read_assessment, read_record
 from feitian_sim.experiments.studies.study import read_plan
 from feitian_sim.experiments.studies.sweep import unfinished
 
