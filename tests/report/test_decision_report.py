@@ -68,6 +68,7 @@ def test_a_scan_is_reported() -> None:
         (Estimate(value=0.9, low=0.6, high=1.2), "900 ms (600 ms to 1.2 s)"),
         (Estimate(value=0.9, low=0.6), "900 (600 to ?) ms"),
         (Estimate(value=0.9), "900 ms"),
+        (Estimate(value=float("inf")), "infinite"),
         (None, "-"),
     ],
 )

@@ -201,8 +201,8 @@ def _estimate(estimate: Estimate | None, unit: str, *, is_nines: bool = False) -
     """Format a figure with its interval, such as ``190 (186 to 194) ms``. An open end is ``?``."""
     if estimate is None:
         return "-"
-    if is_nines and math.isinf(estimate.value):
-        return "no loss"
+    if math.isinf(estimate.value):
+        return "no loss" if is_nines else "infinite"
     value, low, high = (
         "?" if number is None or math.isinf(number) else f"{number:.2f}" if is_nines else format_quantity(number, unit)
         for number in (estimate.value, estimate.low, estimate.high)
