@@ -46,13 +46,14 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from feitian_sim.api.functions import check, compare, durability, find, load, place, run, sweep, why
+    from feitian_sim.api.functions import check, compare, durability, find, load, place, plan, run, sweep, why
     from feitian_sim.api.results import (
         CheckResults,
         ComparisonResults,
         DurabilityResults,
         FindResults,
         PlacementResults,
+        PlanResults,
         Results,
         WhyResults,
     )
@@ -68,6 +69,7 @@ __all__ = [
     "FindResults",
     "InvariantError",
     "PlacementResults",
+    "PlanResults",
     "Results",
     "ScenarioError",
     "WhyResults",
@@ -78,6 +80,7 @@ __all__ = [
     "load",
     "paper_style",
     "place",
+    "plan",
     "run",
     "sweep",
     "why",

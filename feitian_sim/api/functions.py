@@ -29,6 +29,7 @@ from feitian_sim.api.results import (
     DurabilityResults,
     FindResults,
     PlacementResults,
+    PlanResults,
     Results,
     WhyResults,
 )
@@ -297,6 +298,43 @@ def durability(
         return DurabilityResults(study(call.origin, options, Path(output), _report if figures else None, engine)[1])
 
 
+def plan(
+    scenario: ScenarioLike,
+    vary: Vary | None = None,
+    *,
+    confirm: bool = True,
+    overrides: Overrides = None,
+    seed: Integer | None = None,
+    runs: Integer | None = None,
+    jobs: Integer = 1,
+    output: PathLike = "results",
+    data: PathLike | None = None,
+    figures: bool = False,
+) -> PlanResults:
+    """Find the smallest purchase of each variant that meets ``expect`` at the end of the horizon, as ``feitian plan`` does.
+
+    Without ``confirm``, the result is not checked at the real chunk size. Raises ScenarioError for mistakes in any
+    variant. If no purchase meets the requirements, the result's ``decision.chosen`` is None.
+    """
+    from feitian_sim.experiments.planning import planner
+
+    call, count = Call(scenario, overrides), whole(jobs, "jobs", 1)
+    axes, options = call.axes(vary), planner.Options(engine_of("local", count), count, _report if figures else None)
+    with call.running(count):
+        _, directory = planner.plan(
+            call.origin,
+            call.overrides,
+            axes,
+            Path(output),
+            options,
+            seed=optional(seed, "seed", 0),
+            runs=optional(runs, "runs", 2),
+            data=() if data is None else (Path(data),),
+            confirm=confirm,
+        )
+    return PlanResults(directory)
+
+
 def check(
     scenario: ScenarioLike,
     *,
@@ -375,13 +413,15 @@ def why(
             raise
 
 
-def load(directory: PathLike) -> Results | ComparisonResults | DurabilityResults:
-    """Open a results folder, and return what ``run``, ``compare`` or ``durability`` returned. Executes no code.
+def load(directory: PathLike) -> Results | ComparisonResults | DurabilityResults | PlanResults:
+    """Open a results folder, and return what ``run``, ``compare``, ``durability`` or ``plan`` returned. Executes no code.
 
     The folder of a sweep gives ``Results``, whose ``summary`` has all points. Raises EnvironmentFailure if ``directory``
     is no results folder.
     """
     folder = locate(Path(directory))
+    if (folder / "decision.json").is_file():
+        return PlanResults(folder)
     if (folder / "comparison.json").is_file():
         return ComparisonResults(folder)
     return DurabilityResults(folder) if (folder / "durability.json").is_file() else Results(folder)

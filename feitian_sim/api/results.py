@@ -16,6 +16,8 @@ from feitian_sim.experiments.answer.text import opening_sentences, verdict_sente
 from feitian_sim.experiments.durability import formatting
 from feitian_sim.experiments.durability import results as durability_results
 from feitian_sim.experiments.planning import find
+from feitian_sim.experiments.planning import text as decision_text
+from feitian_sim.experiments.planning.document import read_decision
 from feitian_sim.experiments.results import comparison_results, reader
 from feitian_sim.experiments.studies import place_text
 from feitian_sim.experiments.studies.compare import stored_verdicts
@@ -148,6 +150,31 @@ class DurabilityResults(Displayed, durability_results.DurabilityResults):
 
     def _details(self) -> tuple[pd.DataFrame, list[str]]:
         return self.table, [*self.remarks, f"Digest {self.digest[:12]}, in {self.directory}"]
+
+
+class PlanResults(Displayed):
+    """Results of ``plan``: what to buy for each variant."""
+
+    def __init__(self, directory: str | Path) -> None:
+        #: The results folder.
+        self.directory = Path(directory)
+        #: The content of decision.json. ``decision.chosen`` is the cheapest accepted variant, or None.
+        self.decision = read_decision(self.directory)
+
+    @property
+    def answer(self) -> str:
+        """What to buy, and the requirement that binds."""
+        return "\n".join(decision_text.recommendation(self.decision))
+
+    @property
+    def table(self) -> pd.DataFrame:
+        """The decision table that ``feitian plan`` prints, as text: a row per variant, the cheapest first."""
+        table = decision_text.decision_table(self.decision)
+        return pd.DataFrame(list(table.rows), columns=list(table.columns)).set_index(table.columns[0])
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        warnings = [f"warning: {warning}" for warning in self.decision.warnings]
+        return self.table, [*decision_text.variant_remarks(self.decision), *warnings, f"In {self.directory}"]
 
 
 class FindResults(Displayed):

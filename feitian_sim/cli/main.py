@@ -35,6 +35,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
     "Plan capacity": {
         "place": ("feitian_sim.cli.place", "Compare the layouts of placement policies, without simulating."),
         "durability": ("feitian_sim.cli.durability", "Compare policies and codes by durability, traffic and cost."),
+        "plan": ("feitian_sim.cli.plan", "Find the smallest purchase that meets the requirements."),
     },
     "Inspect results": {
         "report": ("feitian_sim.cli.report", "Draw the figures and the HTML page of results again."),
@@ -62,7 +63,9 @@ _REPLACED = {"plot": "feitian report --figures-only DIR", "version": "feitian --
 
 #: What a command lets a scenario do (SECURITY.md). Any other command has ``Trust.NONE``; ``dayu`` has its own table.
 TRUST: dict[str, Trust] = {
-    **dict.fromkeys(("run", "estimate", "compare", "sweep", "place", "durability", "check", "validate"), Trust.NAMED),
+    **dict.fromkeys(
+        ("run", "estimate", "compare", "sweep", "place", "durability", "plan", "check", "validate"), Trust.NAMED
+    ),
     **dict.fromkeys(("lint", "show"), Trust.READ),
 }
 

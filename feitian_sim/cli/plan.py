@@ -69,7 +69,9 @@ def plan_command(
             document = find(file, searched, options, listener)
         return answer_found(document, as_json)
     folders = (data,) if data else ()
-    work = partial(planner.plan, file, overrides, axes, output, seed=seed, runs=runs, data=folders, confirm=not no_confirm)
+    work = partial(
+        planner.plan, file, overrides, axes, output, seed=seed, runs=runs, data=folders, confirm=not no_confirm
+    )
     return answer_plan(work, executor, jobs, no_figures, as_json, quiet)
 
 

@@ -53,12 +53,19 @@ def _resumed(
     from feitian_sim.experiments.studies.study import read_plan
     from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume, unfinished
 
-    if read_plan(unfinished(directory)[2])["kind"] == "durability":
+    stored = read_plan(unfinished(directory)[2])
+    if stored["kind"] == "plan":
+        from feitian_sim.cli.plan import answer_plan
+        from feitian_sim.experiments.planning import planner
+
+        executor = engine_of(engine, jobs, scheduler)
+        return answer_plan(lambda options: planner.resume(directory, options), executor, jobs, no_figures, as_json, quiet)
+    if stored["kind"] == "durability":
         from feitian_sim.cli.durability import resume_durability
 
         return resume_durability(directory, engine_of(engine, jobs, scheduler), no_figures, as_json, quiet)
     options = SweepOptions(engine=engine_of(engine, jobs, scheduler), render=None if no_figures else sweep_figures)
-    if "find" in read_plan(unfinished(directory)[2]):
+    if "find" in stored:
         from feitian_sim.cli.find import answer_found
         from feitian_sim.experiments.planning import find
 

@@ -156,12 +156,15 @@ def load(
     runs: int | None = None,
     data: Iterable[str | Path] = (),
     subsystems: Iterable[Subsystem] = SUBSYSTEMS,
+    *,
+    lint: bool = True,
 ) -> Loaded:
     """Read, merge and check a scenario file.
 
     ``overrides`` are ``key=value`` settings, and ``data`` lists additional trace folders. ``subsystems`` defines the
     scenario's keys, roles, metrics and workload kinds, and is used to build its platform. Raises ScenarioProblems (a
-    ScenarioError) with all problems found.
+    ScenarioError) with all problems found. Without ``lint``, the rules that relate sections to each other are not checked,
+    such as whether the dataset fits the cluster; the result is then only a description, and must not be run.
 
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
@@ -170,7 +173,7 @@ def load(
     source, problems = read_extended(origin, str(path))
     overrides, own = tuple(overrides), _own(source)
     problems = _with_options(source, model, problems, overrides, seed, runs)
-    loaded = _checked(source, model, problems, file, origin.parent, data)
+    loaded = _checked(source, model, problems, file, origin.parent, data, lint)
     return replace(loaded, overrides=overrides, own=own, in_memory=in_memory)
 
 
@@ -222,7 +225,13 @@ def _with_options(
 
 
 def _checked(
-    source: Source, model: type[Scenario], problems: list[Problem], path: Path, base_dir: Path, data: Iterable[str | Path]
+    source: Source,
+    model: type[Scenario],
+    problems: list[Problem],
+    path: Path,
+    base_dir: Path,
+    data: Iterable[str | Path],
+    lint: bool = True,
 ) -> Loaded:
     folders = data_dirs(data)
     draft, found = partial_scenario_of(source, model)
@@ -237,12 +246,12 @@ def _checked(
     own: tuple[OwnPart, ...] = ()
     unchecked: tuple[Problem, ...] = ()
     if draft is not None:
-        problems += errors_of(draft)
+        problems += errors_of(draft) if lint else []
         named = [*own_parts.named_by_parts(draft), *named_by_loads(draft, base_dir, folders)]
         own, wrong = own_parts.find(draft, base_dir, named)
         problems += [*wrong, *_forbidden_files(draft, base_dir, folders)]
         unchecked = own_parts.unchecked(draft, own)
-        if not problems:
+        if lint and not problems:
             problems += axes_are_valid(draft)
     if problems or draft is None:
         raise ScenarioProblems(problems, unchecked)
@@ -251,7 +260,7 @@ def _checked(
         path=path,
         base_dir=base_dir,
         data_dirs=folders,
-        warnings=in_order(warnings_of(draft)),
+        warnings=in_order(warnings_of(draft)) if lint else (),
         unchecked=unchecked,
         policies=own,
         data=source.data,

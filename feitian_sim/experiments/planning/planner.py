@@ -263,7 +263,9 @@ class _Planner:
         }
         if any(stage_of(line) == "durability" for line in today.requirements):
             faults = [(index, fault) for index, fault in enumerate(today.scenario.faults) if fault.at is None]
-            doubled = [f"faults[{index}].rate={format_frequency(2 * fault.rate)}" for index, fault in faults if fault.rate]
+            doubled = [
+                f"faults[{index}].rate={format_frequency(2 * fault.rate)}" for index, fault in faults if fault.rate
+            ]
             changes = {"twice the failure rate": doubled, **changes} if doubled else changes
             if len(doubled) < len(faults):
                 self._warnings.append("only faults with a rate are doubled in the test of twice the failure rate")
@@ -320,7 +322,9 @@ class _Planner:
             data = _renamed(loaded.resolved_data(), names)
             # Its clock starts at the end of the horizon.
             data["expect"] = [line.text for line in loaded.requirements if line.metric != "plan.time_to_fill_limit_s"]
-            write_file(folder, name, f"# The recommended cluster at the end of the horizon. {purpose}\n{resolved_yaml(data)}")
+            write_file(
+                folder, name, f"# The recommended cluster at the end of the horizon. {purpose}\n{resolved_yaml(data)}"
+            )
         return f"{RECOMMENDED}/scenario.yaml"
 
     def _execute(self, steps: Steps[_T], phase: str, low: float, high: float) -> _T:

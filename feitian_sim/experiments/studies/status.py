@@ -40,13 +40,12 @@ def status_of(directory: Path) -> Status:
     """
     root, name, present = unfinished(directory)
     plan = read_plan(present)
-    if plan["kind"] == "durability":
-        # Its unit of work is a variant with all its runs.
+    if plan["kind"] in ("durability", "plan"):
+        # An assessment with all its runs is one unit of work, and a search does not know how many it will need.
         plan["runs_of_each"] = 1
-        found = [read_assessment(path.parent) for path in present.glob(f"runs/**/{ASSESSMENT}")]
-        spent_s = [document["cpu_seconds"] for document in found if document is not None]
-    else:
-        spent_s = [record.cpu_seconds for record in map(read_record, finished_runs(present)) if record is not None]
+    found = [read_assessment(path.parent) for path in present.glob(f"runs/**/{ASSESSMENT}")]
+    spent_s = [document["cpu_seconds"] for document in found if document is not None]
+    spent_s += [record.cpu_seconds for record in map(read_record, finished_runs(present)) if record is not None]
     if not present.is_dir():
         # The study has finished meanwhile, and its folder has its final name.
         return status_of(directory)
@@ -61,7 +60,7 @@ def status_of(directory: Path) -> Status:
         finished=len(spent_s),
         failed=_failed(present / ("durability.json" if plan["kind"] == "durability" else "summary.json")),
         cpu_seconds=round(sum(spent_s), 3),
-        left_cpu_seconds=None if pace_s is None else round(left * pace_s, 3),
+        left_cpu_seconds=None if pace_s is None or plan["kind"] == "plan" else round(left * pace_s, 3),
         directory=present,
     )
 

@@ -36,7 +36,7 @@ from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
 Axes = dict[str, tuple[str, ...]]
-Kind = Literal["sweep", "compare", "durability"]
+Kind = Literal["sweep", "compare", "durability", "plan"]
 PLAN = "plan.json"
 #: The scenario as written, with ``extends`` merged in. A study is resumed from this copy.
 SOURCE = "scenario.source.yaml"
@@ -109,6 +109,8 @@ class Study:
     tolerated: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
     #: The range of ``feitian plan --find``, if a search chooses the points.
     find: str = ""
+    #: The ``axes`` of ``feitian plan``, whose variants need not be valid before they grow, and whether to ``confirm``.
+    request: Mapping[str, Any] = field(default_factory=dict)
     #: The number of runs of the points that do not have :attr:`run_count`.
     runs_of: Mapping[Point, int] = field(default_factory=dict)
 
@@ -137,7 +139,7 @@ class Study:
     def folder_name(self) -> str:
         """The results folder's name; it changes with the seed, the swept values or any input file."""
         decides = (self.base.config_hash, list(self.axes.items()), self.hashes, self.baseline, self.until)
-        over = blake2b((repr(decides) + self.find).encode(), digest_size=4).hexdigest()
+        over = blake2b((repr(decides) + self.find + str(self.request or "")).encode(), digest_size=4).hexdigest()
         return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{'find' if self.find else self.kind}"
 
     def tasks(self, folder: Path) -> dict[int, Task]:
@@ -187,6 +189,7 @@ class Study:
                 "runs": self.runs,
                 "runs_of_each": self.run_count,
                 **({"find": self.find, "runs_in_all": len(self.todo)} if self.find else {}),
+                **({"request": dict(self.request)} if self.request else {}),
                 "data": [str(path) for path in self.data],
                 "inputs": list(self.input_names),
                 "baseline": self.baseline,
@@ -221,7 +224,7 @@ def study_of(
     base = replace(base, inputs_then=base.inputs)
     # A worker, or ``feitian resume``, may start in another folder.
     folders = tuple(folder.absolute() for folder in base.data_dirs if folder.is_dir())
-    is_single = kind == "durability" and not axes and not base.scenario.sweep
+    is_single = kind == "plan" or (kind == "durability" and not axes and not base.scenario.sweep)
     over = {} if listed or is_single else axes_of(base, axes)
     _check_folders(over)
     points, loaded, rejected = [], [], {}
@@ -309,6 +312,7 @@ def planned(folder: Path) -> Study:
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
             f"again with feitian {plan['kind']}"
         )
+    study = replace(study, request=plan.get("request", {}))
     return replace(
         study, baseline=plan["baseline"], origin=origin, target=plan.get("target"), find=str(plan.get("find", ""))
     )
