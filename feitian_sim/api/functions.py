@@ -311,7 +311,7 @@ def plan(
     data: PathLike | None = None,
     figures: bool = False,
 ) -> PlanResults:
-    """Find the smallest purchase of each variant that meets ``expect`` at the end of the horizon, as ``feitian plan`` does.
+    """Find the smallest purchase of each variant that meets ``expect`` after the growth, as ``feitian plan`` does.
 
     Without ``confirm``, the result is not checked at the real chunk size. Raises ScenarioError for mistakes in any
     variant. If no purchase meets the requirements, the result's ``decision.chosen`` is None.

@@ -163,8 +163,8 @@ def load(
 
     ``overrides`` are ``key=value`` settings, and ``data`` lists additional trace folders. ``subsystems`` defines the
     scenario's keys, roles, metrics and workload kinds, and is used to build its platform. Raises ScenarioProblems (a
-    ScenarioError) with all problems found. Without ``lint``, the rules that relate sections to each other are not checked,
-    such as whether the dataset fits the cluster; the result is then only a description, and must not be run.
+    ScenarioError) with all problems found. Without ``lint``, rules across sections are not checked, such as whether
+    the dataset fits the cluster; the result is then only a description, and must not be run.
 
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """

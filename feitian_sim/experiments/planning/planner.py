@@ -80,7 +80,7 @@ def plan(
 
 @replaying()
 def resume(directory: Path, options: Options) -> tuple[Decision, Path]:
-    """Continue a plan from its stored simulations, with the errors of :func:`~feitian_sim.experiments.studies.sweep.resume`."""
+    """Continue a plan from its stored simulations, with the errors of :func:`~.sweep.resume`."""
     with reopened(directory) as (study, folder):
         return _Planner(study, folder, options).complete()
 
@@ -94,7 +94,9 @@ def _variants(study: Study) -> dict[Point, Loaded]:
         )
     variants = {point: _with(study.base, point.overrides, study.runs) for point in points_of(study.request["axes"])}
     for today in variants.values():
+        # Both raise for missing input, which must not wait for the end of the search.
         purchase.data_bytes(today, 0)
+        purchase.price(today, 1)
         for line in today.requirements:
             if stage_of(line) == "durability" and all(fault.at is not None for fault in today.scenario.faults):
                 raise ScenarioError(
@@ -103,8 +105,8 @@ def _variants(study: Study) -> dict[Point, Loaded]:
                 )
             if "_latency_s" in line.metric and not simulated_loads(today.scenario):
                 raise ScenarioError(
-                    f"{study.origin}: expect: {line.text} needs a load with an arrival rate: add under load, for example, "
-                    "{kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 2000/s}}"
+                    f"{study.origin}: expect: {line.text} needs a load with an arrival rate: add under load, for "
+                    "example, {kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 2000/s}}"
                 )
     return variants
 
@@ -392,6 +394,6 @@ def _assumptions(evaluator: Evaluator) -> list[str]:
     return [
         *[f"Durability counts these failures and no others: {', '.join(faults)}."] * bool(faults),
         "The incident is simulated without other faults, at the load of the end of the horizon, until it is repaired.",
-        f"A requirement is met only if its 95 % interval is, over {evaluator.runs} runs with the same random draws for all "
-        f"candidates. The incident of the result is confirmed with {2 * evaluator.runs}.",
+        f"A requirement is met only if its 95 % interval is, over {evaluator.runs} runs with the same random draws "
+        f"for all candidates. The incident of the result is confirmed with {2 * evaluator.runs}.",
     ]
