@@ -181,7 +181,7 @@ class _Finder:
         # The first end alone may be invalid, and a study needs a valid point.
         listed = list(more) if len(more) > 1 else [*more, *old.points]
         new = study_of("sweep", old.path, old.overrides, {}, old.seed, old.runs, old.data, listed=listed)
-        self._study = study = replace(new, origin=old.origin, find=old.find, runs_of=more)
+        self._study = study = replace(new, origin=old.origin, find=old.find, runs_of=dict.fromkeys(listed, 0) | more)
         self._outcomes = sweep.execute(study, self._folder, self._options, self._started, self._listener)
         found = sweep.collect_outcomes(study, self._outcomes)
         reason = study.rejected.get(point) or next((run.reason for run in found.failed if run.point == point), "")
