@@ -42,7 +42,7 @@ _PROBE_S = 10 * YEAR // SECOND
 _SLACK, _DOUBLINGS = 1.25, 4
 #: The shortest time under load, and the time if full redundancy never returns.
 _MIN_WINDOW_S, _ENDLESS_WINDOW_S = 600, 86_400
-_SETTINGS = ("pangu.", "cluster.sharing.")
+_SETTINGS = ("pangu.", "cluster.sharing.", "cluster.clients.")
 
 
 def stage_of(requirement: Expectation) -> Stage:
@@ -110,6 +110,11 @@ class Evaluator:
         return self.today.scenario.runs if self.today.scenario.runs > 1 else RUNS
 
     @property
+    def adds_clients(self) -> bool:
+        """Whether there is a client machine for each server. The few default ones would limit a large load."""
+        return bool(self.today.scenario.load) and not self.today.data["cluster"].get("clients")
+
+    @property
     def recurring_faults(self) -> list[dict[str, Any]]:
         """The faults that decide durability: all but those at a fixed time."""
         return [fault for fault in resolved_data(self.today.scenario)["faults"] if "at" not in fault]
@@ -173,6 +178,7 @@ class Evaluator:
             # Its demand has grown already. Evaluations that differ only in the question share their results.
             "plan.horizon=0s",
             "plan.growth={}",
+            *["cluster.clients={per_server: 1}"] * self.adds_clients,
             *self.changes,
             *settings,
         )

@@ -393,6 +393,7 @@ def _assumptions(evaluator: Evaluator) -> list[str]:
     ]
     return [
         *[f"Durability counts these failures and no others: {', '.join(faults)}."] * bool(faults),
+        *["There are as many client machines as servers (cluster.clients)."] * evaluator.adds_clients,
         "The incident is simulated without other faults, at the load of the end of the horizon, until it is repaired.",
         f"A requirement is met only if its 95 % interval is, over {evaluator.runs} runs with the same random draws "
         f"for all candidates. The incident of the result is confirmed with {2 * evaluator.runs}.",
