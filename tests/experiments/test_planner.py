@@ -55,7 +55,9 @@ def test_capacity_alone_gives_the_purchase_by_hand(small: Path) -> None:
     assert found[0] == ("3", 10)
     # Uneven fill and the uncertainty of the sampled capacity cost a few percent.
     assert found[1] in (("7", 21), ("7", 22), ("7", 23))
-    assert decision.chosen and decision.chosen.candidate and decision.chosen.binding
+    assert decision.chosen
+    assert decision.chosen.candidate
+    assert decision.chosen.binding
     assert decision.chosen.candidate.purchase_usd == 4 * (6000 + 4 * 18)
     assert decision.chosen.binding.requirement == FITS
     assert sum(year.add_units for year in decision.schedule) == 4
@@ -65,7 +67,9 @@ def test_capacity_alone_gives_the_purchase_by_hand(small: Path) -> None:
 def test_search_equals_the_grid_and_holds_on_fresh_seeds(small: Path) -> None:
     results = feitian_sim.plan(small, overrides=[QUICK_REPAIR], output=small.parent)
     chosen = results.decision.chosen
-    assert chosen and chosen.candidate and chosen.binding
+    assert chosen
+    assert chosen.candidate
+    assert chosen.binding
     assert chosen.binding.metric == "pangu.time_at_risk_s"
     evaluator = Evaluator(load(small, [QUICK_REPAIR]), small.parent / "grid")
     grid = [evaluated(evaluator, units) for units in range(46)]
@@ -96,7 +100,9 @@ def test_resume_repeats_no_finished_run(small: Path, monkeypatch: pytest.MonkeyP
     (stopped,) = small.parent.glob("*.interrupted")
     small.unlink()
     decision, _ = planner.resume(stopped, planner.Options())
-    assert decision.chosen and decision.chosen.candidate and decision.chosen.candidate.units == 4
+    assert decision.chosen
+    assert decision.chosen.candidate
+    assert decision.chosen.candidate.units == 4
     assert len(executed) == len(set(executed)) + 1 == decision.evaluations + 1
 
 
