@@ -64,7 +64,7 @@ def test_capacity_alone_gives_the_purchase_by_hand(small: Path) -> None:
 
 
 @pytest.mark.slow
-def test_search_equals_the_grid_and_holds_on_fresh_seeds(small: Path) -> None:
+def test_search_equals_the_grid_with_a_third_of_its_runs(small: Path) -> None:
     results = feitian_sim.plan(small, overrides=[QUICK_REPAIR], output=small.parent)
     chosen = results.decision.chosen
     assert chosen
@@ -76,6 +76,13 @@ def test_search_equals_the_grid_and_holds_on_fresh_seeds(small: Path) -> None:
     assert chosen.candidate.units == next(found.units for found, _ in grid if found.is_met)
     assert 3 * results.decision.evaluations <= sum(runs for _, runs in grid)
 
+
+@pytest.mark.slow
+def test_recommendation_holds_on_fresh_seeds_and_one_step_less_does_not(small: Path) -> None:
+    results = feitian_sim.plan(small, overrides=[QUICK_REPAIR], output=small.parent)
+    chosen = results.decision.chosen
+    assert chosen
+    assert chosen.candidate
     recommended = str(results.directory / results.decision.scenario_file)
     fresh = ["run", recommended, "--seed", "777", "--runs", "3", "-o", str(small.parent), "--no-figures", "-q"]
     assert invoke(fresh) == 0

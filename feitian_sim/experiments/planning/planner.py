@@ -17,7 +17,7 @@ from typing import Any, TypeVar
 from feitian_sim.experiments.planning import purchase
 from feitian_sim.experiments.planning.document import DECISION_FILE, Decision, Sensitivity, Variant, Year
 from feitian_sim.experiments.planning.evaluation import FITS, Evaluation, Evaluator, Steps, stage_of, together
-from feitian_sim.experiments.planning.requirements import overall, tightest
+from feitian_sim.experiments.planning.requirements import Result, overall, tightest
 from feitian_sim.experiments.planning.search import Found, search, solve
 from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.results.manifest import total_digest, wall_clock
@@ -168,6 +168,8 @@ def _search_variant(point: Point, evaluator: Evaluator) -> Steps[_Searched]:
 def _sensitivity(change: str, evaluator: Evaluator, units: int, *, searching: bool = True) -> Steps[Sensitivity]:
     """Evaluate a purchase after a change and, if it fails, search up to a cluster about twice as large."""
     found = yield from evaluator.evaluate(units)
+    if overall(found.judgements) is Result.UNCERTAIN:
+        found = yield from evaluator.evaluate(units, confirm=True)
     needed: int | None = units if found.is_met else None
     if searching and not found.is_met:
         per_unit = purchase.price(evaluator.today, 1).machines
