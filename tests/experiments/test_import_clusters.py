@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gzip
 import json
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -359,4 +360,20 @@ def test_larger_chunks_keep_the_fixed_cost_of_repair_per_byte(imported: Import, 
     nodes = [datanode(f"10.0.0.{n}", capacity=used_tb * 10**12) for n in range(4)]
     scenario = imported("hdfs", dfsadmin(Live=nodes))
     assert (scenario.pangu.chunk_size, scenario.pangu.repair.dispatch_cost) == (factor << 27, factor * 1_900_000_000)
-    assert scenario.question.endswith(f"loss of machine {scenario.faults[0].target.machine[0]}?")
+
+
+@pytest.mark.parametrize(
+    ("kind", "dump"), [("ceph", report()), ("hdfs", THREE.replace("10.0.0.0", "1e3"))], ids=["ceph", "hdfs"]
+)
+def test_the_commented_examples_work_once_uncommented(imported: Import, kind: str, dump: Any):
+    """As imported, every fault has a rate, so that nines are an estimate and not a bound."""
+    scenario = imported(kind, dump)
+    assert scenario.plan is None
+    assert [fault.at for fault in scenario.faults] == [None, None]
+    head, faults, tail = Path("scenario.yaml").read_text().partition("\nfaults:")
+    Path("scenario.yaml").write_text(head.replace("# costs:", "costs:") + faults + re.sub(r"(?m)^# (?!To )", "", tail))
+    edited: Any = load("scenario.yaml").scenario
+    assert (edited.plan.years, edited.plan.growth.data, len(edited.expect)) == (3, 0.4, 2)
+    assert edited.load[0].arrival.rate == 5 * scenario.cluster.disk_count
+    assert edited.faults[2].target.machine == ("h0" if kind == "ceph" else "1e3",)
+    assert "machine_usd" in edited.cluster.costs.model_fields_set

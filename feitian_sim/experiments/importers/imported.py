@@ -19,7 +19,7 @@ from feitian_sim.experiments.results.store import wrapping_os_errors
 from feitian_sim.kernel import EnvironmentFailure
 
 #: Mappings with fewer characters than this are written on one line.
-_MAX_INLINE = 120
+_MAX_INLINE = 125
 
 
 @dataclass
@@ -32,6 +32,8 @@ class Imported:
     scenario: dict[str, Any] = field(default_factory=dict)
     #: The comment above a key, by its dotted path, such as ``pangu.chunk_size``.
     comments: dict[str, str] = field(default_factory=dict)
+    #: Lines that end the file as comments. They are not escaped, so they must not contain untrusted text.
+    footer: str = ""
     #: The rows of the machine list, all with the same columns.
     machines: list[dict[str, str]] = field(default_factory=list)
     read: list[str] = field(default_factory=list)
@@ -64,6 +66,7 @@ class Imported:
         yaml.width = 120
         yaml.indent(mapping=2, sequence=4, offset=2)
         yaml.dump(self._commented(scenario, ()), text)
+        text.writelines(f"# {line}\n" if line else "\n" for line in self.footer.splitlines())
         return files | {name: text.getvalue()}
 
     def write(self, path: Path, *, force: bool = False) -> list[Path]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 import re
 from collections import Counter
@@ -20,6 +21,25 @@ _MIB = 1 << 20
 _PIECES, _PIECES_PER_DISK = 2_000_000, 200
 #: Pangu's preloaded data needs some free space on every machine.
 _MAX_FILL = 0.98
+#: Reads a second in the example load. At 20 ms for 1 MiB, they keep a hard disk 10% busy.
+_READS_PER_DISK = 5
+#: Examples that continue the scenario after its last fault. Each paragraph is one line of prose, then YAML.
+_FOOTER = """\
+To see the repair of a whole machine with `feitian run`, uncomment this fault. Nines are then only a bound.
+  - {{kind: machine-loss, at: 1h, replace_after: 1d, target: {{machine: {lost}}}}}
+
+To find what to buy with `feitian plan`, uncomment the lines below and cluster.costs, and state your own numbers.
+plan:
+  horizon: 3year
+  growth: {{data: 40%/year}}  # the load grows alike, unless you add load:
+  fill_limit: 80%
+  buy: {{unit: machine}}  # like the last one in the list
+load:  # as it is today
+  - {{kind: read, name: serving, read_size: 1MiB, arrival: {{kind: poisson, rate: {reads}/s}}}}
+expect:  # at the end of the horizon, when the data must also fit
+  - durability.nines >= 11
+  - pangu.repair_read_latency_s.p99 < 200ms  # while a lost machine is rebuilt
+"""
 
 
 @dataclass(frozen=True)
@@ -105,7 +125,7 @@ def storage_scenario(
     spread: dict[str, int],
     chunk_size: int,
 ) -> Imported:
-    """Complete ``result`` as a scenario in which these hosts store their used bytes, and one of them is lost.
+    """Complete ``result`` as a scenario in which these hosts store their used bytes through a year of failures.
 
     ``spread`` is the most pieces in a domain by level; ``chunk_size`` is in bytes, and is enlarged for large datasets.
     """
@@ -154,36 +174,32 @@ def storage_scenario(
     lost = result.machines[max(range(len(hosts)), key=lambda index: hosts[index].used)]["name"]
     # Long enough to refill the replacement at 30 MB/s, less than one stream of repair.
     days = 7 * math.ceil((2 + max(host.used for host in hosts) / 30e6 / 86400) / 7)
+    servers = {"role": "pangu.chunkserver", "mode": "all"}
     result.scenario = {
         "name": name,
-        "question": f"How long does repair take after the loss of machine {lost}?",
+        "question": "Is data lost when disks and machines fail, and how long do repairs take?",
         "seed": 1,
-        "duration": f"{days}d",
+        "duration": "1year" if days <= 365 else f"{days}d",
         "cluster": {},
         "pangu": {"model": "batched", "redundancy": scheme.name, "placement": placement}
         | ({"spread": spread} if spread else {})
         | {"chunk_size": format_size(chunk), "dataset": dataset}
         | repair,
         "faults": [
-            {"kind": "machine-loss", "at": "1h", "replace_after": "1d", "target": {"machine": lost}},
-            {
-                "kind": "disk-fail",
-                "rate": "2%/year",
-                "replace_after": "1d",
-                "target": {"role": "pangu.chunkserver", "mode": "all"},
-            },
+            {"kind": "machine-loss", "rate": "1%/year", "replace_after": "1d", "target": servers},
+            {"kind": "disk-fail", "rate": "2%/year", "replace_after": "1d", "target": servers},
         ],
     }
-    result.assumed.append("The faults are examples: one machine is lost, and 2% of the disks fail in a year.")
+    result.assumed.append("The faults are examples: 1% of the machines and 2% of the disks fail in a year.")
     result.comments |= {
-        "duration": "Long enough for the repair to end.",
         "cluster": "One row for each machine. Add what the dump does not say, such as `machine: {nic: 25Gbit/s}`.",
-        "pangu.model": "Data, failures and repairs without messages. Client load needs `explicit` and less data.",
+        "cluster.machine_list": "costs: {machine_usd: 6000, raw_tb_usd: 18, kwh_usd: 0.08}  # your prices, for a plan",
+        "pangu.model": "Data, failures, repairs and open loads, without messages. Masters do not fail.",
         "pangu.spread": "The most replicas of a chunk, or pieces of a stripe, in one failure domain of each level.",
         "pangu.dataset": "Without `bytes`, the dataset fills the machines as the column fill says, redundancy included.",
-        "faults": "`feitian run` shows the repair after the first. With it, `feitian durability` gives only a bound: for "
-        "an estimate, replace its `at` with `rate: 1%/year`, and give it the target of the second.",
+        "faults": "Failure rates, for `feitian durability` and `feitian plan`. State yours.",
     }
+    result.footer = _FOOTER.format(lost=json.dumps(lost), reads=_READS_PER_DISK * disks)
     return result
 
 
