@@ -57,6 +57,7 @@ OVERRIDES = {
     "pangu/online-beside-repair": "pangu.heartbeat.timeout=5s",
     "pangu/placement": "cluster.machines_per_rack=2 pangu.dataset.bytes=100GB duration=20m "
     "load[0].arrival.rate=100/s cluster.clients.machines=8",
+    "pangu/plan": "pangu.dataset.bytes=100GB faults[0].rate=20/h",
     "pangu/rack-power-loss": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=5s",
     "pangu/scale-out": "duration=5s",
     "pangu/ten-petabytes-year": "duration=30d pangu.dataset.bytes=1TB cluster.machines_per_rack=2",

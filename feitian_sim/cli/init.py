@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 TEMPLATES = {
     "quickstart": "a rack loses power while clients write and read",
     "placement": "four placement policies after the loss of a rack, for `feitian compare`",
+    "plan": "what to buy for three years of growth, and with which redundancy, for `feitian plan`",
     "rack-loss": "100 machines, a rack lost for good, three runs, readers and writers",
     "disk-failures": "three months of random disk failures",
     "corruption": "silent data corruption while clients read",
@@ -38,6 +39,7 @@ TEMPLATES = {
 #: The templates that are other names for examples.
 _EXAMPLES = {
     "quickstart": "quickstart",
+    "plan": "pangu/plan",
     "corruption": "pangu/corruption",
     "queries": "services/odps-queries",
     "platform": "platform/rack-loss-end-to-end",
@@ -123,7 +125,7 @@ def _command(source: ShippedScenario, text: str) -> str:
     """The subcommand that the scenario is written for."""
     if command := {"check": "check", "validation": "validate"}.get(source.id.partition("/")[0]):
         return command
-    if named := re.search(r"`feitian\s+(compare|sweep|durability)\b", text):
+    if named := re.search(r"`feitian\s+(compare|sweep|durability|plan)\b", text):
         return named[1]
     if not re.search(r"^sweep:", text, re.MULTILINE):
         return "run"

@@ -100,7 +100,12 @@ def test_a_missing_file_with_the_name_of_an_example_says_how_to_copy_it(
 
 @pytest.mark.parametrize(
     ("name", "command"),
-    [("fuxi/stragglers", "compare"), ("platform/noisy-neighbour", "compare"), ("services/ots-ycsb", "sweep")],
+    [
+        ("fuxi/stragglers", "compare"),
+        ("platform/noisy-neighbour", "compare"),
+        ("services/ots-ycsb", "sweep"),
+        ("pangu/plan", "plan"),
+    ],
 )
 def test_variants_with_several_runs_are_compared(
     name: str, command: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]

@@ -1,0 +1,49 @@
+# yaml-language-server: $schema=../feitian.schema.json
+name: plan
+question: Eight machines hold 40 TB, which grow by 40 % a year. What must be bought for three years, and with which redundancy?
+description: >-
+  Run this with `feitian plan`. For each scheme it finds the fewest machines that hold the data of the third year, reach nine
+  nines, and serve reads in time while a lost machine is rebuilt. By hand, 40 TB grow to 110 TB, and a machine holds 19.2 TB at
+  the fill limit. With one machine as room to rebuild, capacity alone needs 19 machines for three replicas and 10 for rs-4-2.
+seed: 42
+runs: 3
+# For `feitian run`. A plan simulates its incident until the repair ends.
+duration: 1h
+
+# The cluster, the data and the load are those of today.
+cluster:
+  racks: 8
+  machines_per_rack: 1
+  machine: {disks: 6, disk: hdd-4tb, nic: 10Gbit/s}
+  # Assumptions of 2024; `feitian explain cluster.costs` has their sources. State your own.
+  costs: {machine_usd: 6000, raw_tb_usd: 18, life_years: 5, kwh_usd: 0.08}
+
+pangu:
+  model: batched
+  request_budget: 200000        # reads that are simulated one by one, in windows
+  redundancy: replicas-3
+  dataset: {bytes: 40TB, file_size: 4GiB}
+
+load:
+  # A read takes a disk for about 20 ms, so 200 a second keep 48 disks 8 % busy.
+  - {kind: read, name: serving, read_size: 1MiB, arrival: {kind: poisson, rate: 200/s}}
+
+# Durability follows from these rates.
+faults:
+  - {kind: disk-fail, name: disks, rate: 2%/year, replace_after: 1d, target: {role: pangu.chunkserver, mode: all}}
+  - {kind: machine-loss, name: machines, rate: 1%/year, replace_after: 7d, target: {role: pangu.chunkserver, mode: all}}
+
+plan:
+  horizon: 3year
+  growth: {data: 40%/year}      # the load grows alike, unless you add load:
+  fill_limit: 80%
+  buy: {unit: machine, max: 40}
+  # Without `incident`, the largest machine is lost for good.
+
+# What must hold at the end of the horizon. The data must always fit.
+expect:
+  - durability.nines >= 9
+  - pangu.repair_read_latency_s.p99 < 200ms
+
+sweep:
+  pangu.redundancy: [replicas-3, rs-4-2]
