@@ -27,7 +27,7 @@ def resume_command(
 ) -> ExitCode:  # fmt: skip
     """Run what is missing or has failed in DIR; finished runs are kept.
 
-    DIR is the results folder of the sweep or comparison, even if it was killed before that folder existed.
+    DIR is the results folder of a sweep, comparison or durability study, even if it was killed before that folder existed.
     With several folders, the finished ones are skipped.
     """
     from feitian_sim.cli.summary import shown_path
@@ -50,9 +50,21 @@ def _resumed(
 ) -> ExitCode:
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.runs.executors import engine_of
-    from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume
+    from feitian_sim.experiments.studies.study import read_plan
+    from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume, unfinished
 
+    if read_plan(unfinished(directory)[2])["kind"] == "durability":
+        from feitian_sim.cli.durability import resume_durability
+
+        return resume_durability(directory, engine_of(engine, jobs, scheduler), no_figures, as_json, quiet)
     options = SweepOptions(engine=engine_of(engine, jobs, scheduler), render=None if no_figures else sweep_figures)
+    if "find" in read_plan(unfinished(directory)[2]):
+        from feitian_sim.cli.find import answer_found
+        from feitian_sim.experiments.planning import find
+
+        with interruptible(), study_progress(quiet) as listener:
+            found = find.resume(directory, options, listener)
+        return answer_found(found, as_json)
     with interruptible(), study_progress(quiet) as listener:
         done = resume(directory, options, listener)
     if done.study.kind == "compare":

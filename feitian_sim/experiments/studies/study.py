@@ -36,7 +36,7 @@ from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
 Axes = dict[str, tuple[str, ...]]
-Kind = Literal["sweep", "compare"]
+Kind = Literal["sweep", "compare", "durability"]
 PLAN = "plan.json"
 #: The scenario as written, with ``extends`` merged in. A study is resumed from this copy.
 SOURCE = "scenario.source.yaml"
@@ -99,12 +99,18 @@ class Study:
     baseline: int = 0
     #: Condition until which runs are added, as text; empty where their number is given.
     until: str = ""
+    #: The nines that the variants of a durability study must reach.
+    target: float | None = None
     #: The listed points that give no valid scenario and are not run, each with the reason.
     rejected: Mapping[Point, str] = field(default_factory=dict)
     #: The points whose runs share one layout of the dataset.
     sharing_layout: tuple[Point, ...] = ()
     #: By the label of each point, the result of :func:`tolerated_failures`.
     tolerated: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
+    #: The range of ``feitian plan --find``, if a search chooses the points.
+    find: str = ""
+    #: The number of runs of the points that do not have :attr:`run_count`.
+    runs_of: Mapping[Point, int] = field(default_factory=dict)
 
     @property
     def is_grid(self) -> bool:
@@ -125,14 +131,14 @@ class Study:
     @property
     def todo(self) -> list[tuple[Point, int]]:
         """All (parameter combination, run number) pairs, ordered by combination and then by run."""
-        return [(point, run) for point in self.points for run in range(self.run_count)]
+        return [(point, run) for point in self.points for run in range(self.runs_of.get(point, self.run_count))]
 
     @property
     def folder_name(self) -> str:
         """The results folder's name; it changes with the seed, the swept values or any input file."""
         decides = (self.base.config_hash, list(self.axes.items()), self.hashes, self.baseline, self.until)
-        over = blake2b(repr(decides).encode(), digest_size=4).hexdigest()
-        return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{self.kind}"
+        over = blake2b((repr(decides) + self.find).encode(), digest_size=4).hexdigest()
+        return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{'find' if self.find else self.kind}"
 
     def tasks(self, folder: Path) -> dict[int, Task]:
         """Return one task per run, keyed by sequence number, each writing its results under ``folder``."""
@@ -180,9 +186,11 @@ class Study:
                 "seed": self.seed,
                 "runs": self.runs,
                 "runs_of_each": self.run_count,
+                **({"find": self.find, "runs_in_all": len(self.todo)} if self.find else {}),
                 "data": [str(path) for path in self.data],
                 "inputs": list(self.input_names),
                 "baseline": self.baseline,
+                **({} if self.target is None else {"target": self.target}),
                 "points": [
                     {"axes": dict(point.values), "run_hash": known}
                     for point, known in zip(self.points, self.hashes, strict=True)
@@ -213,7 +221,8 @@ def study_of(
     base = replace(base, inputs_then=base.inputs)
     # A worker, or ``feitian resume``, may start in another folder.
     folders = tuple(folder.absolute() for folder in base.data_dirs if folder.is_dir())
-    over = {} if listed else axes_of(base, axes)
+    is_single = kind == "durability" and not axes and not base.scenario.sweep
+    over = {} if listed or is_single else axes_of(base, axes)
     _check_folders(over)
     points, loaded, rejected = [], [], {}
     for point in dict.fromkeys(listed) or points_of(over):
@@ -300,7 +309,9 @@ def planned(folder: Path) -> Study:
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
             f"again with feitian {plan['kind']}"
         )
-    return replace(study, baseline=plan["baseline"], origin=origin)
+    return replace(
+        study, baseline=plan["baseline"], origin=origin, target=plan.get("target"), find=str(plan.get("find", ""))
+    )
 
 
 def read_plan(folder: Path) -> dict[str, Any]:
