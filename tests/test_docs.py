@@ -75,6 +75,10 @@ class Command:
     exit_code: int
     parse_only: bool
 
+    @property
+    def is_cheap(self) -> bool:
+        return self.arguments[0] in CHEAP or self.arguments[:2] == ["import", "ceph"]
+
 
 def pages() -> list[Path]:
     """The pages that are written by hand."""
@@ -203,7 +207,7 @@ def follow(page: Path, *, simulate: bool) -> None:
             if command.parse_only:
                 for word in command.arguments:
                     assert not word.startswith("scenarios/") or list(REPOSITORY.glob(word)), f"{block.where}: no {word}"
-            elif command.arguments[0] in CHEAP:
+            elif command.is_cheap:
                 execute(command, block.where)
             elif simulate:
                 lint()
@@ -215,7 +219,7 @@ def simulates(page: Path) -> bool:
     """Whether the slow tier does more with the page than the fast tier."""
     return any(
         (block.language == "python" and not block.file)
-        or any(not command.parse_only and command.arguments[0] not in CHEAP for command in commands(block))
+        or any(not command.parse_only and not command.is_cheap for command in commands(block))
         for block in blocks(page)
     )
 

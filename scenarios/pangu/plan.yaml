@@ -4,7 +4,8 @@ question: Eight machines hold 40 TB, which grow by 40 % a year. What must be bou
 description: >-
   Run this with `feitian plan`. For each scheme it finds the fewest machines that hold the data of the third year, reach nine
   nines, and serve reads in time while a lost machine is rebuilt. By hand, 40 TB grow to 110 TB, and a machine holds 19.2 TB at
-  the fill limit. With one machine as room to rebuild, capacity alone needs 19 machines for three replicas and 10 for rs-4-2.
+  the fill limit. With one machine as room to rebuild, capacity alone needs at least 19 machines for three replicas, and 10
+  for rs-4-2.
 seed: 42
 runs: 3
 # For `feitian run`. A plan simulates its incident until the repair ends.
@@ -20,9 +21,13 @@ cluster:
 
 pangu:
   model: batched
-  request_budget: 200000        # reads that are simulated one by one, in windows
+  request_budget: 100000        # reads that are simulated one by one, in windows
   redundancy: replicas-3
+  chunk_size: 1GiB
   dataset: {bytes: 40TB, file_size: 4GiB}
+
+# Fewer samples than by default keep the search short, and widen the intervals of the nines.
+durability: {precision: 0.1, cycles: 10000}
 
 load:
   # A read takes a disk for about 20 ms, so 200 a second keep 48 disks 8 % busy.
