@@ -48,8 +48,8 @@ def plan_command(
     """Find what to buy so that FILE meets the lines under expect: at the end of the horizon under plan:.
 
     For each variant, the search tests capacity, then durability, then the incident under load. A requirement is met only
-    if its 95 % interval is. The exit code is 1 when nothing in the range meets the requirements or the confirmation
-    fails, and 2 when a required figure cannot be estimated. `feitian resume` continues a search that was stopped.
+    if its 95 % interval is. The exit code is 1 when nothing in the range meets the requirements, and 2 when a
+    required figure cannot be estimated. `feitian resume` continues a search that was stopped.
     """
     from feitian_sim.experiments.planning import planner
     from feitian_sim.experiments.results.signals import interruptible
@@ -96,7 +96,7 @@ def answer_plan(
             if name:
                 click.echo(f"{label:<8} {shown_path(directory)}/{name}")
     if decision.chosen is not None:
-        return ExitCode.FAILED if decision.confirmation and decision.confirmation.verdict != "met" else ExitCode.DONE
+        return ExitCode.DONE
     is_unknown = all(variant.binding and variant.binding.estimate is None for variant in decision.variants)
     return ExitCode.REJECTED if is_unknown else ExitCode.FAILED
 

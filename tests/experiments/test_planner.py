@@ -10,8 +10,10 @@ import pytest
 
 import feitian_sim
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.planning import planner
-from feitian_sim.experiments.planning.evaluation import FITS, Evaluation, Evaluator
+from feitian_sim.experiments.durability.task import AssessmentTask
+from feitian_sim.experiments.planning import planner, purchase
+from feitian_sim.experiments.planning.evaluation import FITS, Evaluation, Evaluator, Steps
+from feitian_sim.experiments.planning.requirements import judge
 from feitian_sim.experiments.runs.task import Task
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
@@ -46,21 +48,82 @@ def evaluated(evaluator: Evaluator, units: int) -> tuple[Evaluation, int]:
 
 
 @pytest.mark.slow
-def test_capacity_alone_gives_the_purchase_by_hand(small: Path) -> None:
-    # 4 TB * 1.5^2 = 9 TB, and a machine holds 80 % of 4 TB. Three replicas need 8.4 machines and seven 19.7, plus one
-    # that is lost and rebuilt. Seven replicas of today's data do not fit today's cluster at all.
-    vary = {"pangu.replicas": [7, 3]}
-    decision = feitian_sim.plan(small, vary, output=small.parent).decision
-    found = [(variant.name, variant.candidate and variant.candidate.machines) for variant in decision.variants]
-    assert found[0] == ("3", 10)
-    # Uneven fill and the uncertainty of the sampled capacity cost a few percent.
-    assert found[1] in (("7", 21), ("7", 22), ("7", 23))
-    assert decision.chosen
-    assert decision.chosen.candidate
-    assert decision.chosen.binding
-    assert decision.chosen.candidate.purchase_usd == 4 * (6000 + 4 * 18)
-    assert decision.chosen.binding.requirement == FITS
-    assert sum(year.add_units for year in decision.schedule) == 4
+@pytest.mark.parametrize(
+    ("scheme", "setting", "machines"),
+    [
+        # 4 TB * 1.5^2 = 9 TB, and a machine holds 80 % of 4 TB. One more machine is lost and rebuilt.
+        ("replicas-3", "seed=1", 10),  # 8.44 + 1
+        ("replicas-7", "seed=2", 21),  # 19.69 + 1; seven replicas do not fit today's cluster at all
+        ("rs-4-2", "pangu.dataset.bytes=12TB", 14),  # 27 TB * 1.5: 12.66 + 1
+        ("replicas-3", "plan.fill_limit=68%", 11),  # 9.93 + 1
+    ],
+)
+def test_capacity_alone_gives_the_purchase_by_hand(small: Path, scheme: str, setting: str, machines: int) -> None:
+    vary = {"pangu.redundancy": (scheme,)}
+    decision, _ = planner.plan(small, (setting, "durability.real_chunk_size=64MiB"), vary, small.parent, planner.Options())
+    chosen = decision.chosen
+    assert chosen
+    assert chosen.candidate
+    assert chosen.binding
+    assert (chosen.candidate.machines, chosen.candidate.purchase_usd) == (machines, (machines - 6) * (6000 + 4 * 18))
+    assert (chosen.binding.requirement, chosen.binding.verdict, chosen.binding.note) == (FITS, "missed", "")
+    assert sum(year.add_units for year in decision.schedule) == machines - 6
+
+
+@pytest.mark.slow
+def test_real_imbalance_costs_a_machine_and_is_named(small: Path) -> None:
+    # Twelve complete fills with chunks of 8 GiB reach 96.5 % (s.d. 0.9 %). 21 machines need 98.4 %, and 22 need 93.8 %.
+    evaluator = Evaluator(load(small, ["pangu.replicas=7"], lint=False), small.parent)
+    short, enough = evaluator.capacity(15), evaluator.capacity(16)
+    assert (short.judgements[0].result.value, enough.is_met) == ("missed", True)
+    assert "an even fill would be enough" in short.notes["capacity"]
+
+
+@pytest.mark.slow
+def test_a_machine_that_cannot_be_rebuilt_is_reported_and_not_scheduled(small: Path) -> None:
+    today = load(small, ["pangu.redundancy=rs-4-2", "pangu.dataset.bytes=1TB"], lint=False)
+    six, seven = (Evaluator(today, small.parent).capacity(units) for units in (0, 1))
+    assert six.is_met
+    assert ["a lost machine cannot be rebuilt" in warning for warning in six.warnings + seven.warnings] == [True]
+    assert [step.added_units for step in purchase.schedule(today, 1)] == [1, 0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("nines", "precisions"), [(5, [0.1]), (9, [0.1]), (7, [0.1, 0.02])])
+def test_durability_is_refined_only_if_its_interval_includes_the_limit(
+    small: Path, monkeypatch: pytest.MonkeyPatch, nines: int, precisions: list[float]
+) -> None:
+    asked = []
+
+    def assess(task: AssessmentTask) -> dict[str, Any]:
+        config = load(task.path, task.overrides).scenario.durability
+        assert config
+        asked.append(config.precision)
+        figures = {"durability.nines": {"value": 7.05, "interval": [7.05 - config.precision, 7.2]}}
+        return {"bottleneck": None, "method": "counting", "left_out": "", "figures": figures}
+
+    monkeypatch.setattr(AssessmentTask, "execute", assess)
+    faults = "faults=[{kind: disk-fail, rate: 2%/year, replace_after: 1d, target: {role: pangu.chunkserver, mode: all}}]"
+    found, _ = evaluated(Evaluator(load(small, [faults, f"expect=[durability.nines >= {nines}]"]), small.parent), 6)
+    assert (asked, found.is_met) == (precisions, nines < 9)
+
+
+@pytest.mark.slow
+def test_a_failed_confirmation_continues_the_search(small: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def incident(self: Evaluator, found: Evaluation, _: int) -> Steps[None]:
+        # The real chunks, which the evaluator's changes restore, need 20 more machines with three replicas only.
+        is_slow = self.changes and "pangu.replicas=3" in self.today.overrides and found.units < 20
+        found.judgements.append(judge(self.today.requirements[0], 1e6 if is_slow else 1.0))
+        yield from ()
+
+    monkeypatch.setattr(Evaluator, "_incident", incident)
+    settings = (QUICK_REPAIR, "durability.real_chunk_size=4GiB", "question=Why?")
+    decision, folder = planner.plan(small, settings, {"pangu.replicas": ("3", "4")}, small.parent, planner.Options())
+    # Four replicas: 11.25 + 1 machines.
+    assert [(each.name, each.candidate and each.candidate.units) for each in decision.variants] == [("4", 7), ("3", 20)]
+    assert decision.confirmation
+    assert decision.confirmation.verdict == "met"
+    assert "Why?" not in (folder / decision.scenario_file).read_text()
 
 
 @pytest.mark.slow

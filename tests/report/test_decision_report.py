@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.experiments.planning.document import Decision, Estimate, Sensitivity
+from feitian_sim.experiments.planning.document import Decision, Estimate
 from feitian_sim.experiments.planning.text import decision_lines, decision_table, recommendation, variant_remarks
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.report import Drawing, decision, report
@@ -51,10 +51,13 @@ def test_without_an_accepted_variant_the_nearest_candidate_and_its_limit_are_nam
         assert part in nearest
 
 
-@pytest.mark.parametrize("verdict", ["met", "missed", "uncertain"])
-def test_a_failed_confirmation_precedes_the_purchase(verdict: Any) -> None:
-    document = changed(confirmation=Sensitivity(change="chunks of 64MiB", verdict=verdict))
-    assert recommendation(document)[0].startswith("Buy" if verdict == "met" else "Not confirmed")
+def test_the_terminal_table_fits_110_columns_and_loses_no_word() -> None:
+    assert COPIES.binding
+    requirement = "pangu.repair_read_latency_s.p99 < 200ms"
+    binding = COPIES.binding.model_copy(update={"requirement": requirement, "verdict": "uncertain"})
+    table = decision_table(changed(variants=(WIDE, COPIES.model_copy(update={"binding": binding}))), intervals=False)
+    assert max(map(len, table.lines())) <= 110
+    assert {*requirement.split(), "(uncertain)", "(rejected)"} <= set(" ".join(table.lines()).split())
 
 
 def test_a_scan_is_reported() -> None:

@@ -42,6 +42,8 @@ _PROBE_S = 10 * YEAR // SECOND
 _SLACK, _DOUBLINGS = 1.25, 4
 #: The shortest time under load, and the time if full redundancy never returns.
 _MIN_WINDOW_S, _ENDLESS_WINDOW_S = 600, 86_400
+#: The search samples durability no finer than this, which is about ten times as fast as the defaults.
+_COARSE = DurabilityConfig(precision=0.1, cycles=10_000)
 _SETTINGS = ("pangu.", "cluster.sharing.", "cluster.clients.")
 
 
@@ -97,6 +99,7 @@ class Evaluator:
     today: Loaded
     folder: Path
     changes: tuple[str, ...] = ()
+    _rooms: dict[int, purchase.Capacity] = field(default_factory=dict, init=False)
 
     @property
     def plan(self) -> PlanConfig:
@@ -121,29 +124,38 @@ class Evaluator:
 
     def capacity(self, units: int) -> Evaluation:
         """Judge the requirements on capacity, which need no simulation."""
-        room = purchase.capacity(self.today, units)
+        room = self._rooms[units] = self._rooms.get(units) or purchase.capacity(self.today, units)
         fits = Expectation(FITS, "plan.usable_bytes", ">=", room.needed_bytes, "B")
         interval = (room.usable_bytes * (1 - room.margin_ratio), room.usable_bytes * (1 + room.margin_ratio))
         judgements = [
             judge(line, room.values[line.metric], interval if line.metric == fits.metric else None)
             for line in (fits, *self._requirements("capacity"))
         ]
-        return Evaluation(units, room.usable_bytes, judgements, {"capacity": room.reason})
+        warnings = [
+            f"with {units} more {self.plan.buy.unit}s, a lost {level} cannot be rebuilt until it is replaced: its pieces "
+            "have no legal place"
+            for level in room.no_spare
+        ]
+        return Evaluation(units, room.usable_bytes, judgements, {"capacity": room.reason}, warnings=warnings)
 
     def evaluate(self, units: int, *, confirm: bool = False, complete: bool = False) -> Steps[Evaluation]:
         """Judge the requirements up to the first stage that is not met. Raises ScenarioError.
 
-        ``confirm`` spends more runs. ``complete`` takes every stage for a cluster that holds the data, for the table.
+        Durability is sampled coarsely, unless that leaves it open. ``confirm`` samples it as the scenario says, and
+        spends more runs. ``complete`` takes every stage for a cluster that holds the data, for the table.
         """
         found = self.capacity(units)
         if not found.is_met:
             return found
         if self._requirements("durability") or (complete and self.recurring_faults):
-            first = replace(found, judgements=list(found.judgements))
-            yield from self._durability(found, 1)
-            if confirm and overall(found.judgements) is Result.UNCERTAIN:
-                found = first
-                yield from self._durability(found, 2)
+            stated = self.today.scenario.durability or DurabilityConfig()
+            coarse = max(stated.precision, _COARSE.precision), min(stated.cycles, _COARSE.cycles), self.runs
+            fine = stated.precision, stated.cycles, self.runs
+            for effort in (fine, (stated.precision / 2, stated.cycles, 2 * self.runs)) if confirm else (coarse, fine):
+                found = self.capacity(units)
+                yield from self._durability(found, *effort)
+                if overall(found.judgements) is not Result.UNCERTAIN:
+                    break
         if complete or (found.is_met and self._requirements("incident")):
             yield from self._incident(found, 2 if confirm and found.is_met and self._requirements("incident") else 1)
         return found
@@ -192,11 +204,10 @@ class Evaluator:
         found.warnings.append(f"no result on {stage} with {found.units} more {self.plan.buy.unit}s: {reason}")
         found.judgements += [Judgement(line, Result.UNCERTAIN, None, None) for line in self._requirements(stage)]
 
-    def _durability(self, found: Evaluation, effort: int) -> Steps[None]:
-        precision = (self.today.scenario.durability or DurabilityConfig()).precision
-        loaded = self.grown(found.units, *[f"durability.precision={precision / effort}"] * (effort > 1))
+    def _durability(self, found: Evaluation, precision: float, cycles: int, runs: int) -> Steps[None]:
+        loaded = self.grown(found.units, f"durability.precision={precision}", f"durability.cycles={cycles}")
         folder = confined(self.folder, "runs", f"durability-{loaded.config_hash}")
-        given = loaded.origin, loaded.overrides, loaded.scenario.seed, folder, effort * self.runs
+        given = loaded.origin, loaded.overrides, loaded.scenario.seed, folder, runs
         (document,) = yield [AssessmentTask(*given, loaded.data_dirs, loaded.run_hash)]
         if isinstance(document, str):
             return self._fail(found, "durability", document)

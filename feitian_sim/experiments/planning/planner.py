@@ -1,7 +1,7 @@
 """``feitian plan``: for each variant, the smallest purchase that meets ``expect:`` at the end of the horizon.
 
 Capacity gives a lower bound, from which the search simulates (:mod:`.evaluation`). The cheapest variant is then tested
-under worse assumptions and at the real chunk size. The results folder has ``decision.json``, the recommended scenarios,
+at the real chunk size and under worse assumptions. The results folder has ``decision.json``, the recommended scenarios,
 and every simulation under ``runs``.
 """
 
@@ -29,8 +29,9 @@ from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinish
 from feitian_sim.experiments.runs.task import Task
 from feitian_sim.experiments.studies.study import Axes, Point, Study, axes_of, points_of, study_of
 from feitian_sim.experiments.studies.sweep import Render, reopened, study_folder
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import SECOND, YEAR, ScenarioError
 from feitian_sim.kernel.data_files import copy_name
+from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.kernel.units import format_frequency, format_size
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.enlarged_chunks import enlarged_size, real_chunk_size, with_chunk_size
@@ -122,6 +123,7 @@ class _Searched:
     variant: Variant
     evaluator: Evaluator
     best: Evaluation
+    point: Point
 
 
 def _first_met(evaluator: Evaluator, candidates: range, seen: dict[int, Evaluation], *, confirm: bool) -> Steps[Found]:
@@ -144,11 +146,11 @@ def _first_met(evaluator: Evaluator, candidates: range, seen: dict[int, Evaluati
             return replace(found, non_monotonic=(*bound.non_monotonic, *found.non_monotonic))
 
 
-def _search_variant(point: Point, evaluator: Evaluator) -> Steps[_Searched]:
+def _search_variant(point: Point, evaluator: Evaluator, first: int = 0) -> Steps[_Searched]:
     buy, seen = evaluator.plan.buy, dict[int, Evaluation]()
-    found = yield from _first_met(evaluator, range(buy.max + 1), seen, confirm=True)
+    found = yield from _first_met(evaluator, range(first, buy.max + 1), seen, confirm=True)
     units, is_accepted = found.nearest, found.value is not None
-    judged = seen[units - 1 if is_accepted and units else units]
+    judged = seen[units - 1 if is_accepted and units > first else units]
     binding = judged.finding(tightest(judged.judgements))
     best = seen[units] = yield from evaluator.evaluate(units, confirm=is_accepted, complete=True)
     assert evaluator.today.scenario.pangu is not None
@@ -162,7 +164,7 @@ def _search_variant(point: Point, evaluator: Evaluator) -> Steps[_Searched]:
         monotonic=not found.non_monotonic,
         evaluated=tuple(evaluator.candidate(seen[units]) for units in sorted(seen)),
     )
-    return _Searched(variant, evaluator, best)
+    return _Searched(variant, evaluator, best, point)
 
 
 def _sensitivity(change: str, evaluator: Evaluator, units: int, *, searching: bool = True) -> Steps[Sensitivity]:
@@ -222,7 +224,11 @@ class _Planner:
     def _decide(self) -> Decision:
         searches = [_search_variant(point, self._evaluator(today)) for point, today in _variants(self._study).items()]
         ranked = sorted(self._execute(together(searches), "searching", 0, 0.7), key=_rank)
-        first = ranked[0]
+        confirmations: dict[Point, Sensitivity | None] = {}
+        # A confirmation can raise the price, so that another variant becomes the cheapest.
+        while (first := ranked[0]).variant.accepted and first.point not in confirmations:
+            ranked[0], confirmations[first.point] = self._confirm(first)
+            ranked.sort(key=_rank)
         evaluator, today, section = first.evaluator, first.evaluator.today, first.evaluator.plan
         chosen = self._examine(first) if first.variant.accepted else {}
         notes = (f"{searched.variant.name}: {warning}" for searched in ranked for warning in searched.best.warnings)
@@ -242,6 +248,7 @@ class _Planner:
             variants=tuple(searched.variant for searched in ranked),
             assumptions=(*purchase.assumptions(today), *_assumptions(evaluator)),
             warnings=tuple(dict.fromkeys((*self._warnings, *notes))),
+            confirmation=confirmations[first.point] if chosen else None,
             evaluations=len(self._results),
             **chosen,
         )
@@ -277,25 +284,30 @@ class _Planner:
             _sensitivity(change, replace(evaluator, today=_with(today, settings, self._study.runs)), units)
             for change, settings in changes.items()
         ]
+        now = evaluator.capacity(0)
+        if not now.usable_bytes:
+            self._warnings.append(f"today's cluster cannot hold {chosen.variant.name}: {now.notes['capacity']}")
+        elif now.usable_bytes < purchase.data_bytes(today, 0):
+            self._warnings.append("today's data already exceeds the fill limit, if room to rebuild is kept")
         return {
-            "sensitivity": tuple(self._execute(together(cases), "testing worse assumptions", 0.7, 0.85)),
-            "confirmation": self._confirm(evaluator, units),
-            "schedule": _schedule(today, units),
+            "sensitivity": tuple(self._execute(together(cases), "testing worse assumptions", 0.85, 1)),
+            "schedule": _schedule(today, units, now.usable_bytes),
             "scenario_file": self._write_scenarios(chosen),
         }
 
-    def _confirm(self, evaluator: Evaluator, units: int) -> Sensitivity | None:
-        """Evaluate the purchase at the real chunk size, or at the smallest that fits into memory."""
+    def _confirm(self, chosen: _Searched) -> tuple[_Searched, Sensitivity | None]:
+        """Evaluate the purchase at the real chunk size, or the smallest that fits into memory; if it fails, search on."""
+        evaluator, units = chosen.evaluator, chosen.best.units
         today, grown = evaluator.today.scenario, evaluator.grown(units).scenario
         assert grown.pangu is not None
         size = real = real_chunk_size(today)
         searched = grown.pangu.chunk_size
         if real >= searched or all(stage_of(line) == "capacity" for line in evaluator.today.requirements):
-            return None
+            return chosen, None
         used = f"the search used chunks of {format_size(searched)}, not {format_size(real)}"
         if not self._study.request["confirm"]:
             self._warnings.append(f"{used}; leave out --no-confirm to confirm the result at the real size")
-            return None
+            return chosen, None
         while size < searched:
             finer = replace(evaluator, changes=with_chunk_size(today, size))
             if self._options.jobs * batched_bytes(finer.grown(units).scenario, _TABLES) <= machine_bytes():
@@ -305,9 +317,20 @@ class _Planner:
             outcome = f"is confirmed at {format_size(size)}" if size < searched else "is not confirmed"
             self._warnings.append(f"{used}; the real size does not fit into memory, so the result {outcome}")
         if size >= searched:
-            return None
+            return chosen, None
         change = f"{'the real ' * (size == real)}chunks of {format_size(size)}"
-        return self._execute(_sensitivity(change, finer, units, searching=False), f"confirming with {change}", 0.85, 1)
+        phase = f"confirming with {change}"
+        found = self._execute(_sensitivity(change, finer, units, searching=False), phase, 0.7, 0.8)
+        if found.verdict == "met":
+            return chosen, found
+        self._warnings.append(
+            f"{chosen.variant.name}: {units} more {evaluator.plan.buy.unit}s were not confirmed with {change}, so the "
+            "search continued at that size"
+        )
+        chosen = self._execute(_search_variant(chosen.point, finer, units), phase, 0.8, 0.85)
+        best = chosen.best
+        findings = tuple(map(best.finding, best.judgements))
+        return chosen, Sensitivity(change=change, verdict=overall(best.judgements).value, findings=findings)
 
     def _write_scenarios(self, chosen: _Searched) -> str:
         """Write the chosen cluster at the end of the horizon: in its incident, and with its recurring faults."""
@@ -324,6 +347,8 @@ class _Planner:
             ("durability.yaml", lasting, "Assess it with `feitian durability`, or all requirements with `feitian plan`."),
         ):
             data = _renamed(loaded.resolved_data(), names)
+            data["question"] = "Does the recommended cluster meet the requirements at the end of the horizon?"
+            data.pop("description", None)
             # Its clock starts at the end of the horizon.
             data["expect"] = [line.text for line in loaded.requirements if line.metric != "plan.time_to_fill_limit_s"]
             write_file(
@@ -365,14 +390,14 @@ def _renamed(data: Any, names: dict[str, str]) -> Any:
     return json.loads(text)
 
 
-def _schedule(today: Loaded, units: int) -> tuple[Year, ...]:
+def _schedule(today: Loaded, units: int, usable_bytes: float) -> tuple[Year, ...]:
     def year(years: float, total: int, **more: Any) -> Year:
         machines = today.scenario.cluster.server_count + purchase.price(today, total).machines
         return Year(year=years, machines=machines, demand_bytes=purchase.data_bytes(today, years), **more)
 
     horizon = purchase.plan_of(today).years
     return (
-        year(0, 0, add_units=0, usable_bytes=purchase.capacity(today, 0).usable_bytes),
+        year(0, 0, add_units=0, usable_bytes=usable_bytes),
         *(
             year(
                 min(step.year, horizon),
@@ -389,7 +414,9 @@ def _schedule(today: Loaded, units: int) -> tuple[Year, ...]:
 
 def _assumptions(evaluator: Evaluator) -> list[str]:
     faults = [
-        f"{fault.kind} at {format_frequency(fault.rate)}" if fault.rate else f"{fault.kind} by {fault.trigger}"
+        f"{fault.kind} at {format_quantity(fault.rate * YEAR / SECOND, 'ratio')} a year"
+        if fault.rate
+        else f"{fault.kind} by {fault.trigger}"
         for fault in evaluator.today.scenario.faults
         if fault.at is None
     ]

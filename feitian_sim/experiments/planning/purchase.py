@@ -11,7 +11,8 @@ from bisect import bisect_left
 from dataclasses import dataclass
 from functools import cache
 
-from feitian_sim.experiments.studies.place import survey_of
+from feitian_sim.experiments.results import statistics
+from feitian_sim.experiments.studies.place import distinct_levels, survey_of
 from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.config import AddedMachines, ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, SimulatedError
@@ -21,10 +22,13 @@ from feitian_sim.pangu.rebalance import REBALANCERS, rebalancer_from
 from feitian_sim.pangu.survey.measures import price_usd, usd_per_year
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.enlarged_chunks import real_chunk_size, with_chunk_size
 from feitian_sim.scenario.plan_config import PlanConfig
 
 #: Chunks or stripes of the sample layout. Capacity does not depend on the dataset's size (see ``survey.capacity``).
 _SAMPLE_GROUPS = 2000
+#: Layouts whose mean decides if the margin of one includes the demand.
+_LAYOUTS = 12
 _SCHEME_KEYS = ("pangu.redundancy", "pangu.replicas")
 
 
@@ -42,6 +46,8 @@ class Capacity:
     """The user data that a cluster holds at the fill limit, with room to rebuild one failure domain.
 
     ``usable_bytes`` is 0 if the cluster cannot place the data or rebuild even a disk; ``reason`` then says why.
+    It also says if only an uneven fill keeps the data from fitting. ``no_spare``: the levels, such as ``machine``, at
+    which the pieces of a lost domain have no legal place, so that no room is kept for them.
     ``margin_ratio``: its relative uncertainty. ``needed_bytes``: the data at the end of the horizon.
     ``time_to_fill_limit_s``: from today; infinite without growth, 0 if the limit is already exceeded.
     """
@@ -51,6 +57,7 @@ class Capacity:
     time_to_fill_limit_s: float
     margin_ratio: float = 0.0
     reason: str = ""
+    no_spare: tuple[str, ...] = ()
 
     @property
     def values(self) -> dict[str, float]:
@@ -145,40 +152,58 @@ def price(loaded: Loaded, units: int) -> Price:
 def capacity(loaded: Loaded, units: int) -> Capacity:
     """Return the capacity after a purchase, as ``feitian place`` computes it, from a small sample of the dataset.
 
+    Chunks have their real size, since enlarged ones fill the servers less evenly.
     It can fall when a purchase starts a rack, since the loss of a rack may only then have a place to be rebuilt.
     """
     plan, pangu, today = plan_of(loaded), _pangu(loaded), data_bytes(loaded, 0)
+    size = real_chunk_size(loaded.scenario)
     needed = data_bytes(loaded, plan.years)
     assert pangu.dataset is not None
-    group_bytes = min(pangu.chunk_size, pangu.dataset.file_size.expected()) * pangu.scheme.data_count
+    group_bytes = size * min(1, pangu.dataset.file_size.expected() / pangu.chunk_size) * pangu.scheme.data_count
     # The sample must fit even where the dataset does not.
     sample = math.ceil(min(_SAMPLE_GROUPS * group_bytes, loaded.scenario.cluster.capacity_bytes / pangu.scheme.width / 4))
     survey = f"pangu.survey={{bursts: [1], fill_limit: {loaded.scenario.fill_limit!r}}}"
     settings = (*loaded.overrides, *grown(loaded, units, 0), f"pangu.dataset.bytes={sample}B", survey)
+    settings += with_chunk_size(loaded.scenario, size)
+    limits = [needed, *(line.limit for line in loaded.requirements if line.metric == "plan.usable_bytes")]
     try:
         found = survey_of(_reloaded(loaded, settings))
+        usable, margin = (found.usable_with_reserve_tb or 0) * 1e12, found.capacity_margin_ratio
+        even = usable / found.max_fill_ratio
+        if any(abs(limit - usable) < margin * usable for limit in limits):
+            others = (survey_of(_reloaded(loaded, settings, number)) for number in range(1, _LAYOUTS))
+            values = [(each.usable_with_reserve_tb or 0) * 1e12 for each in (found, *others)]
+            usable = statistics.mean(values)
+            margin = max(statistics.interval(values) or [usable]) / usable - 1
     except ScenarioProblems as error:
         return Capacity(0, needed, 0.0, reason=error.problems[0].message)
     except (ScenarioError, SimulatedError) as error:
         return Capacity(0, needed, 0.0, reason=str(error))
     if found.usable_with_reserve_tb is None:
         return Capacity(0, needed, 0.0, reason=f"a lost disk cannot be rebuilt: {found.levels['disk'].rebuild}")
-    usable = round(found.usable_with_reserve_tb * 1e12)
     if usable < today:
         years = 0.0
     else:
         years = math.log(usable / today) / math.log1p(plan.growth.data) if plan.growth.data else math.inf
-    return Capacity(usable, needed, years * YEAR / SECOND, found.capacity_margin_ratio)
+    is_uneven = usable * (1 - margin) < needed <= even * (1 + 1e-5)
+    reason = f"an even fill would be enough, but the placement's imbalance costs {100 * (1 - usable / even):.2g} %"
+    no_spare = tuple(name for name, level in distinct_levels(found).items() if level.rebuild == "no legal place")
+    return Capacity(round(usable), needed, years * YEAR / SECOND, margin, reason * is_uneven, no_spare)
 
 
 def schedule(loaded: Loaded, units: int) -> tuple[Expansion, ...]:
     """Divide a purchase among the years of the horizon; the last year completes it.
 
     At the end of each year the data fits, and there are at least as many machines per byte and per request as at the end
-    of the horizon. Only the end of the horizon is simulated.
+    of the horizon, which alone is simulated. If a lost machine can be rebuilt then, it can in every year.
     """
     plan, cluster = plan_of(loaded), loaded.scenario.cluster
-    usable = cache(lambda total: capacity(loaded, total).usable_bytes)
+    room = cache(lambda total: capacity(loaded, total))
+
+    def usable(total: int) -> int:
+        lacks_spare = "machine" in room(total).no_spare and "machine" not in room(units).no_spare
+        return 0 if lacks_spare else room(total).usable_bytes
+
     has_load = any(map(_open_rate, loaded.scenario.load))
     slowest = min(plan.growth.data, plan.growth.load_ratio) if has_load else plan.growth.data
     steps: list[Expansion] = []
@@ -202,10 +227,10 @@ def assumptions(loaded: Loaded) -> tuple[str, ...]:
     plan, cluster, pangu = plan_of(loaded), loaded.scenario.cluster, _pangu(loaded)
     machine, one = kind_to_add(cluster, plan.buy.kind).machine, price(loaded, 1)
     found = [
-        f"Data grows by {100 * plan.growth.data:.3g}% a year, from {rounded_size(data_bytes(loaded, 0))} to "
-        f"{rounded_size(data_bytes(loaded, plan.years))}, and open loads by {100 * plan.growth.load_ratio:.3g}% a year.",
         f"A new machine has {machine.disk_count} disks with {rounded_size(machine.capacity_bytes)} and costs "
-        f"{one.purchase_usd / one.machines:,.0f} USD, without switches. A rack has room for {cluster.machines_per_rack}.",
+        f"{one.purchase_usd / one.machines:,.0f} USD, without switches."
+        + f" A rack holds {cluster.machines_per_rack} machines."
+        * (cluster.machines_per_rack > 1),
         f"No server is more than {loaded.scenario.fill_limit:.0%} full, even after one failure domain is rebuilt.",
         "Data is rebalanced after each expansion. Converting it to another redundancy scheme is not included.",
     ]
@@ -250,5 +275,6 @@ def _as_deployed(loaded: Loaded) -> Loaded:
     return loaded if kept == loaded.overrides else _reloaded(loaded, kept)
 
 
-def _reloaded(loaded: Loaded, overrides: tuple[str, ...]) -> Loaded:
-    return load(loaded.origin, overrides, loaded.scenario.seed, None, loaded.data_dirs, loaded.scenario.subsystems)
+def _reloaded(loaded: Loaded, overrides: tuple[str, ...], layout: int = 0) -> Loaded:
+    seed = loaded.scenario.seed ^ layout
+    return load(loaded.origin, overrides, seed, None, loaded.data_dirs, loaded.scenario.subsystems)

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import math
+import textwrap
 from collections.abc import Collection, Sequence
+from functools import partial
+from itertools import zip_longest
 from typing import NamedTuple
 
 from feitian_sim.experiments.planning.document import Decision, Estimate, Finding, Sensitivity, Variant
 from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds
 
 NINES = "durability.nines"
+#: Columns of the terminal, and of a table's first column. Longer text is wrapped between words.
+_WIDTH, _FIRST_WIDTH = 110, 12
 _VERBS = {"met": "meets", "missed": "misses", "uncertain": "may miss"}
 
 
@@ -23,22 +28,30 @@ class Table(NamedTuple):
 
     def lines(self) -> list[str]:
         """Return the header, a rule, the aligned rows and the note."""
+        wrap = partial(textwrap.wrap, break_long_words=False, break_on_hyphens=False)
         widths = [max(map(len, column)) for column in zip(self.columns, *self.rows, strict=True)]
+        room = max(_FIRST_WIDTH, _WIDTH - _FIRST_WIDTH - sum(widths[1:-1]) - 2 * len(widths[1:]))
+        rows = [
+            line
+            for first, *middle, last in self.rows
+            for line in zip_longest(wrap(first, _FIRST_WIDTH), *zip(middle), wrap(last, room), fillvalue="")
+        ]
+        widths = [max(map(len, column)) for column in zip(self.columns, *rows, strict=True)]
         aligned = [
             "  ".join(
                 cell.rjust(widths[index]) if index in self.numbers else cell.ljust(widths[index])
                 for index, cell in enumerate(row)
             ).rstrip()
-            for row in (self.columns, ["-" * width for width in widths], *self.rows)
+            for row in (self.columns, ["-" * width for width in widths], *rows)
         ]
-        return [*aligned, self.note]
+        return [*aligned, *wrap(self.note, _WIDTH)]
 
 
 def decision_lines(document: Decision) -> list[str]:
     """Return the terminal text: the recommendation, the decision table, rejections, schedule and sensitivity."""
     blocks = [
         [*recommendation(document), *(f"warning: {warning}" for warning in document.warnings)],
-        decision_table(document).lines(),
+        decision_table(document, intervals=False).lines(),
         variant_remarks(document),
         schedule_table(document).lines() if document.schedule else [],
         sensitivity_lines(document),
@@ -56,12 +69,10 @@ def recommendation(document: Decision) -> list[str]:
                 lines.append(f"The nearest is {_purchase(document, variant)}.{_limit(variant, 'It')}")
                 break
         return lines
-    best, confirmation = chosen.candidate, document.confirmation
+    best = chosen.candidate
     scheme = f" and use {chosen.name}" if len(document.variants) > 1 or chosen.overrides else ""
     price = f" for {_usd(best.purchase_usd)}" if best.purchase_usd else ""
     lines = [f"Buy {_count(best.units, document.unit) if best.units else 'nothing'}{price}{scheme}."]
-    if confirmation and confirmation.verdict != "met":
-        lines.insert(0, f"Not confirmed: the purchase below {_outcomes(confirmation)} with {confirmation.change}.")
     demand = format_quantity(document.data_bytes_today * (1 + document.data_growth) ** document.horizon_years, "B")
     usable = f" of {format_quantity(best.usable_bytes, 'B')} usable" if best.usable_bytes else ""
     cost = f" and costs {_usd(best.yearly_usd)} a year" if best.yearly_usd else ""
@@ -93,26 +104,41 @@ def purchases(document: Decision) -> dict[float, int]:
     return orders
 
 
-def decision_table(document: Decision) -> Table:
+def decision_table(document: Decision, *, intervals: bool = True) -> Table:
     """Return a row for each variant, cheapest first. A rejected variant shows its nearest candidate."""
     rows = []
     for variant in document.variants:
         found, binding = variant.candidate, variant.binding
         cells = ["-"] * 7
         if found:
+            nines, p99 = (
+                each if intervals else each and Estimate(value=each.value) for each in (found.nines, found.p99_s)
+            )
             cells = [
-                _count(found.units, document.unit),
+                f"+{found.units}",
                 format_number(found.purchase_usd),
                 format_number(found.yearly_usd),
                 format_quantity(found.usable_bytes, "B"),
-                _estimate(found.nines, "", is_nines=True),
+                _estimate(nines, "", is_nines=True),
                 format_seconds(found.time_at_risk_s),
-                _estimate(found.p99_s, "s"),
+                _estimate(p99, "s"),
             ]
         binds = binding.requirement + " (uncertain)" * (binding.verdict == "uncertain") if binding else "-"
         rows.append([variant.name + " (rejected)" * (not variant.accepted), *cells, binds])
-    columns = ("variant", "buy", "price, USD", "USD a year", "usable", "nines", "at risk", "p99", "binding requirement")
-    note = f"After {_count(document.horizon_years, 'year')}, with 95 % intervals."
+    columns = (
+        "variant",
+        f"{document.unit}s",
+        "price, USD",
+        "USD/year",
+        "usable",
+        "nines",
+        "at risk",
+        "p99",
+        "binding requirement",
+    )
+    note = f"After {_count(document.horizon_years, 'year')}" + (
+        ", with 95 % intervals." if intervals else "; the report has the intervals."
+    )
     if any(variant.candidate and variant.candidate.time_at_risk_s is not None for variant in document.variants):
         note += f" Time at risk (until redundancy is restored) and p99 latency are for {document.incident}."
     if not all(variant.accepted for variant in document.variants):
@@ -145,7 +171,7 @@ def schedule_table(document: Decision) -> Table:
             format_seconds(year.rebalance_s or None),
             format_number(year.machines),
             format_quantity(year.demand_bytes, "B"),
-            format_quantity(year.usable_bytes, "B"),
+            format_quantity(year.usable_bytes or None, "B"),
         )
         for year in document.schedule
     ]
@@ -178,14 +204,15 @@ def _limit(variant: Variant, subject: str) -> str:
 
 
 def _outcomes(case: Sensitivity) -> str:
-    """Name the requirements that are not met or, if all are, those that were evaluated."""
-    findings = [finding for finding in case.findings if finding.verdict != "met"] or case.findings
+    """Name the requirements that are not met or, if all are, those that were simulated."""
+    findings = [finding for finding in case.findings if finding.verdict != "met"]
+    findings = findings or [finding for finding in case.findings if finding.stage != "capacity"]
     return "; ".join(map(_outcome, findings)) or f"{_VERBS[case.verdict]} the requirements"
 
 
 def _outcome(finding: Finding) -> str:
     text = f'{_VERBS[finding.verdict]} "{finding.requirement}"'
-    if finding.estimate:
+    if finding.estimate and (finding.estimate.value or not finding.note):
         text += f" at {_estimate(finding.estimate, finding.unit, is_nines=finding.metric == NINES)}"
         text += " usable" * (finding.metric == "plan.usable_bytes")
     return f"{text} ({finding.note.rstrip('.')})" if finding.note else text
