@@ -60,7 +60,9 @@ def evaluated(evaluator: Evaluator, units: int) -> tuple[Evaluation, int]:
 )
 def test_capacity_alone_gives_the_purchase_by_hand(small: Path, scheme: str, setting: str, machines: int) -> None:
     vary: dict[str, tuple[str, ...]] = {"pangu.redundancy": (scheme,)}
-    decision, _ = planner.plan(small, (setting, "durability.real_chunk_size=64MiB"), vary, small.parent, planner.Options())
+    decision, _ = planner.plan(
+        small, (setting, "durability.real_chunk_size=64MiB"), vary, small.parent, planner.Options()
+    )
     chosen = decision.chosen
     assert chosen
     assert chosen.candidate
