@@ -197,13 +197,13 @@ Envelope = Request | Response
 class IncomingCall:
     """Server-side state of a request. The handler answers it exactly once, immediately or later."""
 
-    __slots__ = ("answered", "message", "request", "server")
+    __slots__ = ("answered", "is_shed", "message", "request", "server")
 
     def __init__(self, server: Endpoint, request: Request) -> None:
         self.server = server
         self.request = request
         self.message = request.message
-        self.answered = False
+        self.answered = self.is_shed = False
 
     @property
     def sender(self) -> str:
@@ -233,6 +233,12 @@ class IncomingCall:
     def expire(self) -> None:
         """End the call without a reply, because the caller's deadline passed while it was queued."""
         self.server.expire(self)
+
+    def shed(self) -> None:
+        """Count the call as turned away without being executed. Call this before answering with the service's error."""
+        if not self.is_shed:
+            self.is_shed = True
+            self.server.counters_of(self).shed += 1
 
     def streams(self, flow: Flow) -> None:
         """Mark the reply's data as streaming to the caller: the deadline becomes an inactivity timeout.

@@ -24,6 +24,7 @@ from feitian_sim.kuafu.facts import AnsweredAgain
 from feitian_sim.kuafu.fair_queue import FairQueue
 from feitian_sim.kuafu.guard import Credential, Need
 from feitian_sim.kuafu.messages import RESET_BYTES, wire_bytes
+from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.kuafu.reply_table import ReplyTable
 
 if TYPE_CHECKING:
@@ -67,6 +68,7 @@ class Endpoint:
         "owner",
         "proxy",
         "release",
+        "service",
     )
 
     def __init__(self, kuafu: Kuafu, owner: Owner, proxy: Proxy, address: str, credential: Credential) -> None:
@@ -106,6 +108,8 @@ class Endpoint:
         self.account: ProcessAccount
         #: The release that its process runs.
         self.release: Release
+        #: The service to which its work counts; empty for the subsystem that defines each message.
+        self.service = ""
         kuafu.guard.hold(self)
 
     @property
@@ -135,6 +139,14 @@ class Endpoint:
     def in_own_zone(self, addresses: Sequence[str]) -> Sequence[str]:
         """Return the addresses in this process's zone; all of them if it has none."""
         return self._kuafu.in_zone_of(self.machine, addresses)
+
+    def counters(self, service: str) -> ServiceCounters:
+        """Return the running totals of a service, such as ``ots``, which all its clients and servers share."""
+        return self._kuafu.counters(service)
+
+    def counters_of(self, call: IncomingCall) -> ServiceCounters:
+        """Return the running totals of the service to which an incoming call counts."""
+        return self.counters(self.service or self._kuafu.method_of(type(call.message)).name.partition(".")[0])
 
     # State established before time 0
 
@@ -445,6 +457,8 @@ class Endpoint:
         if self._held.pop(request.number, None) is None:
             return
         self._held_bytes -= request.size_bytes
+        if request.number not in request.caller.calls and not call.is_shed:
+            self.counters_of(call).abandoned += 1
         self._respond(request, message, error)
         if request.once is not None and self._replies is not None:
             self._replies.ended(request.once, message, error)
@@ -454,6 +468,7 @@ class Endpoint:
     def expire(self, call: IncomingCall) -> None:
         """End a call whose caller has given up and would discard the answer."""
         self._kuafu.method_of(type(call.message)).expired += 1
+        call.shed()
         self.answer(call, None, CallError("deadline", self.address))
 
     def _admit_more(self, backlog: FairQueue) -> None:

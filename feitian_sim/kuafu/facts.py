@@ -47,6 +47,17 @@ class MethodTotals(Fact):
     latency_ns: int
 
 
+@fact("kuafu.service_totals", canonical=False)
+class ServiceTotals(Fact):
+    """A sample of the running totals of a service: see :class:`~feitian_sim.kuafu.method_stats.ServiceCounters`."""
+
+    service: str
+    operations: int
+    retries: int
+    shed: int
+    abandoned: int
+
+
 @fact("kuafu.release", canonical=False)
 class ReleaseTotals(Fact):
     """Error totals of the processes that run one faulty software release, over the whole run.

@@ -33,3 +33,20 @@ class Method:
     sent_bytes: int = 0
     #: Sum over the answered calls.
     latency_ns: int = 0
+
+
+@dataclass(slots=True, eq=False, repr=False)
+class ServiceCounters:
+    """Running totals of all clients and servers of one service (``pangu``, ``ots`` ...), for its overload metrics.
+
+    Get them once with ``Endpoint.counters(service)``. Clients add to ``operations`` and ``retries``. Servers call
+    ``IncomingCall.shed()``. Kuafu counts ``abandoned`` by itself.
+    """
+
+    #: Operations that clients have started, and their attempts after the first.
+    operations: int = 0
+    retries: int = 0
+    #: Requests that a server turned away without executing them: rejected by admission, or expired in a queue.
+    shed: int = 0
+    #: Requests that a server executed and answered after their caller had stopped waiting.
+    abandoned: int = 0

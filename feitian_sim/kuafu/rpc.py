@@ -27,6 +27,7 @@ from feitian_sim.kuafu.facts import (
     MethodTotals,
     ReleaseTotals,
     RequestAdmitted,
+    ServiceTotals,
 )
 from feitian_sim.kuafu.faulty_endpoint import FaultyEndpoint, ReleaseErrors
 from feitian_sim.kuafu.guard import Credential, Guard, Need
@@ -34,7 +35,7 @@ from feitian_sim.kuafu.keepalive import Keepalive
 from feitian_sim.kuafu.measured_endpoint import MeasuredEndpoint
 from feitian_sim.kuafu.message_trace import MessageTracingEndpoint
 from feitian_sim.kuafu.messages import RESET_BYTES
-from feitian_sim.kuafu.method_stats import Method, method_name
+from feitian_sim.kuafu.method_stats import Method, ServiceCounters, method_name
 from feitian_sim.kuafu.open_connections import OpenConnections
 from feitian_sim.kuafu.proxy import Proxy
 from feitian_sim.kuafu.trace import TracedConnectionEnd, TracedEndpoint
@@ -95,6 +96,7 @@ class Kuafu:
         #: The endpoints that may have calls in progress, by incarnation: each registers itself on its first call.
         self.callers: dict[int, Endpoint] = {}
         self._methods: dict[type, Method] = {}
+        self._counters: dict[str, ServiceCounters] = {}
         self._errors: dict[Release, ReleaseErrors] = {}
         # Owner of messages on the wire: the death of a process does not cancel what it has sent.
         self.wire = sim.owner("kuafu")
@@ -183,6 +185,10 @@ class Kuafu:
         if method is None:
             method = self._methods[kind] = Method(method_name(kind))
         return method
+
+    def counters(self, service: str) -> ServiceCounters:
+        """Return the running totals of a service, such as ``ots``."""
+        return self._counters.get(service) or self._counters.setdefault(service, ServiceCounters())
 
     def errors_of(self, release: Release) -> ReleaseErrors:
         """Return the error counters of a software release."""
@@ -374,6 +380,8 @@ class Kuafu:
     def _sample(self) -> None:
         if self.sim.facts.wants(Connections):
             self.sim.emit(Connections(len(self.open_connections), self.open_connections.maximum))
+        for service, totals in self._counters.items():
+            self.sim.emit(ServiceTotals(service, totals.operations, totals.retries, totals.shed, totals.abandoned))
 
     def check(self) -> None:
         """Raise AssertionError if the flow-control credits of any connection do not balance."""
