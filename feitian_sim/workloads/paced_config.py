@@ -7,12 +7,14 @@ opposite ways. Rates are totals for the whole load.
 
 from __future__ import annotations
 
+from itertools import pairwise
 from typing import Annotated, Any, Literal
 
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, StrictModel, written
 from feitian_sim.workloads.lint import DataFile, LoadScope
+from feitian_sim.workloads.shape_config import CrowdConfig, DayConfig, StageConfig
 
 #: The defaults of ``max_in_flight``. A request of the batched model takes only some hundred bytes.
 MAX_IN_FLIGHT, MAX_IN_FLIGHT_BATCHED = 10_000, 1_000_000
@@ -66,7 +68,46 @@ class Load(StrictModel):
         return [] if name is None else [DataFile(name)]
 
 
-class PacedLoad(Load):
+class ShapedLoad(Load):
+    """Base class of loads that can have an ``arrival``, whose rate may change over time.
+
+    The rate is ``arrival.rate`` x (factor of the stage x factor of the day + the excess of each crowd).
+    """
+
+    stages: tuple[StageConfig, ...] = Field(
+        default=(),
+        description="Open load: steps and ramps of the rate, in order of time: [{at: 1m, factor: 2, rise: 30s}]. The "
+        "factor is 1 before the first. Default: none.",
+    )
+    crowds: tuple[CrowdConfig, ...] = Field(
+        default=(), description="Open load: spikes: [{at: 1m, factor: 3, rise: 0s, duration: 10s}]. Default: none."
+    )
+    day: DayConfig | None = Field(
+        default=None, description="Open load: daily curve: {length: 24h}. Default: the same rate all day."
+    )
+
+    @property
+    def is_shaped(self) -> bool:
+        """Whether the rate changes over time."""
+        return bool(self.stages or self.crowds or self.day)
+
+    @model_validator(mode="after")
+    def _shape_fits(self) -> ShapedLoad:
+        if self.is_shaped and getattr(self, "arrival", None) is None:
+            key = "stages" if self.stages else "crowds" if self.crowds else "day"
+            raise ValueError(
+                f"{key} needs an open load, whose rate it changes: add arrival: {{kind: poisson, rate: 2/s}}"
+            )
+        for number, (stage, following) in enumerate(pairwise(self.stages)):
+            if following.at < stage.at + stage.rise:
+                raise ValueError(
+                    f"stages[{number + 1}] starts before stages[{number}] has reached its rate: at is measured from "
+                    "the start of the run, and must be at least at + rise of the previous stage"
+                )
+        return self
+
+
+class PacedLoad(ShapedLoad):
     """Base configuration of open-loop and closed-loop loads: their pacing and stop conditions."""
 
     arrival: Arrival | None = Field(default=None, description="Open load: {kind: poisson, rate: 2/s}.")

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import Duration, written
 from feitian_sim.workloads.lint import LoadScope
-from feitian_sim.workloads.paced_config import Arrival, Load
+from feitian_sim.workloads.paced_config import Arrival, ShapedLoad
 
 #: All kinds of attempts.
 Attempt = Literal[
@@ -27,7 +27,7 @@ Attempt = Literal[
 ATTEMPTS: tuple[Attempt, ...] = Attempt.__args__  # type: ignore[attr-defined]
 
 
-class AttackLoad(Load):
+class AttackLoad(ShapedLoad):
     """A compromised machine calls Nuwa, Pangu and the capability authority without valid authorisation."""
 
     kind: Literal["attack"]

@@ -9,7 +9,7 @@ from pydantic import BeforeValidator, Field, model_validator
 from feitian_sim.fuxi.loads.job_templates import Choice, JobFile
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, StrictModel, written
 from feitian_sim.workloads.lint import DataFile
-from feitian_sim.workloads.paced_config import Arrival, Load, PacedLoad
+from feitian_sim.workloads.paced_config import Arrival, PacedLoad, ShapedLoad
 from feitian_sim.workloads.traces import FORMATS
 
 
@@ -56,7 +56,7 @@ class TraceWindow(StrictModel):
 TraceKind = Literal["alibaba-2018", "alibaba-hour", "alibaba-2017", "alibaba-gpu", "wfformat", "swim", "tpch", "swf"]
 
 
-class FuxiTraceLoad(Load):
+class FuxiTraceLoad(ShapedLoad):
     """Replay of a job trace: each job is submitted at its arrival time."""
 
     kind: Literal["fuxi-trace"]

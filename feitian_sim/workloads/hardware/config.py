@@ -12,7 +12,7 @@ from feitian_sim.kernel import (
     written,
 )
 from feitian_sim.workloads.lint import LoadScope
-from feitian_sim.workloads.paced_config import Arrival, Load
+from feitian_sim.workloads.paced_config import Arrival, Load, ShapedLoad
 
 
 class FlowsLoad(Load):
@@ -29,7 +29,7 @@ class FlowsLoad(Load):
     )
 
 
-class RequestsLoad(Load):
+class RequestsLoad(ShapedLoad):
     """Load of CPU requests to one machine: a c-server queue, for comparison with M/M/c formulas."""
 
     kind: Literal["requests"]

@@ -9,7 +9,7 @@ from pydantic import Field, model_validator
 from feitian_sim.kernel import Duration, DurationDistribution, Size, StrictModel, written
 from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.workloads.lint import LoadScope
-from feitian_sim.workloads.paced_config import Arrival, Load
+from feitian_sim.workloads.paced_config import Arrival, ShapedLoad
 
 
 class Processes(StrictModel):
@@ -52,7 +52,7 @@ class LargeRequests(StrictModel):
     size: Size = Field(ge=64, description="Size of each large request, in size units.")
 
 
-class RpcLoad(Load):
+class RpcLoad(ShapedLoad):
     """Processes that call other processes."""
 
     kind: Literal["rpc"]

@@ -11,8 +11,9 @@ from ace_bench import AceBench
 from feitian_sim.kernel import HOUR, SECOND, ScenarioError, Simulation
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.scenario.platform.loads import set_up
-from feitian_sim.services.ace.loads.config import CrowdConfig, DayConfig, WebLoad
-from feitian_sim.services.ace.loads.rate_curve import RateCurve, day_points, with_crowds
+from feitian_sim.services.ace.loads.config import WebLoad
+from feitian_sim.workloads.rate_curve import RateCurve, day_points, with_crowds
+from feitian_sim.workloads.shape_config import CrowdConfig, DayConfig
 
 
 def arrivals(curve: RateCurve, mean_ns: float, until_ns: int) -> np.ndarray:

@@ -1,4 +1,4 @@
-"""Configuration of the web load: user visits with a diurnal pattern and flash crowds."""
+"""Configuration of the web load: visits of users to an application."""
 
 from __future__ import annotations
 
@@ -7,62 +7,12 @@ from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, DurationDistribution, StrictModel, written
-from feitian_sim.kernel.config_types import FileOrKeys
-from feitian_sim.workloads.paced_config import Load, PoissonArrival
+from feitian_sim.kernel import Duration, DurationDistribution, written
+from feitian_sim.workloads.paced_config import PoissonArrival, ShapedLoad
 from feitian_sim.workloads.popularity_config import Popularity
 
-_FACTORS = "0.6 0.5 0.4 0.4 0.4 0.5 0.6 0.8 1 1.1 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.3 1.4 1.6 1.6 1.3 0.9"
 
-
-class DayConfig(FileOrKeys):
-    """Diurnal pattern: how the rate of a load changes from hour to hour, repeated every day."""
-
-    file_gives = "the shape"
-    file_replaces = ("factors",)
-
-    length: Duration = Field(
-        default=written("24h"),
-        gt=0,
-        description="Length of a day, in time units; default 24h. A shorter one is a day that passes faster. Source: it "
-        "has 24 hours.",
-    )
-    factors: tuple[Annotated[float, Field(ge=0)], ...] = Field(
-        default=tuple(map(float, _FACTORS.split())),
-        min_length=1,
-        description="Factors of the rate, spread evenly over the day, between which it changes steadily (ratio). They "
-        "are scaled so that their mean is 1. Default: 24, lowest at night, four times as high in the evening. "
-        "Source: own assumption.",
-    )
-    file: str | None = Field(
-        default=None,
-        description="CSV with the columns timestamp and value at equal intervals, as those of NAB, in place of factors. "
-        "Searched beside the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data. Default: none.",
-    )
-
-    @model_validator(mode="after")
-    def _something(self) -> DayConfig:
-        if not sum(self.factors):
-            raise ValueError("one of the factors must be above 0")
-        return self
-
-
-class CrowdConfig(StrictModel):
-    """Flash crowd: for a while many more users come than usual."""
-
-    at: Duration = Field(description="Start time, measured from the start of the run.")
-    factor: float = Field(gt=1, description="Peak rate as a multiple of the mean rate, normal traffic included (ratio).")
-    rise: Duration = Field(
-        default=written("30s"),
-        gt=0,
-        description="Ramp-up time to the peak, and ramp-down time; default 30s. Source: own assumption.",
-    )
-    duration: Duration = Field(
-        default=written("5m"), description="Time at the peak, in time units; default 5m. Source: own assumption."
-    )
-
-
-class WebLoad(Load):
+class WebLoad(ShapedLoad):
     """Visits of users to a web application. A visit is a few pages, one after the other."""
 
     kind: Literal["web"]
@@ -70,10 +20,6 @@ class WebLoad(Load):
     arrival: PoissonArrival = Field(
         description="Pages per time, of all visits together and over the whole day: {kind: poisson, rate: 20/s}."
     )
-    day: DayConfig | None = Field(
-        default=None, description="Shape of the day: {length: 24h}; default: the same rate all the time."
-    )
-    crowds: tuple[CrowdConfig, ...] = Field(default=(), description="Flash crowds; default none.")
     pages: Mapping[str, Annotated[float, Field(ge=0)]] = Field(
         default={}, description="Weights of the pages: {home: 5, buy: 1}; default: all pages of the application alike."
     )

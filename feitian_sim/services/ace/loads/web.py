@@ -15,13 +15,14 @@ from feitian_sim.kernel import SECOND, YEAR, LoadComplete, ScenarioError, Simula
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.kernel.data_files import check_columns, open_text
 from feitian_sim.services.ace.client import Visitor
-from feitian_sim.services.ace.loads.config import DayConfig, WebLoad
-from feitian_sim.services.ace.loads.rate_curve import RateCurve, day_points, with_crowds
+from feitian_sim.services.ace.loads.config import WebLoad
 from feitian_sim.services.ace.wiring import AceCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import LoadAccount, OperationDropped
 from feitian_sim.workloads.popularity import Chooser
+from feitian_sim.workloads.rate_curve import RateCurve, day_points, with_crowds
 from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.shape_config import DayConfig
 
 _USER = "web"
 

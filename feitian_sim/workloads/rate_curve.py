@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from math import sqrt
 
 from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.services.ace.loads.config import CrowdConfig
+from feitian_sim.workloads.shape_config import CrowdConfig
 
 #: A time and the factor from then on, in order of time.
 Points = Sequence[tuple[int, float]]
