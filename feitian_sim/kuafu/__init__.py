@@ -36,6 +36,7 @@ states its size in ``wire_bytes``.
 """
 
 from feitian_sim.kuafu.call import CallError, CallFailed, IncomingCall, PendingCall
+from feitian_sim.kuafu.client_policy import NO_DEADLINE, ClientPolicy, ClientPolicyConfig, client_key
 from feitian_sim.kuafu.config import KuafuConfig, RetryConfig
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.guard import Credential, Guard, Holder, Identities, Need, Verdict
@@ -44,8 +45,11 @@ from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.kuafu.service_client import NameResolver, ServiceCaller
 
 __all__ = [
+    "NO_DEADLINE",
     "CallError",
     "CallFailed",
+    "ClientPolicy",
+    "ClientPolicyConfig",
     "Credential",
     "Endpoint",
     "Guard",
@@ -63,4 +67,5 @@ __all__ = [
     "Text",
     "TextMap",
     "Verdict",
+    "client_key",
 ]
