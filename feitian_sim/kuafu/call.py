@@ -197,13 +197,15 @@ Envelope = Request | Response
 class IncomingCall:
     """Server-side state of a request. The handler answers it exactly once, immediately or later."""
 
-    __slots__ = ("answered", "message", "request", "server")
+    __slots__ = ("answered", "message", "on_answer", "request", "server")
 
     def __init__(self, server: Endpoint, request: Request) -> None:
         self.server = server
         self.request = request
         self.message = request.message
         self.answered = False
+        #: Called when the answer has been sent.
+        self.on_answer: Callable[[], object] | None = None
 
     @property
     def sender(self) -> str:

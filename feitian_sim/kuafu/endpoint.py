@@ -448,6 +448,8 @@ class Endpoint:
         self._respond(request, message, error)
         if request.once is not None and self._replies is not None:
             self._replies.ended(request.once, message, error)
+        if call.on_answer is not None:
+            call.on_answer()
         if self._backlog is not None and not self._admits:
             self._admit_more(self._backlog)
 

@@ -1,0 +1,319 @@
+"""Admission control: which of the requests that wait for a server's threads are served, and in which order.
+
+:class:`AdmissionQueue` decides, without a clock. :class:`Admission` puts it in front of a number of threads, and
+:func:`admitted` in front of the RPC handlers of a server that has no threads of its own.
+
+CoDel and adaptive LIFO follow Maurer, "Fail at Scale", ACM Queue 13(8), 2015. That is the form of CoDel for servers: the
+slowly rising drop rate of RFC 8289 relies on senders that back off as TCP does.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Hashable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, Generic, Literal, Self, TypeVar
+
+from pydantic import Field, model_validator
+
+from feitian_sim.kernel import Simulation
+from feitian_sim.kernel.config_types import Duration, StrictModel, written
+from feitian_sim.kuafu import Endpoint, IncomingCall
+from feitian_sim.kuafu.endpoint import Handler
+
+Item = TypeVar("Item")
+#: Why a request was not served. Only with ``expired`` has the caller given up; the others need an error reply.
+Reason = Literal["expired", "predicted", "full", "codel", "policy"]
+_NEVER = 1 << 62
+
+
+class CodelConfig(StrictModel):
+    """CoDel: a request may wait for ``interval``, but only for ``target`` if it joins a standing queue."""
+
+    target: Duration = Field(
+        default=written("5ms"),
+        gt=0,
+        description="Longest wait of a request that joins a standing queue; default 5ms. Source: Maurer, ACM Queue 2015.",
+    )
+    interval: Duration = Field(
+        default=written("100ms"),
+        gt=0,
+        description="A queue that has not been empty for this time is standing; also the longest wait in any other "
+        "queue; default 100ms. Source: as target.",
+    )
+
+    @model_validator(mode="after")
+    def _target_within_interval(self) -> Self:
+        if self.target > self.interval:
+            raise ValueError("target is longer than interval: shorten target, or set interval to about 20 times target")
+        return self
+
+
+class AdmissionConfig(StrictModel):
+    """How a server treats the requests that wait for its threads."""
+
+    max_queue: int | None = Field(
+        default=None,
+        ge=0,
+        description="Requests that may wait (count), not counting those in service; further ones are rejected; "
+        "default no limit. Source: own choice.",
+    )
+    drop_expired: Literal["never", "passed", "predicted"] = Field(
+        default="passed",
+        description="Which waiting requests are dropped because of their deadline: none (never), those whose deadline "
+        "has passed (passed), or also those that recent service times predict to miss it (predicted: deadline-aware "
+        "shedding); default passed. Source: Beyer et al., Site Reliability Engineering, 2016, ch. 22.",
+    )
+    order: Literal["fifo", "lifo", "adaptive-lifo"] = Field(
+        default="fifo",
+        description="Which request is served next: the oldest (fifo), the newest (lifo), or the newest only while the "
+        "queue is standing (adaptive-lifo); default fifo. Source: Maurer, ACM Queue 2015.",
+    )
+    lifo_after: Duration = Field(
+        default=written("100ms"),
+        description="With adaptive-lifo, a queue that has not been empty for this time is standing; default 100ms. "
+        "Source: CoDel's interval in Maurer, ACM Queue 2015.",
+    )
+    codel: CodelConfig | None = Field(
+        default=None,
+        description="Limits the wait with CoDel; {} selects the published values; default off. Source: own choice.",
+    )
+    policy: str | dict[str, Any] | None = Field(
+        default=None,
+        description="Your own subclass of AdmissionPolicy, as file.py:Class or {kind: file.py:Class, ...options}; it "
+        "applies in addition to the other keys; default none. Source: own choice.",
+    )
+
+
+class HandlerAdmissionConfig(AdmissionConfig):
+    """Admission control of a server that otherwise starts every request on arrival."""
+
+    threads: int = Field(
+        default=64,
+        ge=1,
+        description="Requests in service at a time (count), each until it is answered; the others wait; default 64. "
+        "Source: own choice.",
+    )
+
+
+@dataclass(slots=True, eq=False)
+class Waiting(Generic[Item]):
+    """A request in a queue. Times are simulated nanoseconds since the start of the run."""
+
+    #: The server's own record of the request.
+    item: Item
+    arrived_ns: int
+    #: When its caller gives up.
+    deadline_ns: int
+    #: Requests of one kind have similar service times.
+    kind: Hashable = None
+    #: When CoDel drops it.
+    codel_ns: int = _NEVER
+
+
+class AdmissionPolicy:
+    """Base class of a user's admission policy. Each queue has its own object; it must not change its arguments.
+
+    It is asked only about requests that find no free thread. ``waiting`` is in order of arrival.
+    """
+
+    def admit(self, request: Waiting[Any], waiting: Sequence[Waiting[Any]], now_ns: int) -> bool:
+        """Return whether an arriving request may join the queue."""
+        return True
+
+    def select(self, waiting: Sequence[Waiting[Any]], now_ns: int) -> int | None:
+        """Return the index of the next request in ``waiting``, which is not empty; None leaves it to ``order``."""
+        return None
+
+    def keep(self, request: Waiting[Any], now_ns: int) -> bool:
+        """Return whether the selected request is served. If not, it is rejected and another is selected."""
+        return True
+
+
+class AdmissionQueue(Generic[Item]):
+    """The requests that found no free thread. Each leaves once: through :meth:`pop`, or by ``drop(item, reason)``.
+
+    There are no timers: waits and deadlines are checked when a request arrives or a thread becomes free.
+    """
+
+    def __init__(
+        self, config: AdmissionConfig, drop: Callable[[Item, Reason], object], policy: AdmissionPolicy | None = None
+    ) -> None:
+        self._config = config
+        self._drop = drop
+        self._policy = policy
+        #: In order of arrival. Read-only.
+        self.waiting: deque[Waiting[Item]] = deque()
+        #: Whether :meth:`observe` has any effect.
+        self.predicts = config.drop_expired == "predicted"
+        # Otherwise dead requests would fill a bounded queue, stay under newer ones, or make the queue seem standing.
+        self._sweeps = config.max_queue is not None or config.order != "fifo" or config.codel is not None
+        self._empty_ns = 0
+        # Smoothed service time and its mean deviation, by kind.
+        self._service_ns: dict[Hashable, tuple[int, int]] = {}
+
+    def __len__(self) -> int:
+        return len(self.waiting)
+
+    def __iter__(self) -> Iterator[Item]:
+        return (request.item for request in self.waiting)
+
+    def push(self, item: Item, now_ns: int, deadline_ns: int, kind: Hashable = None) -> None:
+        """Queue or drop a request. A request that finds a free thread and an empty queue must bypass the queue."""
+        config, waiting = self._config, self.waiting
+        if not waiting:
+            self._empty_ns = now_ns
+        elif self._sweeps:
+            self._sweep(now_ns)
+        request = Waiting(item, now_ns, deadline_ns, kind)
+        if (codel := config.codel) is not None:
+            request.codel_ns = now_ns + (codel.target if now_ns - self._empty_ns > codel.interval else codel.interval)
+        if config.max_queue is not None and len(waiting) >= config.max_queue:
+            self._drop(item, "full")
+        elif self._policy is not None and not self._policy.admit(request, waiting, now_ns):
+            self._drop(item, "policy")
+        else:
+            waiting.append(request)
+
+    def pop(self, now_ns: int) -> Item | None:
+        """Return the request that a free thread serves, after dropping unfit ones; None if none is left."""
+        if self._sweeps:
+            self._sweep(now_ns)
+        while self.waiting:
+            request = self._take(now_ns)
+            reason = self._overdue(request, now_ns)
+            # The last request is served whatever the prediction: the thread would idle, and a prediction that is
+            # too high would never be corrected.
+            if reason is None and self.predicts and self.waiting and self._will_miss(request, now_ns):
+                reason = "predicted"
+            if reason is None and self._policy is not None and not self._policy.keep(request, now_ns):
+                reason = "policy"
+            if reason is None:
+                return request.item
+            self._drop(request.item, reason)
+        return None
+
+    def observe(self, service_ns: int, kind: Hashable = None) -> None:
+        """Record the time from the start of a request's service to its answer, smoothed as in RFC 6298."""
+        mean_ns, deviation_ns = self._service_ns.get(kind, (service_ns, service_ns // 2))
+        error_ns = service_ns - mean_ns
+        self._service_ns[kind] = mean_ns + error_ns // 8, deviation_ns + (abs(error_ns) - deviation_ns) // 4
+
+    def remove(self, unwanted: Callable[[Item], bool]) -> list[Item]:
+        """Remove and return the requests that the server ends for reasons of its own, oldest first."""
+        requests = list(self.waiting)
+        self.waiting.clear()
+        removed: list[Item] = []
+        for request in requests:
+            if unwanted(request.item):
+                removed.append(request.item)
+            else:
+                self.waiting.append(request)
+        return removed
+
+    def _take(self, now_ns: int) -> Waiting[Item]:
+        config, waiting = self._config, self.waiting
+        if self._policy is not None and (index := self._policy.select(waiting, now_ns)) is not None:
+            request = waiting[index]
+            del waiting[index]
+            return request
+        if config.order == "fifo" or (config.order == "adaptive-lifo" and now_ns - self._empty_ns <= config.lifo_after):
+            return waiting.popleft()
+        return waiting.pop()
+
+    def _sweep(self, now_ns: int) -> None:
+        """Drop overdue requests from the old end of the queue."""
+        waiting = self.waiting
+        while waiting and (reason := self._overdue(waiting[0], now_ns)) is not None:
+            request = waiting.popleft()
+            self._drop(request.item, reason)
+        if not waiting:
+            self._empty_ns = now_ns
+
+    def _overdue(self, request: Waiting[Item], now_ns: int) -> Reason | None:
+        if request.deadline_ns <= now_ns and self._config.drop_expired != "never":
+            return "expired"
+        return "codel" if request.codel_ns < now_ns else None
+
+    def _will_miss(self, request: Waiting[Item], now_ns: int) -> bool:
+        """Whether less time remains than RFC 6298's bound on the service time, plus a margin for the reply.
+
+        An overloaded FIFO queue serves requests that only just pass this test, so the mean would not be enough. The
+        server cannot measure the reply's way back, and reserves a tenth of the time that the request had on arrival.
+        """
+        mean_ns, deviation_ns = self._service_ns.get(request.kind, (0, 0))
+        return (
+            request.deadline_ns - now_ns < mean_ns + 4 * deviation_ns + (request.deadline_ns - request.arrived_ns) // 10
+        )
+
+
+class Admission(Generic[Item]):
+    """``threads`` threads behind an admission queue. Each request gets ``start(item)`` or ``reject(item, reason)``.
+
+    The server calls :meth:`done` once for each started request.
+    """
+
+    def __init__(
+        self,
+        sim: Simulation,
+        config: AdmissionConfig,
+        threads: int,
+        start: Callable[[Item], object],
+        reject: Callable[[Item, Reason], object],
+    ) -> None:
+        self._sim = sim
+        self._threads = threads
+        self._start = start
+        self.queue = queue_for(sim, config, reject)
+        #: Requests in service.
+        self.busy = 0
+
+    def submit(self, item: Item, deadline_ns: int, kind: Hashable = None) -> None:
+        """Start, queue or reject a request whose caller gives up at the time ``deadline_ns``."""
+        if self.busy < self._threads and not self.queue.waiting:
+            self.busy += 1
+            self._start(item)
+        else:
+            self.queue.push(item, self._sim.now, deadline_ns, kind)
+
+    def done(self, started_ns: int, kind: Hashable = None) -> None:
+        """Free the thread of a request whose service began at ``started_ns``, and start the next request."""
+        queue, now_ns = self.queue, self._sim.now
+        self.busy -= 1
+        if queue.predicts:
+            queue.observe(now_ns - started_ns, kind)
+        while queue.waiting and self.busy < self._threads and (item := queue.pop(now_ns)) is not None:
+            self.busy += 1
+            self._start(item)
+
+
+def queue_for(sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Reason], object]) -> AdmissionQueue[Item]:
+    """Return a server's queue, with a new object of the user's policy if ``config`` names one."""
+    return AdmissionQueue(config, drop)
+
+
+def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler) -> Callable[[Handler], Handler]:
+    """Return a decorator that makes RPC handlers share ``config.threads`` threads; without a config it does nothing.
+
+    A call holds its thread until it is answered, so do not decorate long polls, or calls that other decorated calls wait
+    for. ``reject(call)`` must answer with the service's error for overload.
+    """
+    if config is None:
+        return lambda handler: handler
+    sim = endpoint.sim
+
+    def start(item: tuple[Handler, IncomingCall]) -> None:
+        handler, call = item
+        started_ns = sim.now
+        # In an event of its own, so that the next handler does not run inside the one that answers.
+        call.on_answer = lambda: endpoint.owner.call_later(0, threads.done, started_ns, type(call.message))
+        handler(call)
+
+    def drop(item: tuple[Handler, IncomingCall], reason: Reason) -> None:
+        if reason == "expired":
+            item[1].expire()
+        else:
+            reject(item[1])
+
+    threads = Admission(sim, config, config.threads, start, drop)
+    return lambda handler: lambda call: threads.submit((handler, call), call.deadline_ns, type(call.message))
