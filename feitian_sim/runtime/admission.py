@@ -175,16 +175,24 @@ class AdmissionQueue(Generic[Item]):
         else:
             waiting.append(request)
 
-    def pop(self, now_ns: int) -> Item | None:
-        """Return the request that a free thread serves, after dropping unfit ones; None if none is left."""
+    def pop(self, now_ns: int, fits: Callable[[Item], object] | None = None) -> Item | None:
+        """Return the request that a free thread serves, after dropping unfit ones; None if none is left.
+
+        With ``fits``, only requests for which it is true are considered; the others keep their places.
+        """
         if self._sweeps:
             self._sweep(now_ns)
         while self.waiting:
-            request = self._take(now_ns)
+            among = self.waiting if fits is None else deque(one for one in self.waiting if fits(one.item))
+            if not among:
+                break
+            request = self._take(among, now_ns)
+            if fits is not None:
+                self.waiting.remove(request)
             reason = self._overdue(request, now_ns)
             # The last request is served whatever the prediction: the thread would idle, and a prediction that is
             # too high would never be corrected.
-            if reason is None and self.predicts and self.waiting and self._will_miss(request, now_ns):
+            if reason is None and self.predicts and among and self._will_miss(request, now_ns):
                 reason = "predicted"
             if reason is None and self._policy is not None and not self._policy.keep(request, now_ns):
                 reason = "policy"
@@ -211,8 +219,8 @@ class AdmissionQueue(Generic[Item]):
                 self.waiting.append(request)
         return removed
 
-    def _take(self, now_ns: int) -> Waiting[Item]:
-        config, waiting = self._config, self.waiting
+    def _take(self, waiting: deque[Waiting[Item]], now_ns: int) -> Waiting[Item]:
+        config = self._config
         if self._policy is not None and (index := self._policy.select(waiting, now_ns)) is not None:
             request = waiting[index]
             del waiting[index]

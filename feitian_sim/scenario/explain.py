@@ -167,7 +167,7 @@ def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
     before = f"{parent}." if parent else ""
     # ``load.file_size`` is a key too, of whatever kind of load.
     below = [name for branch in _items(found) if branch.model for name in field_names(branch.model)]
-    if new := new_name(part, [*names, *below]):
+    if new := new_name(part, [*names, *below], parent):
         return f"{before}{part} was renamed to {before}{new}"
     metrics = [name.removeprefix(before) for name in library().ids() if name.startswith(before)]
     near = nearest(part, [*names, *below, *metrics])

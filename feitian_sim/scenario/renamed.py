@@ -14,6 +14,9 @@ KEYS: Mapping[str, str] = MappingProxyType(
         "twin": "baseline",
         "ace.applications.pages.NAME.sends": "side_effects",
         "ace.applications.routing.health.refusals": "mark_down_on_error",
+        "ace.applications.routing.queue": "admission",
+        "ace.applications.routing.retries": "attempts",
+        "ace.applications.routing.timeout": "attempt_timeout",
         "ace.applications.scale.at_once": "immediate",
         "ace.applications.versions.slower": "slowdown",
         "check.budget.lost_instead": "disk_loss_probability",
@@ -45,6 +48,7 @@ KEYS: Mapping[str, str] = MappingProxyType(
         "fuxi.jobs.blacklist.most": "max_share",
         "fuxi.jobs.stream_patience": "stream_timeout",
         "fuxi.services.adopt_within": "adopt_timeout",
+        "fuxi.services.client.call": "attempt_timeout",
         "fuxi.services.gather": "startup_timeout",
         "fuxi.services.look_every": "check_every",
         "fuxi.tubo.patience": "allocation_timeout",
@@ -70,6 +74,7 @@ KEYS: Mapping[str, str] = MappingProxyType(
         "oss.remember_buckets": "bucket_cache_ttl",
         "oss.smallest_part": "min_part_size",
         "oss.space.living_below": "rewrite_threshold",
+        "ots.client.timeout": "deadline",
         "ots.most": "max_partitions",
         "ots.storage.remember": "dedup_window",
         "pangu.client.remember_locations": "location_cache_ttl",
@@ -138,15 +143,19 @@ METRICS: Mapping[str, str] = MappingProxyType(
 DEPRECATED_METRICS = ("pangu.restored_s",)
 
 
-def new_name(name: str, allowed: Collection[str]) -> str | None:
-    """Return the new name of the renamed key or value ``name``, if that is in ``allowed``; else None."""
-    pairs = (*KEYS.items(), *VALUES.items())
+def new_name(name: str, allowed: Collection[str], parent: str = "") -> str | None:
+    """Return the new name of the renamed key or value ``name``, if that is in ``allowed``; else None.
+
+    ``parent``, the path of its section, decides between sections that have renamed the same key differently.
+    """
+    ending = f"{parent.rpartition('.')[2]}.{name}"
+    pairs = sorted((*KEYS.items(), *VALUES.items()), key=lambda pair: not pair[0].endswith(ending))
     return next((new for old, new in pairs if old.rpartition(".")[2] == name and new in allowed), None)
 
 
-def rename_or_suggestion(name: str, allowed: Collection[str]) -> str:
+def rename_or_suggestion(name: str, allowed: Collection[str], parent: str = "") -> str:
     """Return the hint for an unknown key or value: its new name if renamed, else the closest allowed name."""
-    new = new_name(name, allowed)
+    new = new_name(name, allowed, parent)
     return f"; it was renamed to {new!r}" if new else suggestion(name, allowed)
 
 

@@ -9,7 +9,7 @@ duration: 60s
 ots:
   workers: 2
   resources: {cpu: 1, memory: 1GiB}
-  client: {timeout: 4s}
+  client: {deadline: 4s, attempt_timeout: 40ms, backoff: 20ms}
 oss:
   servers: 2
   session: 1s

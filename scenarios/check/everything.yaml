@@ -8,7 +8,7 @@ description: >-
 duration: 40s
 ots:
   workers: 2
-  client: {timeout: 6s, catalogue: 8s}
+  client: {deadline: 6s, catalogue: 8s, attempt_timeout: 40ms, backoff: 20ms}
 oss:
   servers: 2
   session: 1s
@@ -59,10 +59,10 @@ ace:
       releases: [{at: 12s, version: '1.1'}]
       rollout: {soak: 300ms, drain: 600ms, healthy_within: 5s}
       routing:
-        timeout: 2s
+        attempt_timeout: 2s
         queue_timeout: 2s
         reload: 200ms
-        retries: 2
+        attempts: 3
         health: {every: 300ms, timeout: 200ms, fall: 2}
 
 load:

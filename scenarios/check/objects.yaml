@@ -9,9 +9,6 @@ description: >-
 duration: 46s
 cluster:
   machine: {disk: ssd-1tb}
-fuxi:
-  services:
-    client: {call: 300ms}
 oss:
   servers: 2
   session: 1s
@@ -21,7 +18,7 @@ oss:
   space: {count_every: 500ms, collect_every: 1s, collect_after: 12s}
   client: {deadline: 8s, backoff: 50ms}
 ots:
-  client: {timeout: 4s}
+  client: {deadline: 4s, attempt_timeout: 300ms}
 load:
   - kind: object-history
     name: objects

@@ -29,17 +29,17 @@ ace:
         - {at: 25500ms, version: '1.1'}
       rollout: {soak: 300ms, drain: 250ms, healthy_within: 5s}
       routing:
-        timeout: 600ms
+        attempt_timeout: 600ms
         queue_timeout: 2s
         reload: 300ms  # later than an instance stops, so that some requests reach a stopped instance
-        retries: 4  # as many as may leave at once, so that such a request still gets its page
+        attempts: 5  # as many as may leave at once, so that such a request still gets its page
         health: {every: 300ms, timeout: 200ms, fall: 2}
     - name: broken  # for invalid requests
       flavour: small
       instances: 1
       pages: {read: {steps: [{kind: compute, time: 1ms}]}}
       versions: [{version: '1.0', start: 100ms, errors: 100%}, {version: '1.1', start: 100ms}]
-      routing: {timeout: 600ms, queue_timeout: 1s, reload: 300ms, health: {every: 1s, timeout: 200ms, fall: 2}}
+      routing: {attempt_timeout: 600ms, queue_timeout: 1s, reload: 300ms, health: {every: 1s, timeout: 200ms, fall: 2}}
 load:
   - {kind: web, name: users, application: app, start: 3s, stop: 18s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, timeout: 4s, processes: 3}
   - {kind: invalid-requests, name: wrong, service: ace, think: 2s}

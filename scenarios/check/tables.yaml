@@ -64,12 +64,11 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}  # most requests that a fault blocks are retried
 ots:
   workers: 3
   resources: {cpu: 1, memory: 1GiB}
   hot: {split_above: 8/s, move_above: 10/s, imbalance: 1.1, merge_below: 2/s}
-  client: {timeout: 8s, catalogue: 8s}
+  client: {deadline: 8s, catalogue: 8s, attempt_timeout: 40ms, backoff: 20ms}  # most requests that a fault blocks are retried
   storage: {memtable: 4kB, block: 2kB, file: 2kB, cache: 4kB, compaction: {kind: levelled, level0_files: 2, level1: 2kB, factor: 2}}
 
 load:

@@ -28,7 +28,7 @@ ace:
       versions: [{version: '1.0', start: 1s}, {version: '1.1', start: 1s}]
       releases: [{at: 30s, version: '1.1'}]
       rollout: {soak: 2s, drain: 0s}
-      routing: {balance: round-robin, reload: 8s, retries: 0, health: {every: 1m, mark_down_on_error: false}}
+      routing: {balance: round-robin, reload: 8s, attempts: 1, health: {every: 1m, mark_down_on_error: false}}
 
 load:
   - {kind: web, application: shop, arrival: {kind: poisson, rate: 200/s}, visit: 1}

@@ -57,6 +57,9 @@ class FakeBackends:
     def tables(self, endpoint: Any) -> Any:
         return self
 
+    def until(self, until_ns: int) -> Any:
+        return self
+
     def get(self, table: str, key: Any) -> Generator[Any, Any, Any]:
         yield self._sim.timeout(SECOND // 1000)
 

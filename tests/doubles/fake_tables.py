@@ -33,6 +33,7 @@ class FakePartitions:
 
     def __init__(self, sim: Simulation, bounds: Sequence[bytes] = ()) -> None:
         self._sim = sim
+        self.owner = sim.owner("partitions")
         self.bounds = sorted(bounds)
         self.seen = list(self.bounds)
         self.rows: dict[bytes, dict[str, Cell]] = {}

@@ -42,7 +42,7 @@ class OssBench(CellBench):
 
     # Where the servers get their clients
 
-    table_timeout_ns = OtsClientConfig().timeout
+    table_timeout_ns = OtsClientConfig().deadline
 
     def table_client(self, endpoint: Endpoint) -> Any:
         return table_client(self.sim, self.partitions, endpoint.identity)

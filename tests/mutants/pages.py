@@ -55,7 +55,7 @@ def _new_instances_count_as_healthy(patch: Patch, hit: Hit) -> None:
 
 def _instances_are_cut_off(patch: Patch, hit: Hit) -> None:
     def at_once(self: ApplicationServer, done: Callable[[], object]) -> None:
-        if self._busy:
+        if self._admission.busy:
             hit()
         self._closing.append(done)
         self._is_closed, self._closed_ns = True, self._sim.now

@@ -52,7 +52,6 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots: null
 load:
 - kind: ecs-instances

@@ -52,10 +52,9 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots:
   workers: 2
-  client: {timeout: 6s, catalogue: 8s}
+  client: {deadline: 6s, catalogue: 8s, attempt_timeout: 40ms, backoff: 20ms}
 load:
 - kind: web
   name: users
@@ -142,10 +141,10 @@ ace:
     - {at: 12s, version: '1.1'}
     rollout: {soak: 300ms, drain: 600ms, healthy_within: 5s}
     routing:
-      timeout: 2s
+      attempt_timeout: 2s
       queue_timeout: 2s
       reload: 200ms
-      retries: 2
+      attempts: 3
       health: {every: 300ms, timeout: 200ms, fall: 2}
 oss:
   servers: 2

@@ -52,7 +52,6 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots: null
 load:
 - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 60, think: 200ms, transfer: 3, read_replica: 1}

@@ -45,12 +45,11 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 300ms, backoff: 20ms}
 ots:
   workers: 3
   resources: {cpu: 1, memory: 1GiB}
   hot: {split_above: 8/s, move_above: 10/s, imbalance: 1.1, merge_below: 2/s}
-  client: {timeout: 4s, catalogue: 8s}
+  client: {deadline: 4s, catalogue: 8s, attempt_timeout: 300ms, backoff: 20ms}
   storage:
     memtable: 4kB
     block: 2kB

@@ -52,7 +52,6 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots: null
 load:
 - kind: web
@@ -135,10 +134,10 @@ ace:
     - {at: 25500ms, version: '1.1'}
     rollout: {soak: 300ms, drain: 250ms, healthy_within: 5s}
     routing:
-      timeout: 600ms
+      attempt_timeout: 600ms
       queue_timeout: 2s
       reload: 300ms
-      retries: 2
+      attempts: 3
       health: {every: 300ms, timeout: 200ms, fall: 2}
   - name: broken
     flavour: small
@@ -151,7 +150,7 @@ ace:
     - {version: '1.0', start: 100ms, errors: 100%}
     - {version: '1.1', start: 100ms}
     routing:
-      timeout: 600ms
+      attempt_timeout: 600ms
       queue_timeout: 1s
       reload: 300ms
       health: {every: 1s, timeout: 200ms, fall: 2}

@@ -52,11 +52,10 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots:
   workers: 2
   resources: {cpu: 1, memory: 1GiB}
-  client: {timeout: 4s}
+  client: {deadline: 4s, attempt_timeout: 40ms, backoff: 20ms}
 load:
 - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 100, think: 60ms, transfer: 3}
 - {kind: rds-bank, name: before, database: before, clients: 1, operations: 5, think: 50ms, transfer: 0}

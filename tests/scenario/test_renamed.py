@@ -51,6 +51,7 @@ def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
     ("line", "new"),
     [
         ("twin: true", "baseline"),
+        ("ots: {client: {timeout: 1s}}", "deadline"),
         ("dayu: {patience: 1s}", "node_timeout"),
         ("fuxi: {tubo: {patience: 1s}}", "allocation_timeout"),
         ("shennong: {rules: [{kind: absence, name: lost, figure: process.up, above: 1m}]}", "metric"),

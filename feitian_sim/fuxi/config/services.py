@@ -5,29 +5,23 @@ from __future__ import annotations
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
-class ServiceClientConfig(StrictModel):
-    """Timeouts and retries of the clients of services."""
+class ServiceClientConfig(ClientPolicyConfig):
+    """The client policy of the clients of a partitioned service."""
 
-    call: Duration = Field(
-        default=written("2s"),
-        gt=0,
-        description="Deadline of one try of a request, in time units; default 2s. Source: own assumption, far above a "
-        "request's time and below fuxi.call: a worker that does not answer may not have the key any more.",
+    attempt_timeout: Duration | None = client_key(
+        "attempt_timeout",
+        "2s",
+        "own assumption, far above a request's time and below fuxi.call: a worker that does not answer may have lost "
+        "the key",
     )
-    backoff: Duration = Field(
-        default=written("40ms"),
-        gt=0,
-        description="Pause before the second try of a request, doubled for each that follows, in time units; default "
-        "40ms. Source: own assumption, below the time in which a partition moves.",
+    backoff: Duration = client_key("backoff", "40ms", "own assumption, below the time in which a partition moves")
+    backoff_max: Duration = client_key(
+        "backoff_max", "1s", "as fuxi.retry", note="Also the pause after a failed read of the partition table."
     )
-    backoff_max: Duration = Field(
-        default=written("1s"),
-        gt=0,
-        description="Longest pause between two tries, and the pause before a partition table that could not be read is "
-        "read again, in time units; default 1s. Source: as fuxi.retry.",
-    )
+    jitter: Jitter = client_key("jitter", "none", "own assumption")
 
 
 class ServiceConfig(StrictModel):
@@ -94,7 +88,8 @@ class ServiceConfig(StrictModel):
         "Source: own assumption: some reports of its new load must have come.",
     )
     client: ServiceClientConfig = Field(
-        default_factory=ServiceClientConfig, description="Timeouts and retries of clients."
+        default_factory=ServiceClientConfig,
+        description="Client policy of fuxi-service loads; OTS has its own, ots.client.",
     )
 
     @model_validator(mode="after")

@@ -1,34 +1,35 @@
 """The client of a service for other packages: it reads and writes keys, and finds the workers that serve them.
 
 The client reads the partition table from Nuwa once and caches it. If the worker does not have the key or does not answer,
-the client reloads the table and retries with exponential backoff; all requests that wait at one time share one read. It
-consists of callbacks only: a request costs its messages and a few calls.
+the client reloads the table and retries as its client policy allows; all requests that wait at one time share one read.
+It consists of callbacks only: a request costs its messages and a few calls.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any
 
 from feitian_sim.fuxi.config.services import ServiceClientConfig
 from feitian_sim.fuxi.ports import workers_at
-from feitian_sim.fuxi.service.messages import Answered, ReadRequest, Request
+from feitian_sim.fuxi.service.messages import BUSY, Answered, ReadRequest, Request
 from feitian_sim.fuxi.service.table import NO_WORKER, Routes, decoded
 from feitian_sim.fuxi.service.table_file import table_path
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import MILLISECOND, Timer
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.results import Answer
 
-#: ``done(answered, tries)``: called when a request has ended; None: it timed out; not ``ok``: it is permanently rejected,
-#: and ``body`` is the :class:`CallError`.
+#: ``done(answered, tries)``: called when a request has ended. None: no worker answered in time. Otherwise, if it is not
+#: ``ok``, it is ``BUSY`` or ``CIRCUIT_OPEN``, or it is permanently rejected and ``body`` is the :class:`CallError`.
 Done = Callable[[Answered | None, int], object]
+#: The result of a request whose next attempt the circuit breaker has stopped.
+CIRCUIT_OPEN = Answered(False, "the circuit breaker is open")
 #: Errors that are not retried: permission is denied, or the request is too large for any message.
 _REJECTED = ("denied", "too-large")
-_TIMEOUT_NS = 30 * SECOND
-#: Maximum number of backoff doublings: more than any backoff limit needs.
-_DOUBLINGS = 62
+#: Time in which a request fails without being sent. If it took none, a closed loop of requests would stop the clock.
+_LOCAL_FAILURE_NS = MILLISECOND
 
 
 @dataclass(slots=True, eq=False)
@@ -41,47 +42,60 @@ class _PendingRequest:
     size_bytes: int
     until_ns: int
     done: Done
-    #: Called when the worker does not have the key, or did not answer.
-    again: Callable[[_PendingRequest], object]
+    client: ServiceClient
     tries: int = 0
-    #: Called when the table has been read for which the request waits.
-    advance: Callable[[_PendingRequest], object] = field(init=False, repr=False)
+    pause_ns: int = 0
 
     def answered(self, reply: Answered) -> None:
-        """Complete the request with the worker's reply, or retry it if the worker does not serve the key."""
+        """Complete the request with the worker's reply, or retry it if the worker is busy or does not serve the key."""
+        client = self.client
         if reply.ok:
+            client.policy.succeeded(client.sim.now)
             self.done(reply, self.tries)
+        elif reply == BUSY:
+            client.policy.failed(client.sim.now)
+            client.retry(self, BUSY)
         else:
-            self.again(self)
+            client.retry(self)
 
     def failed(self, error: CallError) -> None:
         """Handle a failed call: complete the request if it was permanently rejected, otherwise retry it."""
         if error.kind in _REJECTED:
             self.done(Answered(False, error), self.tries)
         else:
-            self.again(self)
+            self.client.policy.failed(self.client.sim.now)
+            self.client.retry(self)
 
 
 class ServiceClient:
     """Sends the requests of one process to the workers of a service.
 
-    ``nuwa(number)`` creates the Nuwa client for the session with that number.
+    ``nuwa(number)`` creates the Nuwa client for the session with that number. ``service``: the name under which its
+    requests count in the overload metrics.
     """
 
     def __init__(
-        self, endpoint: Endpoint, nuwa: Callable[[int], NuwaClient], app: str, config: ServiceClientConfig
+        self,
+        endpoint: Endpoint,
+        nuwa: Callable[[int], NuwaClient],
+        app: str,
+        config: ServiceClientConfig,
+        service: str = "fuxi",
     ) -> None:
         self._endpoint = endpoint
-        self._sim = endpoint.sim
-        self._owner = endpoint.owner
+        self.sim = endpoint.sim
+        self.owner = endpoint.owner
         self._make = nuwa
         self._sessions = 0
         self._nuwa: NuwaClient | None = None
         self._app = app
         self._config = config
+        self.policy = config.build(self.sim.stream("fuxi.service_client", f"{endpoint.identity}.{app}", "retry"))
+        self._counters = endpoint.counters(service)
         self._routes: Routes | None = None
         self._is_reading = False
-        self._waiting: list[_PendingRequest] = []
+        # Requests that wait for the table, each with its continuation and the timer of its deadline.
+        self._waiting: dict[_PendingRequest, tuple[Callable[[_PendingRequest], object], Timer]] = {}
         #: Number of table reads, and number of retries.
         self.reads = 0
         self.retries = 0
@@ -98,12 +112,12 @@ class ServiceClient:
     ) -> None:
         """Send a request to the partition of a key.
 
-        ``done(answered, tries)`` is called by ``until_ns``, which is 30 s from now by default. A request that was not
-        answered may or may not have been served, also when it is retried.
+        ``done(answered, tries)`` is called by ``until_ns`` or the policy's deadline, whichever is earlier. A request that
+        failed may or may not have been served, also when it is retried.
         """
-        if until_ns is None:
-            until_ns = self._sim.now + _TIMEOUT_NS
-        self._request(_PendingRequest(key, write, body, size_bytes, until_ns, done, self._again))
+        self._counters.operations += 1
+        until_ns = self.policy.start(self.sim.now, until_ns)
+        self._request(_PendingRequest(key, write, body, size_bytes, until_ns, done, self))
 
     def partition_of(self, key: bytes) -> int:
         """Return a key's partition number from the cached table, or 0 before the first request.
@@ -113,17 +127,22 @@ class ServiceClient:
         return self._routes.of(key).number if self._routes is not None else 0
 
     def _request(self, requested: _PendingRequest) -> None:
-        routes = self._routes
+        routes, now_ns = self._routes, self.sim.now
+        if now_ns >= requested.until_ns:
+            self._fail_unsent(requested, None)
+            return
         if routes is None:
             self._recheck(requested)
+            return
+        if not self.policy.allows(now_ns):
+            self._fail_unsent(requested, CIRCUIT_OPEN)
             return
         row = routes.of(requested.key)
         requested.tries += 1
         if row.worker == NO_WORKER:
-            self._again(requested)
+            self.retry(requested, is_sent=False)
             return
-        now_ns = self._sim.now
-        deadline_ns = max(1, min(self._config.call, requested.until_ns - now_ns))
+        deadline_ns = self.policy.timeout_ns(now_ns, requested.until_ns)
         message: Request | ReadRequest
         if requested.write:
             until_ns = now_ns + deadline_ns
@@ -132,19 +151,35 @@ class ServiceClient:
             message = ReadRequest(self._app, row.worker, requested.key, requested.body, requested.size_bytes)
         self._endpoint.call(workers_at(row.machine), message, deadline_ns, requested.answered, requested.failed)
 
-    def _again(self, requested: _PendingRequest) -> None:
-        """Reload the partition table and retry after a backoff, or fail the request if it would time out first."""
-        pause_ns = min(self._config.backoff << min(requested.tries - 1, _DOUBLINGS), self._config.backoff_max)
-        if self._sim.now + pause_ns >= requested.until_ns:
-            requested.done(None, requested.tries)
+    def retry(self, requested: _PendingRequest, error: Answered | None = None, *, is_sent: bool = True) -> None:
+        """Retry a request after a backoff, or fail it with ``error``. Unless its worker was busy, reload the table."""
+        pause_ns = self.policy.pause_ns(self.sim.now, requested.until_ns, requested.tries, requested.pause_ns)
+        if pause_ns is not None:
+            requested.pause_ns = pause_ns
+            self.retries += 1
+            self._counters.retries += 1
+            self.owner.call_later(pause_ns, self._recheck if error is None else self._request, requested)
             return
-        self.retries += 1
-        self._owner.call_later(pause_ns, self._recheck, requested)
+        if error is None:
+            # Otherwise a client that may not retry would never find a partition that has moved.
+            self._read()
+        if is_sent:
+            requested.done(error, requested.tries)
+        else:
+            self._fail_unsent(requested, error)
+
+    def _fail_unsent(self, requested: _PendingRequest, error: Answered | None) -> None:
+        delay_ns = max(0, min(_LOCAL_FAILURE_NS, requested.until_ns - self.sim.now))
+        self.owner.call_later(delay_ns, requested.done, error, requested.tries)
 
     def _recheck(self, requested: _PendingRequest) -> None:
-        requested.advance = self._sim.queued(self._request)
-        self._waiting.append(requested)
+        timer = self.owner.timer(max(0, requested.until_ns - self.sim.now), self._waited_too_long, requested)
+        self._waiting[requested] = self.sim.queued(self._request), timer
         self._read()
+
+    def _waited_too_long(self, requested: _PendingRequest) -> None:
+        if self._waiting.pop(requested, None) is not None:
+            requested.done(None, requested.tries)
 
     def _read(self) -> None:
         if self._is_reading:
@@ -163,21 +198,14 @@ class ServiceClient:
 
     def _got(self, answer: Answer) -> None:
         if not answer.ok:
-            # There is no table yet, or the session is over; requests that wait too long fail.
+            # There is no table yet, or the session is over.
             if answer.error == "session-expired":
                 self._nuwa = None
-            self._owner.call_later(self._config.backoff_max, self._not_got)
+            self.owner.call_later(self._config.backoff_max, self._get)
             return
         self._is_reading = False
         self._routes = Routes(decoded(answer.value).partitions)
-        waiting, self._waiting = self._waiting, []
-        for requested in waiting:
-            requested.advance(requested)
-
-    def _not_got(self) -> None:
-        now_ns = self._sim.now
-        late = [requested for requested in self._waiting if requested.until_ns <= now_ns]
-        self._waiting = [requested for requested in self._waiting if requested.until_ns > now_ns]
-        self._get()
-        for requested in late:
-            requested.done(None, requested.tries)
+        waiting, self._waiting = self._waiting, {}
+        for requested, (advance, timer) in waiting.items():
+            timer.cancel()
+            advance(requested)

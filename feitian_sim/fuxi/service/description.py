@@ -11,6 +11,7 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotLimits
 from feitian_sim.fuxi.service.table import integer_key
 from feitian_sim.kernel import DurationDistribution, Frequency, Size, StrictModel, written
+from feitian_sim.runtime.admission import AdmissionConfig
 
 _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")
 _REFERENCE = re.compile(r"^[^:\n]+\.py:[A-Za-z_]\w*$")
@@ -32,6 +33,10 @@ class RoleConfig(StrictModel):
     )
     threads: int = Field(
         default=1, ge=1, le=1024, description="Requests that a worker works on at a time (count); default 1."
+    )
+    admission: AdmissionConfig = Field(
+        default_factory=AdmissionConfig,
+        description="Admission policy for the requests that wait for the threads of a worker that serves partitions.",
     )
     service: DurationDistribution = Field(
         default=written("1ms"),

@@ -168,7 +168,7 @@ class ReadRequest:
 class Answered:
     """Worker to client: the result of a request, with the program's response in ``body``.
 
-    If ``ok`` is false, this worker does not currently serve the key.
+    If ``ok`` is false, this worker does not currently serve the key, or it is overloaded (:data:`BUSY`).
     """
 
     ok: bool
@@ -178,3 +178,5 @@ class Answered:
 
 #: The answer of a machine or worker that does not have the key.
 NOT_HERE = Answered(False, None, 64)
+#: The answer of a worker whose admission policy has rejected the request; it has not been executed.
+BUSY = Answered(False, "busy", 64)

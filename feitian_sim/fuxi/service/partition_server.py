@@ -18,6 +18,7 @@ from functools import partial
 
 from feitian_sim.fuxi.service.facts import PartitionLoaded, PartitionUnloaded, RequestServed, ServiceLease
 from feitian_sim.fuxi.service.messages import (
+    BUSY,
     NEVER,
     NOT_HERE,
     Answered,
@@ -44,6 +45,7 @@ from feitian_sim.fuxi.worker.work import Done, WorkContext
 from feitian_sim.kernel import SECOND, Owner, Steps, Timer, noop
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client.retry import PanguError
+from feitian_sim.runtime.admission import AdmissionConfig, Reason, queue_for
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +57,7 @@ class ServePlan:
     retry_ns: int
     threads: int
     program: PartitionProgram
+    admission: AdmissionConfig
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +87,7 @@ class _Pending:
     call: IncomingCall
     held: ServedPartition
     came_ns: int
+    started_ns: int = 0
 
 
 class PartitionServer:
@@ -114,7 +118,7 @@ class PartitionServer:
         # Partitions that wait until their parents are unloaded here.
         self._waiting: list[ServedPartition] = []
         # Requests that wait for a thread.
-        self._queue: deque[_Pending] = deque()
+        self._queue = queue_for(self._sim, plan.admission, self._shed)
         # Requests in progress that continue when they get a thread again.
         self._started: deque[tuple[int, Callable[[], object]]] = deque()
         self._free = plan.threads
@@ -263,10 +267,9 @@ class PartitionServer:
         """Stop accepting requests and reject queued ones; unload the partition once the running ones are answered."""
         held.reason, held.closed_ns = reason, self._sim.now
         self.partitions.close(held)
-        for pending in self._queue:
-            if pending in held.in_flight:
-                del held.in_flight[pending]
-                pending.call.reply(NOT_HERE)
+        for pending in self._queue.remove(lambda queued: queued in held.in_flight):
+            del held.in_flight[pending]
+            pending.call.reply(NOT_HERE)
         self._unload_if_quiet(held)
 
     def _unload_if_quiet(self, held: ServedPartition) -> None:
@@ -302,6 +305,8 @@ class PartitionServer:
             closed_ns = self._sim.now - held.closed_ns if held.closed_ns else 0
             names = held.row.partition, self._worker, self._machine, held.row.token
             self._sim.emit(PartitionUnloaded(self._app, *names, reason, closed_ns))
+        if held.in_flight:
+            self._queue.remove(lambda queued: queued.held is held)
         if self.owner.alive:
             for pending in held.in_flight:
                 pending.call.reply(NOT_HERE)
@@ -312,7 +317,7 @@ class PartitionServer:
     # Requests
 
     def request(self, call: IncomingCall) -> None:
-        """Queue a client's request, or reject it if the key is not served here or the lease has expired."""
+        """Start or queue a client's request, or reject it if the key is not served here or the lease has expired."""
         message: Request = call.message
         held = self.partitions.of(message.key)
         if held is None or not self._in_lease():
@@ -321,32 +326,35 @@ class PartitionServer:
         self.partitions.count_request(held)
         pending = _Pending(call, held, self._sim.now)
         held.in_flight[pending] = None
-        self._queue.append(pending)
-        if self._free:
-            self._next()
+        if self._free and not call.has_expired:
+            self._start(pending)
+        else:
+            self._queue.push(pending, self._sim.now, call.deadline_ns, type(message.body))
+            if self._free:
+                self._next()
 
     def _next(self) -> None:
-        """Assign free threads to waiting requests; requests that are already in progress go first.
-
-        Requests that have timed out, or whose partition was dropped, are skipped.
-        """
+        """Assign free threads to waiting requests; requests that are already in progress go first."""
         while self._started and self._free:
             duration_ns, then = self._started.popleft()
             self._free -= 1
             self._threads.change(1)
             self._context.compute(duration_ns, self._resumed, then)
-        while self._queue and self._free:
-            pending = self._queue.popleft()
-            held = pending.held
-            if pending not in held.in_flight:
-                continue
-            if pending.call.deadline_ns <= self._sim.now:
-                self._answer(pending, NOT_HERE)
-                continue
-            assert held.loaded is not None, "it is served"
-            self._free -= 1
-            self._threads.change(1)
-            self._context.compute(held.loaded.compute_ns(pending.call.message), self._computed, pending)
+        while self._free and (pending := self._queue.pop(self._sim.now)) is not None:
+            if pending in pending.held.in_flight:
+                self._start(pending)
+
+    def _start(self, pending: _Pending) -> None:
+        loaded = pending.held.loaded
+        assert loaded is not None, "it is served"
+        pending.started_ns = self._sim.now
+        self._free -= 1
+        self._threads.change(1)
+        self._context.compute(loaded.compute_ns(pending.call.message), self._computed, pending)
+
+    def _shed(self, pending: _Pending, reason: Reason) -> None:
+        pending.call.shed()
+        self._answer(pending, NOT_HERE if reason == "expired" else BUSY)
 
     def compute(self, duration_ns: int, then: Callable[[], object]) -> None:
         """Run ``duration_ns`` of further work for a started request on a request thread, then call ``then``."""
@@ -362,7 +370,7 @@ class PartitionServer:
     def _computed(self, pending: _Pending) -> None:
         self._free += 1
         self._threads.change(-1)
-        if self._queue or self._started:
+        if self._queue.waiting or self._started:
             self._next()
         held = pending.held
         if self._in_lease() and pending in held.in_flight:
@@ -375,6 +383,8 @@ class PartitionServer:
         if not self._in_lease() or pending not in held.in_flight:
             return
         del held.in_flight[pending]
+        if answered.ok and self._queue.predicts:
+            self._queue.observe(self._sim.now - pending.started_ns, type(pending.call.message.body))
         if answered.ok and self._sim.facts.wants(RequestServed):
             took_ns = self._sim.now - pending.came_ns
             message: Request = pending.call.message

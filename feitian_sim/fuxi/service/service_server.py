@@ -68,7 +68,7 @@ class ServiceServer(AppMasterServer):
             return self._cell.worker_program(config.program) if config.program else None
         plain = PlainProgram.of(config.service, of.commit_every)
         program = self._cell.program(config.program) if config.program else plain
-        return ServePlan(self._cell, fuxi.call, fuxi.retry, config.threads, program)
+        return ServePlan(self._cell, fuxi.call, fuxi.retry, config.threads, program, config.admission)
 
     # Startup
 

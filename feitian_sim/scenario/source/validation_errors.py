@@ -94,7 +94,7 @@ def _unknown_key(place: Place) -> str:
     key = str(place.path[-1])
     names = _names(place.parents)
     parent = dotted(place.path[:-1])
-    near = rename_or_suggestion(key, names)
+    near = rename_or_suggestion(key, names, parent)
     if not _intended(key, names) and (home := _home(key, place.parents)):
         near = f"; did you mean {parent + '.' if parent else ''}{home}.{key}?{near}"
     return f"unknown key {key!r}{f' in {parent}' if parent else ''}{near}"

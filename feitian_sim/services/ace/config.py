@@ -8,6 +8,8 @@ from typing import Literal
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, written
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.runtime.admission import AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.releases import Version
 from feitian_sim.services.ace.pages import PageConfig
@@ -48,8 +50,23 @@ class HealthConfig(StrictModel):
     )
 
 
-class RoutingConfig(StrictModel):
-    """Routing of requests to the instances of an application."""
+class RouterAdmissionConfig(AdmissionConfig):
+    """Admission policy for the requests that wait in a router until an instance has a free thread."""
+
+    max_queue: int | None = Field(
+        default=1000,
+        ge=0,
+        description="Requests that may wait in each router (count); default 1000. Source: own assumption.",
+    )
+    drop_expired: Literal["passed", "predicted"] = Field(
+        default="passed",
+        description="A router answers every request by its deadline (passed), and can also reject those that recent "
+        "response times predict to miss it (predicted); default passed. Source: Site Reliability Engineering, ch. 22.",
+    )
+
+
+class RoutingConfig(ClientPolicyConfig):
+    """Routing of requests to the instances of an application, and the client policy of each router towards them."""
 
     balance: Literal["least-outstanding", "round-robin"] = Field(
         default="least-outstanding",
@@ -61,35 +78,33 @@ class RoutingConfig(StrictModel):
         description="Whether all requests of a user's visit go to the same instance, as long as it is healthy; default "
         "false.",
     )
-    timeout: Duration = Field(
-        default=written("10s"),
-        gt=0,
-        description="Longest wait of a router for the answer of an instance, in time units; default 10s. Then the user "
-        "gets the error 504. Source: own assumption; proxy_read_timeout of nginx is 60s.",
+    attempt_timeout: Duration = client_key(
+        "attempt_timeout",
+        "10s",
+        "own assumption; proxy_read_timeout of nginx is 60s",
+        note="It is also the deadline of the page's OTS, OSS and RDS steps. The error is 504.",
     )
-    queue: int = Field(
-        default=1000,
-        ge=0,
-        description="Requests that wait in a router until an instance has a free thread (count); default 1000. Others "
-        "get the error 503. Source: own assumption.",
+    attempts: int = client_key(
+        "attempts",
+        2,
+        "own assumption",
+        note="A retry goes to another instance; a page that writes is retried only if it has certainly not started.",
+    )
+    backoff: Duration = Field(
+        default=written("0s"),
+        description="Backoff before the first retry, before jitter, in time units; default 0s: every retry is immediate. "
+        "Source: proxy_next_upstream of nginx.",
+    )
+    retry_budget: Ratio | None = client_key("retry_budget", "20%", "the share in Finagle's RetryBudget")
+    admission: RouterAdmissionConfig = Field(
+        default_factory=RouterAdmissionConfig,
+        description="Admission policy of the queue in each router; rejected requests get the error 503.",
     )
     queue_timeout: Duration = Field(
         default=written("5s"),
         gt=0,
-        description="Longest wait there, in time units; default 5s. Then the user gets the error 503. Source: timeout "
-        "queue of HAProxy, which is that of a connection, 5s.",
-    )
-    retries: int = Field(
-        default=1,
-        ge=0,
-        le=10,
-        description="Times that a router sends a request again, to another instance, after one has not answered it "
-        "(count); default 1. One that writes is sent again only if it has certainly not started. Source: own assumption.",
-    )
-    retry_budget: Ratio = Field(
-        default=0.2,
-        description="Share of the requests that may be sent again, so that retries do not add to an overload (ratio); "
-        "default 20%. Ten may be saved up. Source: the share in Finagle's RetryBudget.",
+        description="Longest wait in that queue, in time units; default 5s. Then the user gets the error 503. Source: "
+        "timeout queue of HAProxy, which is that of a connection, 5s.",
     )
     reload: Duration = Field(
         default=written("1s"),
@@ -231,6 +246,11 @@ class ApplicationConfig(StrictModel):
         ge=1,
         description="Requests that an instance executes at a time, and that a router sends it (count); default 32. "
         "Source: own assumption: 16 for each core.",
+    )
+    admission: AdmissionConfig = Field(
+        default_factory=AdmissionConfig,
+        description="Admission policy for the requests that wait for an instance's threads; it rejects with the error "
+        "503, which a router may retry.",
     )
     instances: int = Field(
         default=2, ge=0, description="Instances at the start, and later where there is no scale (count); default 2."

@@ -10,7 +10,7 @@ OK = 200
 PAGE_FAILED = 500
 #: The instance that got the request has died or rejected it, and it cannot be retried elsewhere.
 BAD_GATEWAY = 502
-#: No instance was free in time.
+#: No instance was free in time, an admission policy has rejected the request, or the router's circuit breaker is open.
 UNAVAILABLE = 503
 #: An instance has not answered in time.
 GATEWAY_TIMEOUT = 504

@@ -61,7 +61,7 @@ class Serve:
 
 @record
 class Page:
-    """Instance to router: the page, or an error status."""
+    """Instance to router: the page, or an error status. With 503 the instance has not started the request."""
 
     status: int
     version: str

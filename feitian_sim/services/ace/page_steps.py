@@ -81,8 +81,11 @@ class PageSteps:
         #: CPU time of all pages since the boot.
         self.busy_ns = 0
 
-    def execute(self, page: PageConfig, visit: Visit) -> Steps:
-        """Execute a page. Raises a SimulatedError if a step fails."""
+    def execute(self, page: PageConfig, visit: Visit, until_ns: int) -> Steps:
+        """Execute a page. Raises a SimulatedError if a step fails.
+
+        Calls to other services end by the page's deadline, the time ``until_ns``. Computing is not interrupted.
+        """
         for step in page.steps:
             if type(step) is ComputeStep:
                 duration_ns = int(step.time.sample(self._draws) * self._slower)
@@ -91,11 +94,11 @@ class PageSteps:
                 self._instance.compute(duration_ns, computed.succeed)
                 yield computed
             elif type(step) is ReadRowStep:
-                yield from self._read_row(step, visit)
+                yield from self._read_row(step, visit, until_ns)
             elif type(step) is WriteRowStep:
                 self._written += 1
                 cell = Blob(f"{self._name}.{self._written}".encode(), _CELL_BYTES)
-                yield from self._table_client().update(
+                yield from self._table_client(until_ns).update(
                     step.table, (self._row_of(step.table, step.of, visit),), {"field0": cell}
                 )
             elif type(step) is GetObjectStep:
@@ -107,20 +110,20 @@ class PageSteps:
 
     # OTS
 
-    def _table_client(self) -> TableClient:
+    def _table_client(self, until_ns: int) -> TableClient:
         if self._tables is None:
             self._tables = self._backends.tables(self._endpoint)
-        return self._tables
+        return self._tables.until(until_ns)
 
     def _row_of(self, table: str, of: Subject, visit: Visit) -> str:
         number = visit.item if of == "item" else visit.user
         return record_name(number % (self._backends.records_in(table) or number + 1))
 
-    def _read_row(self, step: ReadRowStep, visit: Visit) -> Steps:
+    def _read_row(self, step: ReadRowStep, visit: Visit, until_ns: int) -> Steps:
         row = step.table, self._row_of(step.table, step.of, visit)
         if step.keep and row in self._rows:
             return
-        yield from self._table_client().get(step.table, (row[1],))
+        yield from self._table_client(until_ns).get(step.table, (row[1],))
         if step.keep:
             self._rows[row] = None
             if len(self._rows) > _KEPT_ROWS:

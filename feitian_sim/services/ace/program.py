@@ -1,12 +1,11 @@
 """The program of an application's instances: a web server for the pages of one version.
 
-Each thread executes one request at a time; further requests are queued. On a graceful shutdown an instance accepts no new
-requests, and exits when it has answered those it had accepted.
+Each thread executes one request at a time; further requests wait under the admission policy. On a graceful shutdown an
+instance accepts no new requests, and exits when it has answered those it had accepted.
 """
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Callable, Generator, Mapping
 from functools import partial
 from typing import Any
@@ -14,12 +13,13 @@ from typing import Any
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, SimulatedError
 from feitian_sim.kuafu import IncomingCall
+from feitian_sim.runtime.admission import Admission, Reason
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
-from feitian_sim.services.ace.errors import NOT_FOUND, OK, PAGE_FAILED
+from feitian_sim.services.ace.errors import NOT_FOUND, OK, PAGE_FAILED, UNAVAILABLE
 from feitian_sim.services.ace.facts import InstanceClosed, PageBegan, PageOver
 from feitian_sim.services.ace.page_steps import Backends, PageSteps
 from feitian_sim.services.ace.permissions import ENGINE
@@ -92,9 +92,8 @@ class ApplicationServer:
         self._endpoint = endpoint = instance.endpoint(PAGE_PORT)
         self._steps = PageSteps(instance, endpoint, name, self._version.slowdown, backends)
         self._errors = self._sim.stream("ace.pages", f"{name}.{instance.boot}", "errors")
-        self._busy = 0
         self._threads = instance.machine.cpu.thread_pool(self._sim, "application", name, config.threads, self._owner)
-        self._waiting: deque[IncomingCall] = deque()
+        self._admission = Admission(self._sim, config.admission, config.threads, self._start, self._shed)
         self._is_closed = False
         self._closed_ns = 0
         # Called when all accepted requests are answered.
@@ -116,19 +115,24 @@ class ApplicationServer:
     def _serve(self, call: IncomingCall) -> None:
         if self._is_closed:
             call.reply(m.Closed())
-        elif self._busy < self._config.threads:
-            self._start(call)
         else:
-            self._waiting.append(call)
+            self._admission.submit(call, call.deadline_ns, call.message.visit.page)
+
+    def _shed(self, call: IncomingCall, reason: Reason) -> None:
+        if reason == "expired":
+            call.expire()
+        else:
+            call.shed()
+            call.reply(m.Page(UNAVAILABLE, self._version.version, _ERROR_BYTES))
 
     def _start(self, call: IncomingCall) -> None:
-        self._busy += 1
         self._threads.change(1)
         self._owner.process(self._execute(call))
 
     def _execute(self, call: IncomingCall) -> Generator[Any, Any, None]:
         visit: m.Visit = call.message.visit
         page, sim = self._pages.get(visit.page), self._sim
+        started_ns = sim.now
         is_reported = sim.facts.wants(PageBegan)
         if is_reported:
             sim.emit(PageBegan(self._endpoint.address, visit.request, page is not None and page.writes))
@@ -137,7 +141,7 @@ class ApplicationServer:
             status = NOT_FOUND
         else:
             try:
-                yield from self._steps.execute(page, visit)
+                yield from self._steps.execute(page, visit, call.deadline_ns)
             except SimulatedError:
                 status = PAGE_FAILED
             else:
@@ -147,18 +151,9 @@ class ApplicationServer:
         if is_reported:
             sim.emit(PageOver(self._endpoint.address, visit.request))
         call.reply(m.Page(status, self._version.version, size_bytes))
-        self._busy -= 1
         self._threads.change(-1)
-        self._next()
-
-    def _next(self) -> None:
-        while self._waiting and self._busy < self._config.threads:
-            call = self._waiting.popleft()
-            if call.has_expired:
-                call.expire()
-            else:
-                self._start(call)
-        if self._is_closed and not self._busy:
+        self._admission.done(started_ns, visit.page)
+        if self._is_closed and not self._admission.busy:
             self._over()
 
     # Shutdown
@@ -166,18 +161,18 @@ class ApplicationServer:
     def close(self, done: Callable[[], object]) -> None:
         """Drain: accept no new requests, and call ``done()`` when all are answered or have timed out."""
         self._closing.append(done)
-        if self._is_closed and self._busy:
+        if self._is_closed and self._admission.busy:
             return
         self._is_closed, self._closed_ns = True, self._sim.now
-        if self._busy:
-            self._owner.call_later(self._config.routing.timeout, self._over)
+        if self._admission.busy:
+            self._owner.call_later(self._config.routing.attempt_timeout, self._over)
         else:
             self._over()
 
     def _over(self) -> None:
         closing, self._closing = self._closing, []
         if closing:
-            waited_ns, max_ns = self._sim.now - self._closed_ns, self._config.routing.timeout
+            waited_ns, max_ns = self._sim.now - self._closed_ns, self._config.routing.attempt_timeout
             self._sim.trace(InstanceClosed, self._endpoint.address, waited_ns, max_ns)
         for done in closing:
             done()

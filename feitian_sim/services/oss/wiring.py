@@ -39,10 +39,10 @@ class OssCell:
         self.config = config
         self._pangu, self._ots = context.cell(PanguCell), context.cell(OtsCell)
         #: See :class:`~.server.Stores`.
-        self.table_timeout_ns = self._ots.config.client.timeout
+        self.table_timeout_ns = self._ots.config.client.deadline
         if config.space.collect_after <= self.table_timeout_ns:
             raise ScenarioError(
-                "oss.space.collect_after must be above ots.client.timeout: a write to the index could come later"
+                "oss.space.collect_after must be above ots.client.deadline: a write to the index could come later"
             )
         self._names = NamedServers(context.cell(NuwaCell), SERVICE, config.session)
         #: The buckets and objects that exist at time 0.

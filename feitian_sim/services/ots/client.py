@@ -4,8 +4,8 @@ The operations are SimPy generators: ``row = yield from tables.get("orders", ("a
 Beneath them are the callbacks of :class:`~.row_requests.RowRequests`, for callers that make many operations.
 
 Each row is read and written atomically, also under faults: an operation takes effect once, between its start and its end.
-After ``OTSTimeout`` a write may or may not have taken effect. A scan over several partitions shows each partition at one
-instant, one partition after the other.
+After one of the errors in :data:`~.errors.TRANSIENT` a write may or may not have taken effect. A scan over several
+partitions shows each partition at one instant, one partition after the other.
 
 The schemas of tables are in the *catalogue*, which is a table itself. A client caches them for a limited time. So the
 rows of a deleted table can be removed after this time: no client writes to it any more.
@@ -14,6 +14,7 @@ rows of a deleted table can be removed after this time: no client writes to it a
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+from copy import copy
 from typing import Any
 
 from feitian_sim.kernel import Simulation, Steps
@@ -52,6 +53,13 @@ class TableClient:
         self.instance = instance
         #: The same operations on rows as callbacks.
         self.rows = RowRequests(sim, service, instance, name, config)
+        self._until_ns: int | None = None
+
+    def until(self, until_ns: int | None) -> TableClient:
+        """Return a view of this client whose operations end by the caller's deadline, the time ``until_ns``."""
+        view = copy(self)
+        view._until_ns = until_ns
+        return view
 
     # Rows
 
@@ -169,7 +177,7 @@ class TableClient:
         self._raise((yield from self._write(CATALOGUE, mark)), name)
         self.rows.forget(name)
         # Wait until the cached schemas have expired and the last requests have ended.
-        yield self._sim.timeout(self._config.catalogue + self._config.timeout)
+        yield self._sim.timeout(self._config.catalogue + self._config.deadline)
         count = yield from self._delete_rows(schema)
         still = unchanged({**entry_of(schema), **DELETED})
         code = yield from self._write(CATALOGUE, RowWrite("put", (name,), gone(schema), condition=still))
@@ -208,7 +216,7 @@ class TableClient:
     def _wait(self, operation: Callable[..., object], *args: Any, **options: Any) -> Steps:
         """Run a callback-style operation and wait for it; return its result or raise its error."""
         ended = CallEvent(self._sim)
-        operation(*args, done=ended.arrived, **options)
+        operation(*args, done=ended.arrived, until_ns=self._until_ns, **options)
         result = yield ended
         if isinstance(result, OtsError):
             raise result

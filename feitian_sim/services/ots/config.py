@@ -6,10 +6,13 @@ from collections.abc import Mapping
 
 from pydantic import Field, field_validator, model_validator
 
+from feitian_sim.fuxi.config.services import ServiceClientConfig
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.description import MAX_PARTITIONS, HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kuafu.client_policy import client_key
+from feitian_sim.runtime.admission import AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.keys import KeyType
@@ -57,27 +60,26 @@ class TableConfig(StrictModel):
         return self
 
 
-class OtsClientConfig(StrictModel):
-    """Configuration of the clients of tables."""
+class OtsClientConfig(ServiceClientConfig):
+    """The client policy and the schema cache of the clients of tables."""
 
-    timeout: Duration = Field(
-        default=written("30s"),
-        gt=0,
-        description="Timeout of an operation that no worker answers, which then fails with OTSTimeout, in time units; "
-        "default 30s. Source: own assumption, above the time in which the partitions of a dead machine are served "
-        "again.",
+    deadline: Duration = client_key(
+        "deadline",
+        "30s",
+        "own assumption, above the time in which the partitions of a dead machine are served again",
+        note="It includes the lookup of the schema and all pages of a scan; then the error is OTSTimeout.",
     )
     catalogue: Duration = Field(
         default=written("30s"),
         gt=0,
         description="Lifetime of a table's schema in a client that has read it in the catalogue, in time units; default "
-        "30s. Source: own assumption; the rows of a deleted table are removed after this time and the timeout.",
+        "30s. Source: own assumption; the rows of a deleted table are removed after this time and the deadline.",
     )
 
     @model_validator(mode="after")
     def _consistent(self) -> OtsClientConfig:
-        if self.catalogue < self.timeout:
-            raise ValueError("catalogue must be at least timeout: what a client has read would be old before it is used")
+        if self.catalogue < self.deadline:
+            raise ValueError("catalogue must be at least deadline: a cached schema could expire before it is used")
         return self
 
 
@@ -99,6 +101,10 @@ class OtsConfig(StrictModel):
         le=1024,
         description="Requests that a worker computes at a time (count); default 2. Source: half of the cores of a "
         "tablet server's machine, Bigtable, OSDI 2006, sec. 7.",
+    )
+    admission: AdmissionConfig = Field(
+        default_factory=AdmissionConfig,
+        description="Admission policy for the requests that wait for a worker's threads; rejections are OTSServerBusy.",
     )
     resources: ResourceConfig = Field(
         default_factory=lambda: ResourceConfig(cpu=2, memory=written("4GiB")),
@@ -127,7 +133,9 @@ class OtsConfig(StrictModel):
         default_factory=StorageConfig, description="Storage of partitions: memtables, sorted files, compactions."
     )
     cost: CostConfig = Field(default_factory=CostConfig, description="CPU time of requests.")
-    client: OtsClientConfig = Field(default_factory=OtsClientConfig, description="Clients of tables.")
+    client: OtsClientConfig = Field(
+        default_factory=OtsClientConfig, description="Client policy of all clients of tables."
+    )
 
     @field_validator("tables")
     @classmethod
@@ -143,9 +151,9 @@ class OtsConfig(StrictModel):
 
     @model_validator(mode="after")
     def _repeats_are_known(self) -> OtsConfig:
-        if self.client.timeout > self.storage.dedup_window:
+        if self.client.deadline > self.storage.dedup_window:
             raise ValueError(
-                "client.timeout must be at most storage.dedup_window: a write that is repeated later would be done twice"
+                "client.deadline must be at most storage.dedup_window: a write that is repeated later would be done twice"
             )
         return self
 

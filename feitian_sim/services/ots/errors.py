@@ -20,6 +20,12 @@ QUOTA_EXHAUSTED = "OTSQuotaExhausted"
 NO_PERMISSION = "OTSNoPermissionAccess"
 #: No worker has answered in time. Whether a write was done is not known.
 TIMEOUT = "OTSTimeout"
+#: The worker's admission policy has rejected the last attempt.
+SERVER_BUSY = "OTSServerBusy"
+#: The client's circuit breaker is open.
+SERVER_UNAVAILABLE = "OTSServerUnavailable"
+#: Errors that may pass. An attempt of a write may have taken effect.
+TRANSIENT = (TIMEOUT, SERVER_BUSY, SERVER_UNAVAILABLE)
 
 
 class OtsError(ServiceError):

@@ -11,11 +11,20 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from typing import Any, Literal, Protocol
 
-from feitian_sim.fuxi.service.messages import Answered
-from feitian_sim.kernel import Simulation, record
+from feitian_sim.fuxi.service.client import CIRCUIT_OPEN
+from feitian_sim.fuxi.service.messages import BUSY, Answered
+from feitian_sim.kernel import Owner, Simulation, record
 from feitian_sim.services.ots.catalogue import CATALOGUE, schema_in
 from feitian_sim.services.ots.config import OtsClientConfig
-from feitian_sim.services.ots.errors import NO_PERMISSION, NOT_EXIST, PARAMETER_INVALID, TIMEOUT, OtsError
+from feitian_sim.services.ots.errors import (
+    NO_PERMISSION,
+    NOT_EXIST,
+    PARAMETER_INVALID,
+    SERVER_BUSY,
+    SERVER_UNAVAILABLE,
+    TIMEOUT,
+    OtsError,
+)
 from feitian_sim.services.ots.facts import RequestFailed
 from feitian_sim.services.ots.keys import Key, decoded_key, first_column
 from feitian_sim.services.ots.messages import (
@@ -45,6 +54,8 @@ from feitian_sim.services.ots.schema import (
 
 #: Gets the result of an operation, or an :class:`OtsError`.
 Done = Callable[[Any], object]
+#: Starts an operation, given its table's schema and its deadline.
+_Start = Callable[[TableSchema, int], object]
 
 #: In place of an error: another client has executed this write of the same request, or was finally rejected.
 DONE_BEFORE, REJECTED_BEFORE = "done before", "refused before"
@@ -66,6 +77,11 @@ class PartitionedService(Protocol):
         until_ns: int = ...,
     ) -> None:
         """Send a request to the partition of a key; ``done(None, tries)`` on timeout."""
+        ...
+
+    @property
+    def owner(self) -> Owner:
+        """The client's process."""
         ...
 
     def partition_of(self, key: bytes) -> int:
@@ -90,7 +106,8 @@ class RowWrite:
 class RowRequests:
     """Sends the row requests of one client process. ``name``: unique among all processes, past and present.
 
-    Methods take a table name, or a schema for tables that the catalogue does not list (such as one being deleted).
+    Methods take a table name, or a schema for tables that the catalogue does not list (such as one being deleted). An
+    operation ends by the configured deadline, or by the caller's, the time ``until_ns``, if that is earlier.
     """
 
     def __init__(
@@ -106,17 +123,24 @@ class RowRequests:
         self._requests = 0
         # Schemas by the names of tables, and until when they may be used.
         self._schemas: dict[str, tuple[TableSchema, int]] = {}
-        # Operations that wait for the schema of a table.
-        self._waiting: dict[str, list[tuple[str, Callable[[TableSchema], object], Done]]] = {}
+        # Operations that wait for the schema of a table, with their deadlines.
+        self._waiting: dict[str, dict[tuple[str, _Start, Done, int], None]] = {}
 
     # Operations
 
-    def read(self, table: str | TableSchema, keys: Sequence[Key], done: Done, columns: Iterable[str] = ()) -> None:
+    def read(
+        self,
+        table: str | TableSchema,
+        keys: Sequence[Key],
+        done: Done,
+        columns: Iterable[str] = (),
+        until_ns: int | None = None,
+    ) -> None:
         """Read rows and call ``done(rows)`` with the row, or None, for each key.
 
         The rows may be read at different instants. ``columns`` selects the columns; the default is all.
         """
-        self._with_schema("read", table, _Reading(self, keys, columns, done).start, done)
+        self._with_schema("read", table, _Reading(self, keys, columns, done).start, done, until_ns)
 
     def write(
         self,
@@ -127,6 +151,7 @@ class RowRequests:
         together: bool = False,
         request: str = "",
         final: bool = False,
+        until_ns: int | None = None,
     ) -> None:
         """Write rows and call ``done(errors)`` with one error code per write, empty on success.
 
@@ -137,7 +162,7 @@ class RowRequests:
         any of these clients return :data:`REJECTED_BEFORE`.
         """
         writing = _Writing(self, writes, together, request, final, done)
-        self._with_schema("write", table, writing.start, done)
+        self._with_schema("write", table, writing.start, done, until_ns)
 
     def scan(
         self,
@@ -148,13 +173,14 @@ class RowRequests:
         *,
         limit: int | None = None,
         columns: Iterable[str] = (),
+        until_ns: int | None = None,
     ) -> None:
         """Scan from ``low`` to ``high`` (exclusive) and call ``done(rows)`` with (key, row) pairs in key order.
 
         Either bound may be a key prefix. An empty ``high`` means the end of the table.
         """
 
-        def start(schema: TableSchema) -> None:
+        def start(schema: TableSchema, until_ns: int) -> None:
             first = schema.encoded_key(low, is_whole=False)
             end = schema.encoded_key(high, is_whole=False) if high else schema.end
             if first > end:
@@ -165,32 +191,35 @@ class RowRequests:
                 raise OtsError(PARAMETER_INVALID, f"a scan has a limit of 1 row at least; found {limit}")
             wanted = tuple(columns)
             _check_columns(wanted)
-            _Scan(self, schema, end, limit, wanted, done).query(first)
+            _Scan(self, schema, end, limit, wanted, done, until_ns).query(first)
 
-        self._with_schema("scan", table, start, done)
+        self._with_schema("scan", table, start, done, until_ns)
 
     # Schemas
 
-    def schema(self, table: str, done: Done) -> None:
+    def schema(self, table: str, done: Done, until_ns: int | None = None) -> None:
         """Look up a table's schema and call ``done(schema)``."""
-        self._with_schema("describe", table, done, done)
+        self._with_schema("describe", table, lambda schema, _: done(schema), done, until_ns)
 
     def forget(self, table: str) -> None:
         """Remove a table's schema from the cache, so that the next operation looks it up again."""
         self._schemas.pop(table, None)
 
-    def _with_schema(self, op: str, table: str | TableSchema, start: Callable[[TableSchema], object], done: Done) -> None:
+    def _with_schema(self, op: str, table: str | TableSchema, start: _Start, done: Done, until_ns: int | None) -> None:
         """Start an operation as soon as the table's schema is known."""
+        own_ns = self._sim.now + self._config.deadline
+        if until_ns is None or own_ns < until_ns:
+            until_ns = own_ns
         if isinstance(table, TableSchema):
             schema = table
         else:
             known = self._schemas.get(table)
             if known is None or self._sim.now >= known[1]:
-                self._lookup(table, op, start, done)
+                self._lookup(table, (op, start, done, until_ns))
                 return
             schema = known[0]
         try:
-            start(schema)
+            start(schema, until_ns)
         except OtsError as error:
             self._fail(op, schema.name, error, done)
 
@@ -198,11 +227,20 @@ class RowRequests:
         self.count_error(op, table, error.code)
         done(error)
 
-    def _lookup(self, table: str, op: str, start: Callable[[TableSchema], object], done: Done) -> None:
-        waiting = self._waiting.setdefault(table, [])
-        waiting.append((op, start, done))
-        if len(waiting) == 1:
+    def _lookup(self, table: str, operation: tuple[str, _Start, Done, int]) -> None:
+        """Wait for the table's schema. All operations share one read, which may outlast the deadline of a caller."""
+        is_first, left_ns = table not in self._waiting, operation[-1] - self._sim.now
+        self._waiting.setdefault(table, {})[operation] = None
+        if left_ns < self._config.deadline:
+            self.service.owner.call_later(max(0, left_ns), self._lookup_late, table, operation)
+        if is_first:
             self.read(CATALOGUE, [(table,)], partial(self._lookup_result, table, self._sim.now))
+
+    def _lookup_late(self, table: str, operation: tuple[str, _Start, Done, int]) -> None:
+        if operation in self._waiting.get(table, ()):
+            del self._waiting[table][operation]
+            op, _, done, _ = operation
+            self._fail(op, table, _error(None), done)
 
     def _lookup_result(self, table: str, since_ns: int, result: Any) -> None:
         waiting = self._waiting.pop(table)
@@ -210,19 +248,14 @@ class RowRequests:
             schema = schema_in(table, result[0])
             if schema is not None:
                 self._schemas[table] = schema, since_ns + self._config.catalogue
-                for op, start, done in waiting:
-                    self._with_schema(op, schema, start, done)
+                for op, start, done, until_ns in waiting:
+                    self._with_schema(op, schema, start, done, until_ns)
                 return
             result = OtsError(NOT_EXIST, f"there is no table {table} in {self.instance}")
-        for op, _, done in waiting:
+        for op, _, done, _ in waiting:
             self._fail(op, table, result, done)
 
     # For operations in flight
-
-    @property
-    def until_ns(self) -> int:
-        """The deadline of an operation that starts now."""
-        return self._sim.now + self._config.timeout
 
     def next_id(self) -> str:
         """A unique id for a write."""
@@ -241,11 +274,11 @@ class _Batch(ABC):
     _requests: RowRequests
     _done: Done
 
-    def _query_all(self, schema: TableSchema, keys: tuple[bytes, ...]) -> None:
+    def _query_all(self, schema: TableSchema, keys: tuple[bytes, ...], until_ns: int) -> None:
         """Request the rows with these keys."""
         self._schema = schema
         self._keys = keys
-        self._until_ns = self._requests.until_ns
+        self._until_ns = until_ns
         self._results: list[Any] = [None] * len(keys)
         # Requests in flight.
         self._open = 0
@@ -297,12 +330,12 @@ class _Reading(_Batch):
         self._columns = tuple(columns)
         self._error: OtsError | None = None
 
-    def start(self, schema: TableSchema) -> None:
+    def start(self, schema: TableSchema, until_ns: int) -> None:
         """Validate and send the request."""
         check_count(self._rows, MAX_ROWS_READ)
         if self._columns:
             _check_columns(self._columns)
-        self._query_all(schema, tuple([schema.encoded_key(key) for key in self._rows]))
+        self._query_all(schema, tuple([schema.encoded_key(key) for key in self._rows]), until_ns)
 
     def _send(self, positions: Sequence[int]) -> None:
         keys = self._keys
@@ -348,7 +381,7 @@ class _Writing(_Batch):
         self._request = request
         self._final = final
 
-    def start(self, schema: TableSchema) -> None:
+    def start(self, schema: TableSchema, until_ns: int) -> None:
         """Validate and send the request."""
         rows = self._rows
         check_count(rows, MAX_ROWS_WRITTEN)
@@ -365,7 +398,7 @@ class _Writing(_Batch):
         self._writes, self._sizes = tuple(writes), sizes
         if self._together and len(dict.fromkeys(map(first_column, keys))) > 1:
             raise OtsError(PARAMETER_INVALID, "rows that are written together must have the same first key column")
-        self._query_all(schema, keys)
+        self._query_all(schema, keys, until_ns)
 
     def _send(self, positions: Sequence[int]) -> None:
         writes, sizes = self._writes, self._sizes
@@ -407,7 +440,7 @@ class _Writing(_Batch):
 class _Scan:
     """Scan, which queries one partition after the other."""
 
-    __slots__ = ("_columns", "_done", "_end", "_left", "_requests", "_rows", "_schema")
+    __slots__ = ("_columns", "_done", "_end", "_left", "_requests", "_rows", "_schema", "_until_ns")
 
     def __init__(
         self,
@@ -417,8 +450,10 @@ class _Scan:
         limit: int | None,
         columns: tuple[str, ...],
         done: Done,
+        until_ns: int,
     ) -> None:
         self._requests = requests
+        self._until_ns = until_ns
         self._schema = schema
         self._end = end
         self._left = limit
@@ -434,7 +469,7 @@ class _Scan:
             self._answered,
             body=ScanRows(low, self._end, limit, MAX_BYTES_SCANNED, self._columns),
             size_bytes=_HEAD_BYTES + len(low) + len(self._end),
-            until_ns=self._requests.until_ns,
+            until_ns=self._until_ns,
         )
 
     def _answered(self, reply: Answered | None, _: int) -> None:
@@ -459,7 +494,11 @@ def _check_columns(columns: tuple[str, ...]) -> None:
 
 
 def _error(reply: Answered | None) -> OtsError:
-    """Return the error for a failed request: a timeout if there is no reply, otherwise permission denied."""
+    """Return the error for a failed request: a timeout if there is no reply, overload, or permission denied."""
     if reply is None:
         return OtsError(TIMEOUT, "no worker has answered in time")
+    if reply == BUSY:
+        return OtsError(SERVER_BUSY, "the worker is overloaded")
+    if reply == CIRCUIT_OPEN:
+        return OtsError(SERVER_UNAVAILABLE, reply.body)
     return OtsError(NO_PERMISSION, str(reply.body))

@@ -21,7 +21,7 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsConfig, TableConfig
-from feitian_sim.services.ots.errors import ALREADY_EXIST, TIMEOUT, OtsError
+from feitian_sim.services.ots.errors import ALREADY_EXIST, TRANSIENT, OtsError
 from feitian_sim.services.ots.keys import decoded_key, first_column, table_prefix
 from feitian_sim.services.ots.partition.compaction_policies import compaction_from
 from feitian_sim.services.ots.partition.initial_rows import InitialRows, InitialTable
@@ -80,7 +80,7 @@ class OtsCell:
         """Create a client for the process at ``endpoint``. ``internal`` marks its requests as non-user traffic."""
         self._clients += 1
         service = ServiceClient(
-            endpoint, partial(self._session, endpoint), self.config.instance, self._fuxi.config.services.client
+            endpoint, partial(self._session, endpoint), self.config.instance, self.config.client, "ots"
         )
         name = f"{endpoint.identity}.{self._clients}"
         client = TableClient(self._sim, service, self.config.instance, name, self.config.client)
@@ -116,12 +116,12 @@ class OtsCell:
 
 
 def retry_on_timeout(operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
-    """Execute an operation, retrying on timeout. A table that exists already is no error."""
+    """Execute an operation, retrying on timeout or overload. A table that exists already is no error."""
     while True:
         try:
             yield from operation()
         except OtsError as error:
-            if error.code == TIMEOUT:
+            if error.code in TRANSIENT:
                 continue
             if error.code != ALREADY_EXIST:
                 raise
@@ -146,6 +146,7 @@ def _service_description(config: OtsConfig, bounds: tuple[bytes, ...]) -> Servic
         "instances": config.workers,
         "resources": config.resources,
         "threads": config.threads,
+        "admission": config.admission,
         "program": _PROGRAM,
         "spread": True,
     }

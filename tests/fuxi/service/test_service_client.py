@@ -13,6 +13,7 @@ from feitian_sim.fuxi.service.client import ServiceClient
 from feitian_sim.fuxi.service.table import Partition, Table
 from feitian_sim.kernel import MILLISECOND, SECOND, Simulation
 from feitian_sim.kuafu import CallError
+from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.nuwa.results import Answer
 
 TABLE = Table(1, 1, 1, 1, (Partition(1, b"", b"", worker=1, machine="r0/m0", token=1),))
@@ -21,7 +22,9 @@ TABLE = Table(1, 1, 1, 1, (Partition(1, b"", b"", worker=1, machine="r0/m0", tok
 class Bench:
     """A client, and when it called and read; it is its own endpoint, where calls end at their deadlines, and its Nuwa."""
 
-    def __init__(self, config: dict[str, str], table: Table | None = TABLE) -> None:
+    identity = "asker"
+
+    def __init__(self, config: dict[str, Any], table: Table | None = TABLE) -> None:
         self.sim = Simulation(seed=1)
         self.owner = self.sim.owner("asker")
         self.table = table
@@ -38,6 +41,9 @@ class Bench:
     def call(self, address: str, _: object, deadline_ns: int, __: object, failed: Callable[..., object]) -> None:
         self.calls.append(self.sim.now // MILLISECOND)
         self.owner.call_later(deadline_ns, failed, CallError("deadline", address))
+
+    def counters(self, _: str) -> ServiceCounters:
+        return ServiceCounters()
 
     def open(self, then: Callable[[], object]) -> None:
         then()
@@ -58,7 +64,7 @@ class Bench:
     ("config", "gaps"),
     [
         ({}, [2040, 2080, 2160, 2320, 2640, 3000, 3000, 3000]),
-        ({"call": "500ms", "backoff": "300ms", "backoff_max": "700ms"}, [800, 1100, *[1200] * 15]),
+        ({"attempt_timeout": "500ms", "backoff": "300ms", "backoff_max": "700ms"}, [800, 1100, *[1200] * 15]),
     ],
 )
 def test_pauses_between_tries_double_up_to_the_longest(config: dict[str, str], gaps: list[int]) -> None:
@@ -73,9 +79,22 @@ def test_pauses_between_tries_double_up_to_the_longest(config: dict[str, str], g
 
 
 def test_a_table_that_is_not_there_is_read_again_after_the_longest_pause() -> None:
-    """Until the request has waited too long."""
+    """The request fails at its deadline, not at the next read."""
     bench = Bench({"backoff_max": "1500ms"}, None)
     bench.query(4)
     assert bench.reads[:4] == [0, 1500, 3000, 4500]
-    assert bench.ended == [(4500, False, 0)]
+    assert bench.ended == [(4000, False, 0)]
     assert not bench.calls
+
+
+def test_a_client_that_may_not_retry_still_reloads_the_table() -> None:
+    bench = Bench({"attempts": 1})
+    bench.query(21)
+    assert (bench.calls, bench.reads, bench.ended) == ([0], [0, 2000], [(2000, False, 1)])
+
+
+def test_an_open_circuit_stops_the_attempts() -> None:
+    """Two attempts of 2 s fail, with pauses of 40 and 80 ms; the third is not sent."""
+    bench = Bench({"circuit_breaker": {"window": 2}})
+    bench.query(21)
+    assert (bench.calls, bench.ended) == ([0, 2040], [(4121, True, 2)])

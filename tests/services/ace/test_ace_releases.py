@@ -90,7 +90,7 @@ def test_errors_while_releasing_are_the_requests_between_the_end_of_an_instance_
         rollout={"soak": "1s", "drain": f"{drain_s}s"},
         routing={
             "reload": f"{updates_s}s",
-            "retries": 0,
+            "attempts": 1,
             "balance": "round-robin",
             "health": {"mark_down_on_error": False, "every": "30s"},
         },

@@ -105,7 +105,13 @@ def test_retries_have_a_budget():
 
 def test_requests_wait_for_a_free_thread_and_no_longer_than_they_may():
     slow = {"home": {"steps": [{"kind": "compute", "time": "1s"}]}}
-    one = bench(instances=1, threads=1, pages=slow, routing={"queue": 4, "queue_timeout": "2500ms"}, ace={"routers": 1})
+    one = bench(
+        instances=1,
+        threads=1,
+        pages=slow,
+        routing={"admission": {"max_queue": 4}, "queue_timeout": "2500ms"},
+        ace={"routers": 1},
+    )
     browser = one.browser()
     for _ in range(7):
         browser.get("home", 0, Visitor(0), lambda error, cookie: None)
@@ -117,7 +123,7 @@ def test_requests_wait_for_a_free_thread_and_no_longer_than_they_may():
 
 def test_an_instance_that_does_not_answer_in_time_is_a_gateway_timeout():
     slow = {"home": {"steps": [{"kind": "compute", "time": "1m"}]}}
-    one = bench(pages=slow, routing={"timeout": "2s", "retries": 1})
+    one = bench(pages=slow, routing={"attempt_timeout": "2s", "attempts": 2})
     assert one.get(one.browser())[0] == "504"
     assert one.facts("ace.page")[0]["tries"] == 2
 

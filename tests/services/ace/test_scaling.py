@@ -53,7 +53,7 @@ def test_an_application_grows_with_its_load_and_shrinks_again():
 # --- published ---------------------------------------------------------------------------------------
 
 SECONDS = {"kind": "exponential", "mean": "1s"}
-PATIENT = {"queue_timeout": "1h", "timeout": "1h", "reload": "0s", "health": {"every": "1h"}}
+PATIENT = {"queue_timeout": "1h", "attempt_timeout": "1h", "reload": "0s", "health": {"every": "1h"}}
 
 
 def responses(per_s: float, until_s: float, **application) -> float:

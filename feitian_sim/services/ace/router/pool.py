@@ -2,7 +2,7 @@
 
 A request goes to a healthy instance with a free thread, chosen by the configured policy or by session affinity. If there
 is none, it is queued. When an instance does not answer, the request is retried on another one, provided that it certainly
-did not start or that its page writes nothing. Retries have a budget, since they would add to an overload.
+did not start or that its page writes nothing. The client policy limits the retries, and the admission policy the queue.
 """
 
 from __future__ import annotations
@@ -14,14 +14,13 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND, Owner
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
+from feitian_sim.runtime.admission import queue_for
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.errors import BAD_GATEWAY, GATEWAY_TIMEOUT, PAGE_FAILED, UNAVAILABLE
 from feitian_sim.services.ace.facts import HealthChecked, RequestReturned, RequestSent
 from feitian_sim.services.ace.router.health import Health
 
-#: Maximum balance of the retry budget. Source: own assumption; Finagle's RetryBudget instead adds 10 every second.
-_MAX_RETRIES = 10.0
 #: Errors after which the instance has certainly not started the request.
 _NOT_STARTED = ("refused", "unavailable", "denied", "too-large")
 
@@ -70,13 +69,15 @@ class Target:
 class Request:
     """A user's page request while the router is handling it."""
 
-    __slots__ = ("call", "is_over", "tried", "visit")
+    __slots__ = ("call", "is_queued", "pause_ns", "sent_ns", "tried", "until_ns", "visit")
 
-    def __init__(self, call: IncomingCall) -> None:
+    def __init__(self, call: IncomingCall, until_ns: int) -> None:
         self.call = call
+        self.until_ns = until_ns
         self.visit: m.Visit = call.message
         self.tried: list[Target] = []
-        self.is_over = False
+        self.is_queued = False
+        self.sent_ns = self.pause_ns = 0
 
 
 class Pool:
@@ -108,8 +109,9 @@ class Pool:
         self._writing = config.writing
         self._targets: dict[str, Target] = {}
         self._turn = 0
-        self._retries = _MAX_RETRIES
-        self._waiting: deque[Request] = deque()
+        self._policy = config.routing.build(self._sim.stream("ace.router", f"{endpoint.identity}.{config.name}", "retry"))
+        self._counters = endpoint.counters("ace")
+        self._queue = queue_for(self._sim, config.routing.admission, self._shed)
         self._updates: tuple[str, ...] | None = None
         #: Requests received, requests answered, and those answered with a server error.
         self.started = self.answered = self.failed = 0
@@ -163,47 +165,54 @@ class Pool:
     def serve(self, call: IncomingCall) -> None:
         """Handle a user's request for a page."""
         self.started += 1
-        self._retries = min(_MAX_RETRIES, self._retries + self._routing.retry_budget)
-        self._place(Request(call))
+        self._counters.operations += 1
+        self._place(Request(call, self._policy.start(self._sim.now, call.deadline_ns)))
         if self._at_once:
             self._changed()
 
     def _place(self, request: Request) -> None:
         """Send a request to an instance, or queue it."""
-        target = self._chosen(request)
-        if target is not None:
-            self._send(request, target)
-        elif len(self._waiting) < self._routing.queue:
-            self._waiting.append(request)
-            self._owner.call_later(self._routing.queue_timeout, self._give_up, request, len(request.tried))
+        now_ns, tries = self._sim.now, len(request.tried)
+        if not self._policy.allows(now_ns):
+            self._shed(request)
+        elif free := self._free_for(request):
+            self._send(request, free)
         else:
-            self._answer(request, m.Answer(UNAVAILABLE, tries=len(request.tried), via=self._via))
+            request.is_queued = True
+            self._queue.push(request, now_ns, request.until_ns, request.visit.page)
+            if request.is_queued:
+                wait_ns = max(0, min(self._routing.queue_timeout, request.until_ns - now_ns))
+                self._owner.call_later(wait_ns, self._give_up, request, tries)
 
-    def _chosen(self, request: Request) -> Target | None:
+    def _sticky(self, request: Request) -> Target | None:
+        """The instance for which a request waits if it is busy, by session affinity."""
+        sticky = self._targets.get(request.visit.cookie) if self._routing.affinity else None
+        return sticky if sticky is not None and sticky.health.is_healthy and sticky not in request.tried else None
+
+    def _free_for(self, request: Request) -> list[Target]:
+        """The instances that may get a request now."""
         threads, tried = self._config.threads, request.tried
-        if self._routing.affinity and request.visit.cookie:
-            sticky = self._targets.get(request.visit.cookie)
-            if sticky is not None and sticky.health.is_healthy and sticky not in tried:
-                # If the sticky instance is busy, wait for it.
-                return sticky if sticky.in_flight < threads else None
+        if (sticky := self._sticky(request)) is not None:
+            return [sticky] if sticky.in_flight < threads else []
         free = [target for target in self._targets.values() if target.health.is_healthy and target.in_flight < threads]
-        if tried:
-            free = [target for target in free if target not in tried] or free
-        if not free:
-            return None
+        return ([target for target in free if target not in tried] or free) if tried else free
+
+    def _chosen(self, free: list[Target]) -> Target:
         if self._routing.balance == "least-outstanding":
             minimum = min([target.in_flight for target in free])
             free = [target for target in free if target.in_flight == minimum]
         self._turn += 1
         return free[self._turn % len(free)]
 
-    def _send(self, request: Request, target: Target) -> None:
+    def _send(self, request: Request, free: list[Target]) -> None:
+        target = self._sticky(request) or self._chosen(free)
+        request.is_queued, request.sent_ns = False, self._sim.now
         target.in_flight += 1
         self._sim.trace(RequestSent, self._endpoint.address, target.address, request.visit.request, target.in_flight)
         self._endpoint.call(
             target.address,
             m.Serve(request.visit),
-            self._routing.timeout,
+            self._policy.timeout_ns(request.sent_ns, request.until_ns),
             partial(self._answered, request, target),
             partial(self._failed, request, target),
         )
@@ -215,12 +224,23 @@ class Pool:
             return
         target.requests += 1
         target.errors += reply.status >= PAGE_FAILED
+        now_ns = self._sim.now
+        if reply.status >= PAGE_FAILED:
+            self._policy.failed(now_ns)
+        else:
+            self._policy.succeeded(now_ns)
+        if reply.status == UNAVAILABLE:
+            self._again(request, target, UNAVAILABLE, may_repeat=True)
+            return
+        if self._queue.predicts:
+            self._queue.observe(now_ns - request.sent_ns, request.visit.page)
         tries = len(request.tried) + 1
         self._answer(request, m.Answer(reply.status, reply.version, target.address, tries, reply.size_bytes, self._via))
         self._free(target)
 
     def _failed(self, request: Request, target: Target, error: CallError) -> None:
         self._sim.trace(RequestReturned, self._endpoint.address, target.address)
+        self._policy.failed(self._sim.now)
         if error.kind in _NOT_STARTED:
             self._rejected(request, target)
             return
@@ -238,15 +258,22 @@ class Pool:
     def _again(self, request: Request, target: Target, status: int, may_repeat: bool) -> None:
         """Retry a request that ``target`` did not answer, or fail it with ``status`` if no retry is allowed."""
         request.tried.append(target)
-        if may_repeat and len(request.tried) <= self._routing.retries and self._retries >= 1:
-            self._retries -= 1
-            self._place(request)
+        tries, pause_ns = len(request.tried), None
+        if may_repeat:
+            pause_ns = self._policy.pause_ns(self._sim.now, request.until_ns, tries, request.pause_ns)
+        if pause_ns is None:
+            self._answer(request, m.Answer(status, tries=tries, via=self._via))
         else:
-            self._answer(request, m.Answer(status, tries=len(request.tried), via=self._via))
+            self._counters.retries += 1
+            request.pause_ns = pause_ns
+            if pause_ns:
+                self._owner.call_later(pause_ns, self._place, request)
+            else:
+                self._place(request)
         self._free(target)
 
     def _answer(self, request: Request, answer: m.Answer) -> None:
-        request.is_over = True
+        request.is_queued = False
         self.answered += 1
         self.failed += answer.status >= PAGE_FAILED
         request.call.reply(answer)
@@ -261,30 +288,27 @@ class Pool:
     # The queue
 
     def _send_waiting(self) -> None:
-        """Send queued requests, oldest first, while there are free threads."""
-        left: deque[Request] = deque()
-        while self._waiting:
-            request = self._waiting.popleft()
-            if request.is_over:
-                continue
-            target = self._chosen(request)
-            if target is not None:
-                self._send(request, target)
-                continue
-            left.append(request)
-            if not self._routing.affinity:
-                # No instance is free for the remaining requests either.
-                break
-        left.extend(self._waiting)
-        self._waiting = left
+        """Send queued requests, in the order of the admission policy, while there are free threads."""
+        queue, threads = self._queue, self._config.threads
+        # Without affinity, a free instance suits every request.
+        fits = self._free_for if self._routing.affinity else None
+        while queue.waiting and any(one.health.is_healthy and one.in_flight < threads for one in self._targets.values()):
+            request = queue.pop(self._sim.now, fits)
+            if request is None:
+                return
+            self._send(request, self._free_for(request))
 
     def _give_up(self, request: Request, tries: int) -> None:
-        """Queue timeout: fail the request, unless it was sent meanwhile."""
-        if not request.is_over and len(request.tried) == tries and request in self._waiting:
-            self._answer(request, m.Answer(UNAVAILABLE, tries=tries, via=self._via))
-            self._waiting.remove(request)
+        """Queue timeout or deadline: fail the request, unless it was sent meanwhile."""
+        if request.is_queued and len(request.tried) == tries:
+            self._queue.remove(lambda queued: queued is request)
+            self._shed(request)
             if self._at_once:
                 self._changed()
+
+    def _shed(self, request: Request, _reason: str = "") -> None:
+        request.call.shed()
+        self._answer(request, m.Answer(UNAVAILABLE, tries=len(request.tried), via=self._via))
 
     @property
     def in_flight(self) -> int:

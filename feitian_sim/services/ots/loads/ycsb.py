@@ -17,7 +17,7 @@ from feitian_sim.kernel.data_files import open_text
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.services.ots.client import TableClient
-from feitian_sim.services.ots.errors import TIMEOUT, OtsError
+from feitian_sim.services.ots.errors import TRANSIENT, OtsError
 from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.loads.config import YcsbLoad, YcsbProperties, misfits, read_properties
 from feitian_sim.services.ots.loads.facts import TableOperation, YcsbBegun
@@ -130,10 +130,10 @@ class YcsbClients:
                 try:
                     errors = yield from client.write_batch(self.config.table, writes)
                 except OtsError as error:
-                    if error.code != TIMEOUT:
+                    if error.code not in TRANSIENT:
                         raise ScenarioError(f"load {self.name}: its records cannot be written: {error}") from None
                 else:
-                    writes = [write for write, code in zip(writes, errors, strict=True) if code == TIMEOUT]
+                    writes = [write for write, code in zip(writes, errors, strict=True) if code in TRANSIENT]
         client.rows.is_internal = False
 
     # Operations
@@ -237,7 +237,7 @@ class YcsbClients:
     def _returned(self, client: str, number: int, op: str, done: Done, result: Any) -> None:
         error = _error(result)
         if error:
-            outcome = "unknown" if error == TIMEOUT and op in ("update", "put") else "fail"
+            outcome = "unknown" if error in TRANSIENT and op in ("update", "put") else "fail"
             self._sim.emit(Returned(self.name, client, number, outcome, error))
         else:
             self._sim.emit(Returned(self.name, client, number, "ok", _result_text(op, result)))
