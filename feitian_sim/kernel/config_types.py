@@ -11,7 +11,16 @@ from difflib import get_close_matches
 from functools import cache
 from typing import Annotated, Any, ClassVar, Self, TypeVar
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, PlainSerializer, TypeAdapter, WithJsonSchema, model_validator
+from pydantic import (
+    BaseModel,
+    BeforeValidator,
+    ConfigDict,
+    Field,
+    PlainSerializer,
+    TypeAdapter,
+    WithJsonSchema,
+    model_validator,
+)
 
 from feitian_sim.kernel import units
 
@@ -23,6 +32,42 @@ class StrictModel(BaseModel):
 
     # A validator is built when it is first used: most models are only read as a part of the scenario, or not at all.
     model_config = ConfigDict(extra="forbid", frozen=True, validate_default=True, defer_build=True)
+
+
+class WithOwnPolicy(StrictModel):
+    """A section, anywhere in a scenario, whose key ``policy`` may name a user's subclass of :meth:`policy_base`."""
+
+    policy: str | dict[str, Any] | None = Field(
+        default=None,
+        description="Your own policy class, as file.py:Class or {kind: file.py:Class, ...options}; default: only the "
+        "other keys apply. Source: own choice.",
+    )
+    _create: Callable[[], Any] | None = None
+
+    @staticmethod
+    def policy_base() -> type[Any]:
+        """The class that a user's policy extends."""
+        raise NotImplementedError
+
+    def bound_to(self, create: Callable[[], Any]) -> Self:
+        """A copy whose :meth:`own_policy` calls ``create``. A run binds each section to the class that it has loaded."""
+        bound = self.model_copy()
+        bound._create = create
+        return bound
+
+    def own_policy(self) -> Any:
+        """A new object of the user's class, or None if the section names none."""
+        if self.policy is None:
+            return None
+        assert self._create is not None, f"the policy {self.policy} was not loaded with a scenario"
+        return self._create()
+
+    @model_validator(mode="after")
+    def _names_a_class(self) -> Self:
+        kind = self.policy.get("kind") if isinstance(self.policy, dict) else self.policy
+        if self.policy is not None and ".py:" not in str(kind):
+            raise ValueError(f"policy names your own class, as file.py:Class or {{kind: file.py:Class}}; found {kind!r}")
+        return self
 
 
 class FileOrKeys(StrictModel):

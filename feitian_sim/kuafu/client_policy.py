@@ -23,6 +23,7 @@ from typing import Any, Literal
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, Ratio, Stream, StrictModel, written
+from feitian_sim.kernel.config_types import WithOwnPolicy
 
 Jitter = Literal["none", "full", "equal", "decorrelated", "proportional"]
 
@@ -86,7 +87,7 @@ class CircuitBreakerConfig(StrictModel):
     )
 
 
-class ClientPolicyConfig(StrictModel):
+class ClientPolicyConfig(WithOwnPolicy):
     """Deadline, retries and circuit breaker of a client. A service's subclass sets defaults with :func:`client_key`."""
 
     deadline: Duration | None = client_key("deadline", None, "gRPC, where the caller sets it")
@@ -109,9 +110,16 @@ class ClientPolicyConfig(StrictModel):
         default=None, description="A circuit breaker for each client, {} for the usual settings; default: none."
     )
 
+    @staticmethod
+    def policy_base() -> type[ClientPolicy]:
+        """The class that a user's policy extends."""
+        return ClientPolicy
+
     def build(self, stream: Stream) -> ClientPolicy:
         """The policy of one client process, which draws its jitter from ``stream``."""
-        return ClientPolicy(self, stream)
+        policy: ClientPolicy = self.own_policy() or ClientPolicy()
+        policy.configure(self, stream)
+        return policy
 
 
 class CircuitBreaker:
@@ -154,10 +162,12 @@ class CircuitBreaker:
 class ClientPolicy:
     """The decisions of one client process. Budget and breaker are shared by all its operations.
 
-    A user's own policy is a subclass; :func:`feitian_sim.testing.check_client_policy` tests it.
+    A user's own policy is a subclass that overrides any of the methods, and takes its options as fields of a dataclass
+    or arguments of ``__init__``. :func:`feitian_sim.testing.check_client_policy` tests it.
     """
 
-    def __init__(self, config: ClientPolicyConfig, stream: Stream) -> None:
+    def configure(self, config: ClientPolicyConfig, stream: Stream) -> None:
+        """Called once, before any other method, with the client's keys and its only source of random numbers."""
         self.config = config
         self.stream = stream
         # Copied, since the attributes of a pydantic model are slower to read.

@@ -4,37 +4,17 @@ from __future__ import annotations
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, Size, Stream, StrictModel, written
+from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
-class RetryConfig(StrictModel):
-    """Retries of failed calls: how many, and how soon."""
+class RetryConfig(ClientPolicyConfig):
+    """The client policy of calls to services."""
 
-    attempts: int = Field(
-        default=4,
-        ge=1,
-        le=100,
-        description="Times that a call is sent at most; default 4. Source: the example of gRPC's retry design (proposal "
-        "A6), whose implementations allow 5.",
+    attempts: int | None = client_key(
+        "attempts", 4, "the example of gRPC's retry design (proposal A6), whose implementations allow 5"
     )
-    backoff: Duration = Field(
-        default=written("100ms"),
-        gt=0,
-        description="Bound of the first backoff, in time units; default 100ms. Source: gRPC proposal A6.",
-    )
-    backoff_multiplier: float = Field(
-        default=2.0, ge=1, description="Backoff multiplier per attempt; default 2. Source: gRPC proposal A6."
-    )
-    backoff_max: Duration = Field(
-        default=written("1s"),
-        gt=0,
-        description="Maximum backoff, in time units; default 1s. Source: gRPC proposal A6.",
-    )
-
-    def pause_ns(self, attempt: int, stream: Stream) -> int:
-        """Random backoff after the ``attempt``-th attempt, counted from 1."""
-        bound_ns = min(self.backoff * self.backoff_multiplier ** (attempt - 1), self.backoff_max)
-        return int(bound_ns * stream.uniform())
+    jitter: Jitter = client_key("jitter", "full", "gRPC proposal A6; Brooker, Exponential Backoff and Jitter, AWS 2015")
 
 
 class KuafuConfig(StrictModel):

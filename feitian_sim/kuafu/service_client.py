@@ -5,22 +5,22 @@ before they are known waits. Each call keeps one deadline through all its attemp
 
 Retries: a call that certainly did not run (``refused``, ``unavailable``) may always be retried. A call whose outcome is
 unknown (``reset``) is retried on another server if it is idempotent. Any other call goes to the same server again under
-the same request id, and the server's reply table (:mod:`.reply_table`) ensures that it runs at most once. Backoff is
-exponential. Each delay is drawn between zero and its bound (jitter), so that clients that failed together do not retry
-together (gRPC proposal A6; Brooker, "Exponential backoff and jitter", AWS 2015).
+the same request id, and the server's reply table (:mod:`.reply_table`) ensures that it runs at most once. The outcome of
+an attempt that has timed out is unknown too. The :mod:`.client_policy` decides whether and when to retry.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from functools import partial
+from functools import cache, partial
 from typing import Any, Protocol
 
 from feitian_sim.kernel import Stream
 from feitian_sim.kuafu.address import NUWA, ServiceName
 from feitian_sim.kuafu.call import CallError, ErrorKind, Once
 from feitian_sim.kuafu.client import CallFuture
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig
 from feitian_sim.kuafu.config import RetryConfig
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.load_balancing import BalanceName, Balancer
@@ -31,7 +31,9 @@ Failed = Callable[[CallError], object]
 #: Errors after which the server certainly has not executed the call.
 NOT_RUN: tuple[ErrorKind, ...] = ("refused", "unavailable")
 #: Errors after which it is unknown whether the server has executed the call.
-UNKNOWN: tuple[ErrorKind, ...] = ("reset",)
+UNKNOWN: tuple[ErrorKind, ...] = ("reset", "deadline")
+
+_DEFAULT_RETRY = cache(RetryConfig)
 
 
 class NameResolver(Protocol):
@@ -77,6 +79,9 @@ class ServiceCall:
     repeatable: bool = False
     number: int = 0
     attempts: int = 0
+    pause_ns: int = 0
+    #: Of the latest attempt.
+    error: CallError | None = None
     tried: list[str] = field(default_factory=list)
     #: The server that may have executed the call: no other server may get it.
     address: str = ""
@@ -99,14 +104,13 @@ class ServiceCaller:
         stream: Stream,
         *,
         balance: BalanceName = "round-robin",
-        retry: RetryConfig | None = None,
+        retry: ClientPolicyConfig | None = None,
         prefers_own_zone: bool = True,
     ) -> None:
         self._prefers_own_zone = prefers_own_zone
         self._endpoint = endpoint
         self._resolver = resolver
-        self._stream = stream
-        self._retry = retry or RetryConfig()
+        self._policy = (retry or _DEFAULT_RETRY()).build(stream)
         self._services: dict[str, ServiceAddresses] = {}
         self.balancer = Balancer(balance, endpoint.machine, endpoint.machine_at)
         self._numbers = 0
@@ -127,7 +131,8 @@ class ServiceCaller:
 
         ``repeatable``: running the call twice does no harm. Any other call runs at most once.
         """
-        call = ServiceCall(target, message, self._endpoint.now_ns + deadline_ns, on_reply, on_error)
+        now_ns = self._endpoint.now_ns
+        call = ServiceCall(target, message, self._policy.start(now_ns, now_ns + deadline_ns), on_reply, on_error)
         call.repeatable = repeatable
         self._numbers += 1
         call.number = self._numbers
@@ -166,6 +171,13 @@ class ServiceCaller:
             self._end(call, CallError("deadline", call.target, "its servers did not become known in time"))
 
     def _try(self, call: ServiceCall, addresses: tuple[str, ...]) -> None:
+        endpoint = self._endpoint
+        now_ns = endpoint.now_ns
+        if not self._policy.allows(now_ns):
+            call.over = True
+            error = call.error or CallError("unavailable", call.target, "the circuit breaker is open")
+            endpoint.owner.call_later(0, call.failed, error)
+            return
         call.attempts += 1
         if call.address:
             address = call.address
@@ -175,8 +187,6 @@ class ServiceCaller:
         else:
             self._failed(call, "", CallError("unavailable", call.target, "nobody serves under this name"))
             return
-        endpoint = self._endpoint
-        left_ns = call.until_ns - endpoint.now_ns
         once = None
         if not call.repeatable:
             if not call.address:
@@ -188,7 +198,7 @@ class ServiceCaller:
         endpoint.call(
             address,
             call.message,
-            left_ns,
+            self._policy.timeout_ns(now_ns, call.until_ns),
             partial(self._replied, call, address),
             partial(self._failed, call, address),
             once=once,
@@ -196,6 +206,7 @@ class ServiceCaller:
 
     def _replied(self, call: ServiceCall, address: str, reply: object) -> None:
         self.balancer.call_ended(address)
+        self._policy.succeeded(self._endpoint.now_ns)
         call.over = True
         call.replied(reply)
 
@@ -205,13 +216,17 @@ class ServiceCaller:
             call.tried.append(address)
         if error.kind in UNKNOWN and not call.repeatable:
             call.address = address
-        if error.kind not in (*NOT_RUN, *UNKNOWN) or call.attempts >= self._retry.attempts:
+        now_ns, policy, pause_ns = self._endpoint.now_ns, self._policy, None
+        if error.kind in (*NOT_RUN, *UNKNOWN):
+            policy.failed(now_ns)
+            if now_ns < call.until_ns:
+                pause_ns = policy.pause_ns(now_ns, call.until_ns, call.attempts, call.pause_ns)
+        else:
+            policy.succeeded(now_ns)
+        if pause_ns is None:
             self._end(call, error)
             return
-        pause_ns = self._retry.pause_ns(call.attempts, self._stream)
-        if self._endpoint.now_ns + pause_ns >= call.until_ns:
-            self._end(call, error)
-            return
+        call.pause_ns, call.error = pause_ns, error
         self.retries += 1
         self._endpoint.owner.call_later(pause_ns, self._resolve, call)
 

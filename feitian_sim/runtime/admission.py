@@ -17,7 +17,7 @@ from typing import Any, Generic, Literal, Self, TypeVar
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.kernel.config_types import Duration, StrictModel, written
+from feitian_sim.kernel.config_types import Duration, StrictModel, WithOwnPolicy, written
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.kuafu.endpoint import Handler
 
@@ -49,7 +49,7 @@ class CodelConfig(StrictModel):
         return self
 
 
-class AdmissionConfig(StrictModel):
+class AdmissionConfig(WithOwnPolicy):
     """How a server treats the requests that wait for its threads."""
 
     max_queue: int | None = Field(
@@ -78,11 +78,11 @@ class AdmissionConfig(StrictModel):
         default=None,
         description="Limits the wait with CoDel; {} selects the published values; default off. Source: own choice.",
     )
-    policy: str | dict[str, Any] | None = Field(
-        default=None,
-        description="Your own subclass of AdmissionPolicy, as file.py:Class or {kind: file.py:Class, ...options}; it "
-        "applies in addition to the other keys; default none. Source: own choice.",
-    )
+
+    @staticmethod
+    def policy_base() -> type[AdmissionPolicy]:
+        """The class that a user's policy extends; it applies in addition to the other keys."""
+        return AdmissionPolicy
 
 
 class HandlerAdmissionConfig(AdmissionConfig):
@@ -289,7 +289,7 @@ class Admission(Generic[Item]):
 
 def queue_for(sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Reason], object]) -> AdmissionQueue[Item]:
     """Return a server's queue, with a new object of the user's policy if ``config`` names one."""
-    return AdmissionQueue(config, drop)
+    return AdmissionQueue(config, drop, config.own_policy())
 
 
 def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler) -> Callable[[Handler], Handler]:

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.runtime.custom_classes import Named
+from pydantic import BaseModel
+
+from feitian_sim.kernel.config_types import WithOwnPolicy
+from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins import OwnClass, instance_of, is_reference, load_class
@@ -50,6 +53,40 @@ def named_by_parts(draft: PartialScenario) -> Iterator[Named]:
                 place = (*where, "kind") if isinstance(item, dict) else where
                 contract = f"{choice.extends.__module__}.{choice.extends.__name__}"
                 yield Named(where, reference, options, contract, choice.methods, place)
+    for where, section in _sections_with_policy(draft.scenario, ()):
+        assert section.policy is not None, "only sections that name a policy are yielded"
+        base, path = section.policy_base(), (*where, "policy")
+        methods = tuple(name for name in vars(base) if not name.startswith("_"))
+        place = (*path, "kind") if isinstance(section.policy, dict) else path
+        yield Named(path, *split_reference(section.policy), f"{base.__module__}.{base.__name__}", methods, place)
+
+
+def _children(value: Any) -> Iterable[tuple[Any, Any]]:
+    if isinstance(value, BaseModel | dict):
+        return (value if isinstance(value, dict) else vars(value)).items()
+    return enumerate(value) if isinstance(value, tuple | list) else ()
+
+
+def _sections_with_policy(value: Any, path: KeyPath) -> Iterator[tuple[KeyPath, WithOwnPolicy]]:
+    if isinstance(value, WithOwnPolicy) and value.policy is not None:
+        yield path, value
+    for key, child in _children(value):
+        yield from _sections_with_policy(child, (*path, key))
+
+
+def with_bound_policies(value: Any, parts: Sequence[OwnPart], path: KeyPath = ()) -> Any:
+    """Return ``value``, a scenario or its part at ``path``, with each client and admission section bound to its class."""
+    if not parts:
+        return value
+    bound = {key: with_bound_policies(child, parts, (*path, key)) for key, child in _children(value)}
+    if changed := {key: bound[key] for key, child in _children(value) if bound[key] is not child}:
+        if isinstance(value, BaseModel):
+            value = value.model_copy(update=changed)
+        else:
+            value = bound if isinstance(value, dict) else type(value)(bound.values())
+    if isinstance(value, WithOwnPolicy) and value.policy is not None:
+        return value.bound_to(next(part.create for part in parts if part.key == dotted((*path, "policy"))))
+    return value
 
 
 def find(draft: PartialScenario, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[OwnPart, ...], list[Problem]]:

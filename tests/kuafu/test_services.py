@@ -223,7 +223,7 @@ def counted(service: Service, servers: list[Any], calls: int) -> list[int]:
 def test_pauses_are_drawn_below_a_bound_that_doubles_up_to_the_longest(attempt: int) -> None:
     bench = Bench()
     config, stream = RetryConfig(), bench.sim.stream("pauses", str(attempt))
-    pauses = [config.pause_ns(attempt, stream) for _ in range(50)]
+    pauses = [config.build(stream).backoff_ns(attempt) for _ in range(50)]
     bound = min(100 * MILLISECOND * 2 ** (attempt - 1), SECOND)
     assert 0 <= min(pauses) < 0.3 * bound
     assert 0.7 * bound < max(pauses) <= bound

@@ -10,7 +10,7 @@ from __future__ import annotations
 import gc
 import math
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
@@ -49,6 +49,7 @@ from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, building_order, resolved
 from feitian_sim.scenario.custom_load_code import LoadCode
+from feitian_sim.scenario.custom_parts import with_bound_policies
 from feitian_sim.scenario.invariants import invariants_for
 from feitian_sim.scenario.lint.batched_limits import check_memory, simulated_loads, tables_of_run
 from feitian_sim.scenario.load import Loaded
@@ -159,8 +160,8 @@ class Platform:
         causes: Causes | None = None,
         subscribe: Callable[[FactBus], None] | None = None,
     ) -> None:
-        scenario = loaded.scenario
-        self._loaded = loaded
+        scenario: Scenario = with_bound_policies(loaded.scenario, loaded.policies)
+        self._loaded = loaded if scenario is loaded.scenario else replace(loaded, scenario=scenario)
         self.sim = _simulation(scenario, run, event_hash, recorder, causes)
         #: The oracles, which listen from before the first fact; None where the scenario has no ``check``.
         self.checker = checker_of(scenario, self.sim.facts)
