@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.messages import NOT_SERVING, AskStatus, Kind, Status, Stop, Submit
+from feitian_sim.fuxi.messages import NOT_SERVING, OVERLOADED, AskStatus, Kind, Status, Stop, Submit
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_election import LeaderDirectory
@@ -70,7 +70,7 @@ class FuxiClient:
 
     def _request(self, message: object, deadline_ns: int, done: Done) -> None:
         def failed(error: CallError) -> None:
-            if error.kind in _REJECTED or (error.kind == "remote" and error.text != NOT_SERVING):
+            if error.kind in _REJECTED or (error.kind == "remote" and error.text not in (NOT_SERVING, OVERLOADED)):
                 done(Refused(error.text))
             else:
                 self._endpoint.owner.call_later(self._config.retry, self._request, message, deadline_ns, done)

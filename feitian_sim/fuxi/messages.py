@@ -56,6 +56,8 @@ class Stop:
 
 #: The answer of a FuxiMaster that is not the elected one.
 NOT_SERVING = "this FuxiMaster does not serve"
+#: The error of a request that admission control rejected; it may be sent again.
+OVERLOADED = "the FuxiMaster is overloaded"
 
 
 @record

@@ -353,6 +353,10 @@ class Endpoint:
                 self._replies = ReplyTable(self.incarnation, self.answer)
         self._need(message_class, needs)
 
+    def decorate(self, message_class: type, decorator: Callable[[Handler], Handler]) -> None:
+        """Replace the handler of a served message class with ``decorator(handler)``."""
+        self._handlers[message_class] = decorator(self._handlers[message_class])
+
     def subscribe(self, message_class: type, handler: NoteHandler, needs: Need) -> None:
         """Call ``handler(sender_address, message)`` for each authorized one-way message of this class."""
         assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
@@ -472,6 +476,11 @@ class Endpoint:
         self._kuafu.method_of(type(call.message)).expired += 1
         call.shed()
         self.answer(call, None, CallError("deadline", self.address))
+
+    def allow_again(self, call: IncomingCall) -> None:
+        """Let a retry execute an at-most-once call that was answered without being executed."""
+        if call.request.once is not None and self._replies is not None:
+            self._replies.reopen(call.request.once)
 
     def _admit_more(self, backlog: FairQueue) -> None:
         """Handle backlogged requests while the inbox has room. Iterative, since many may expire in a row."""

@@ -19,11 +19,13 @@ from feitian_sim.kuafu.call import CallError, IncomingCall, Once
 class Entry:
     """A running or finished call. ``waiting``: duplicate requests that arrived while it was running."""
 
-    __slots__ = ("end", "waiting")
+    __slots__ = ("end", "is_open", "waiting")
 
     def __init__(self) -> None:
         self.end: tuple[Any, CallError | None] | None = None
         self.waiting: list[IncomingCall] = []
+        #: Whether the call was turned away, so that the next duplicate executes it.
+        self.is_open = False
 
 
 class ReplyTable:
@@ -53,6 +55,9 @@ class ReplyTable:
             self._entries[key] = Entry()
             self._ends.append((once.until_ns, key))
             return True
+        if entry.is_open:
+            entry.is_open, entry.end = False, None
+            return True
         self.repeated += 1
         if entry.end is None:
             entry.waiting.append(call)
@@ -69,6 +74,11 @@ class ReplyTable:
         waiting, entry.waiting = entry.waiting, []
         for call in waiting:
             self._answer(call, message, error)
+
+    def reopen(self, once: Once) -> None:
+        """Discard the stored result of a call that was not executed."""
+        if (entry := self._entries.get((once.caller, once.number))) is not None:
+            entry.is_open = True
 
     def _forget(self, now_ns: int) -> None:
         # Entries are in order of arrival, not of deadline: one with a late deadline keeps those behind it a little

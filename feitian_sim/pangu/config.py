@@ -12,6 +12,7 @@ from pydantic import Field, field_validator, model_validator
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, StrictModel, written
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.replog import ReplogConfig
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
 
 #: Default clones per two-disk server in the cluster, and the default drain bandwidth per disk in bits per second.
 _GFS_SHARE, _DRAIN_BPS_PER_DISK = 0.4, 400_000_000
@@ -567,6 +568,11 @@ class PanguConfig(StrictModel):
         default_factory=BlockFileConfig, description="Random access files: blocks that can be overwritten."
     )
     request: RequestConfig = Field(default_factory=RequestConfig, description="Fixed cost of a read and a write.")
+    admission: HandlerAdmissionConfig | None = Field(
+        default=None,
+        description="Admission control of each chunk server's reads; a rejected reader tries the next replica. Writes "
+        "and background reads are exempt. Default: none, every read goes to its disk on arrival.",
+    )
     survey: SurveyConfig | None = Field(
         default=None, description="Count what the layout of the dataset would survive and cost; default: not."
     )

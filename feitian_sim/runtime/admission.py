@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Generic, Literal, Self, TypeVar
 
 from pydantic import Field, model_validator
@@ -292,28 +293,53 @@ def queue_for(sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Re
     return AdmissionQueue(config, drop)
 
 
-def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler) -> Callable[[Handler], Handler]:
-    """Return a decorator that makes RPC handlers share ``config.threads`` threads; without a config it does nothing.
+class HandlerAdmission:
+    """A decorator that makes RPC handlers share ``config.threads`` threads.
 
     A call holds its thread until it is answered, so do not decorate long polls, or calls that other decorated calls wait
     for. ``reject(call)`` must answer with the service's error for overload.
     """
-    if config is None:
-        return lambda handler: handler
-    sim = endpoint.sim
 
-    def start(item: tuple[Handler, IncomingCall]) -> None:
+    def __init__(self, endpoint: Endpoint, config: HandlerAdmissionConfig, reject: Handler) -> None:
+        self._endpoint = endpoint
+        self._reject = reject
+        self._threads = Admission(endpoint.sim, config, config.threads, self._start, self._drop)
+        #: The calls that hold a thread, and since when.
+        self.in_service: dict[IncomingCall, int] = {}
+
+    def __call__(self, handler: Handler) -> Handler:
+        """Return the handler to register in place of ``handler``."""
+        return partial(self.submit, handler)
+
+    def submit(self, handler: Handler, call: IncomingCall) -> None:
+        """Start, queue or reject a call."""
+        self._threads.submit((handler, call), call.deadline_ns, self.kind_of(call))
+
+    def kind_of(self, call: IncomingCall) -> Hashable:
+        """Return a key that calls with similar service times share."""
+        return type(call.message)
+
+    def release(self, call: IncomingCall) -> None:
+        """Free a call's thread in a separate event, so that no handler runs inside another that is answering."""
+        call.on_answer = None
+        self._endpoint.owner.call_later(0, self._threads.done, self.in_service.pop(call), self.kind_of(call))
+
+    def _start(self, item: tuple[Handler, IncomingCall]) -> None:
         handler, call = item
-        started_ns = sim.now
-        # In an event of its own, so that the next handler does not run inside the one that answers.
-        call.on_answer = lambda: endpoint.owner.call_later(0, threads.done, started_ns, type(call.message))
+        self.in_service[call] = self._endpoint.now_ns
+        call.on_answer = partial(self.release, call)
         handler(call)
 
-    def drop(item: tuple[Handler, IncomingCall], reason: Reason) -> None:
+    def _drop(self, item: tuple[Handler, IncomingCall], reason: Reason) -> None:
+        call = item[1]
+        call.shed()
         if reason == "expired":
-            item[1].expire()
+            call.expire()
         else:
-            reject(item[1])
+            self._reject(call)
+        self._endpoint.allow_again(call)
 
-    threads = Admission(sim, config, config.threads, start, drop)
-    return lambda handler: lambda call: threads.submit((handler, call), call.deadline_ns, type(call.message))
+
+def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler) -> Callable[[Handler], Handler]:
+    """Return a :class:`HandlerAdmission`; without a config, a decorator that does nothing."""
+    return (lambda handler: handler) if config is None else HandlerAdmission(endpoint, config, reject)

@@ -25,6 +25,7 @@ from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.hardware.config import ClusterConfig, MachineConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.distributions import DurationDistribution
+from feitian_sim.runtime.admission import AdmissionConfig
 from feitian_sim.runtime.packages.config import SpreadConfig, UnpackConfig
 
 
@@ -269,6 +270,10 @@ class FuxiConfig(StrictModel):
         ge=1,
         description="Requests that the FuxiMaster works on at a time (count); default 4. Source: own assumption; its "
         "machine has 24 cores.",
+    )
+    admission: AdmissionConfig = Field(
+        default_factory=AdmissionConfig,
+        description="The FuxiMaster's queue of requests, heartbeats included. Rejected callers try again.",
     )
     grace: Duration = Field(
         default=written("15s"),

@@ -1,13 +1,13 @@
 """One leadership term of a FuxiMaster; drives its state machine (:mod:`.master`) until it dies or is deposed.
 
-A request waits for one of a few threads and takes CPU time, unless its caller has timed out by then. Outgoing messages
+A request waits for one of a few threads and takes CPU time, unless admission control drops it first. Outgoing messages
 with the same simulated timestamp are batched into one per machine or application. Durable state is written before a
 request is answered.
 """
 
 from __future__ import annotations
 
-from collections import Counter, deque
+from collections import Counter
 from collections.abc import Callable
 from functools import partial
 
@@ -18,10 +18,21 @@ from feitian_sim.fuxi.master.hard_records import HardRecord
 from feitian_sim.fuxi.master.hard_state import Writer
 from feitian_sim.fuxi.master.master import Master
 from feitian_sim.fuxi.master.trace import emit_waiting
-from feitian_sim.fuxi.messages import NOT_SERVING, AskStatus, AwaitDrain, Demand, Ended, News, Register, Submit
+from feitian_sim.fuxi.messages import (
+    NOT_SERVING,
+    OVERLOADED,
+    AskStatus,
+    AwaitDrain,
+    Demand,
+    Ended,
+    News,
+    Register,
+    Submit,
+)
 from feitian_sim.fuxi.trace_facts import GroupCharged
 from feitian_sim.kernel import Simulation, Timer, Unfinished
 from feitian_sim.kuafu import CallError, IncomingCall
+from feitian_sim.runtime.admission import Admission, Reason
 from feitian_sim.runtime.server_process import ServerProcess
 
 #: Requests that may lead to grants.
@@ -64,8 +75,7 @@ class LeaderTerm:
         self._process.on_death(self._end_with)
         self._calls: dict[int, tuple[IncomingCall, int]] = {}
         self._tickets = 0
-        self._queue: deque[int] = deque()
-        self._busy = 0
+        self._admission = Admission(sim, config.admission, config.concurrent_decisions, self._start, self._drop)
         machine = process.machine
         self._threads = machine.cpu.thread_pool(sim, "scheduler", machine.name, config.concurrent_decisions, self._owner)
         self._flushing = False
@@ -112,10 +122,9 @@ class LeaderTerm:
         """Queue a request that has arrived."""
         self._tickets += 1
         self._calls[self._tickets] = (call, self._sim.now)
-        self._queue.append(self._tickets)
         if self._count_report(call.message, 1):
             self._on_change()
-        self._work()
+        self._admission.submit(self._tickets, call.deadline_ns, type(call.message))
 
     def _count_report(self, message: object, count: int) -> bool:
         """Add ``count`` to ``pending_updates`` if ``message`` reports freed resources; return whether it does."""
@@ -128,34 +137,32 @@ class LeaderTerm:
         context.changed_machines[context.index[message.machine]] = None
         return True
 
-    def _work(self) -> None:
-        config = self._config
-        while self._queue and self._busy < config.concurrent_decisions:
-            ticket = self._queue.popleft()
-            call, arrived_ns = self._calls[ticket]
-            if call.has_expired:
-                # The caller has sent it again. A master that works through expired requests never catches up.
-                del self._calls[ticket]
-                waited_ns = self._sim.now - arrived_ns
-                self._expired += 1
-                self._expired_ns += waited_ns
-                self._longest_ns = max(self._longest_ns, waited_ns)
-                if self._count_report(call.message, -1):
-                    self._on_change()
-                call.expire()
-                continue
-            message = call.message
-            self._busy += 1
-            self._threads.change(1)
-            cost_ns = config.message
-            if isinstance(message, _DECIDING):
-                cost_ns = config.decision
-            elif isinstance(message, News) and message.freed:
-                cost_ns = config.offer
-            self._machine.cpu.submit(cost_ns, self._owner, self._decide, ticket)
+    def _drop(self, ticket: int, reason: Reason) -> None:
+        call, arrived_ns = self._calls.pop(ticket)
+        if self._count_report(call.message, -1):
+            self._on_change()
+        if reason == "expired":
+            # The caller has sent it again. A master that works through expired requests never catches up.
+            waited_ns = self._sim.now - arrived_ns
+            self._expired += 1
+            self._expired_ns += waited_ns
+            self._longest_ns = max(self._longest_ns, waited_ns)
+            call.expire()
+        else:
+            call.shed()
+            call.fail(OVERLOADED)
 
-    def _decide(self, ticket: int) -> None:
-        self._busy -= 1
+    def _start(self, ticket: int) -> None:
+        config, message = self._config, self._calls[ticket][0].message
+        self._threads.change(1)
+        cost_ns = config.message
+        if isinstance(message, _DECIDING):
+            cost_ns = config.decision
+        elif isinstance(message, News) and message.freed:
+            cost_ns = config.offer
+        self._machine.cpu.submit(cost_ns, self._owner, self._decide, ticket, self._sim.now)
+
+    def _decide(self, ticket: int, started_ns: int) -> None:
         self._threads.change(-1)
         call, arrived_ns = self._calls[ticket]
         message = call.message
@@ -166,7 +173,7 @@ class LeaderTerm:
             left_ns = max(0, call.deadline_ns - self._sim.now - self._config.watch_margin)
             self._owner.call_later(left_ns, self._answer_before_timeout, ticket, message)
         self.run(self.core.handle(ticket, message, call.subject, self._sim.now))
-        self._work()
+        self._admission.done(started_ns, type(message))
 
     def _answer_before_timeout(self, ticket: int, message: AskStatus | AwaitDrain) -> None:
         if ticket in self._calls:
@@ -187,7 +194,7 @@ class LeaderTerm:
 
     def report_waiting(self) -> None:
         """Emit an ``Unfinished`` fact for each request that is still queued at the end of the run."""
-        for ticket in self._queue:
+        for ticket in self._admission.queue:
             call, arrived_ns = self._calls[ticket]
             self._sim.emit(Unfinished(Decided.kind, type(call.message).__name__, "", arrived_ns, 1))
 

@@ -30,6 +30,7 @@ from feitian_sim.pangu.chunkserver.hot_copies import HotCopies
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.log_appends import LogAppends
 from feitian_sim.pangu.chunkserver.primary import Primary
+from feitian_sim.pangu.chunkserver.read_admission import ReadAdmission
 from feitian_sim.pangu.chunkserver.replica_reads import ReadableReplicas, ReplicaReads
 from feitian_sim.pangu.chunkserver.replica_writes import ReplicaWrites
 from feitian_sim.pangu.chunkserver.scrub import Scrubber
@@ -168,6 +169,7 @@ class ChunkServer:
         self._reads = ReplicaReads(
             endpoint, readable, self._datacenter, self._found_damaged, config.request.read_cost, self._hot
         )
+        self._admission = None if config.admission is None else ReadAdmission(endpoint, config.admission)
         replicas.on_disk_lost = self._disk_lost
         replicas.on_change = self._changed
         replicas.serve(True)
@@ -298,6 +300,8 @@ class ChunkServer:
             self._hot.disk_lost(disk)
         if self._disk_balancer is not None:
             self._disk_balancer.disk_lost(disk)
+        if self._admission is not None:
+            self._admission.disk_lost()
         for chunk in chunks.tolist() if self._leases else ():
             self._leases.pop(chunk, None)
         if len(chunks):

@@ -43,7 +43,7 @@ LOAD_KEYS = (
 #: The keys that the batched model does not read, but for :data:`LOAD_KEYS`: it has no messages or master processes.
 IGNORED_KEYS = (
     "pangu.log", "pangu.election", "pangu.coding", "pangu.lease", "pangu.writer_lease", "pangu.reclaim_after",
-    "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.hot",
+    "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.hot", "pangu.admission",
     "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.request_budget", "pangu.client",
     "pangu.snapshot_bytes_per_chunk", "cluster.sharing", "cluster.network.latency", "cluster.network.rate_delay",
     "cluster.network.stall_timeout", "cluster.sample_machines", "kuafu", "zhongkui",

@@ -8,7 +8,6 @@ simulation.
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -20,6 +19,7 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Need, ServiceCa
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.nuwa.discovery import Registration, directory_of
 from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.runtime.admission import Admission, AdmissionConfig, Reason
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import OperationDropped
 from feitian_sim.workloads.load_driver import Ended, LoadDriver
@@ -79,8 +79,8 @@ class RpcServer:
 
     def _boot(self, owner: Owner) -> None:
         self._owner = owner
-        self._queue: deque[IncomingCall] = deque()
-        self._busy = False
+        admission = self._load.config.admission or AdmissionConfig(drop_expired="never")
+        self._thread = Admission(self._load.sim, admission, 1, self._start, self._drop)
         self._unanswered_bytes = 0
         self.endpoint: Endpoint = self._load.kuafu.endpoint(owner, self.machine, self._port, self._credential)
         self.endpoint.serve(RpcRequest, self._serve, CALL, once=True)
@@ -112,22 +112,25 @@ class RpcServer:
         self.max_bytes = max(self.max_bytes, self.endpoint.held_bytes)
         if self._load.config.service is None:
             self._answer(call)
-            return
-        self._queue.append(call)
-        if not self._busy:
-            self._next()
+        else:
+            self._thread.submit(call, call.deadline_ns)
 
-    def _next(self) -> None:
-        self._busy = bool(self._queue)
-        if self._busy:
-            assert self._load.config.service is not None, "a queue without a service time"
-            self._owner.call_later(
-                self._load.config.service.sample(self._load.service_stream), self._done, self._queue.popleft()
-            )
+    def _start(self, call: IncomingCall) -> None:
+        load = self._load
+        assert load.config.service is not None, "a queue without a service time"
+        self._owner.call_later(load.config.service.sample(load.service_stream), self._done, call, load.sim.now)
 
-    def _done(self, call: IncomingCall) -> None:
+    def _done(self, call: IncomingCall, started_ns: int) -> None:
         self._answer(call)
-        self._next()
+        self._thread.done(started_ns)
+
+    def _drop(self, call: IncomingCall, reason: Reason) -> None:
+        self._unanswered_bytes -= call.request.size_bytes
+        if reason == "expired":
+            call.expire()
+        else:
+            call.shed()
+            call.fail("the server is overloaded")
 
     def _answer(self, call: IncomingCall) -> None:
         self.served += 1

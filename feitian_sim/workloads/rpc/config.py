@@ -8,6 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Size, StrictModel, written
 from feitian_sim.kuafu.load_balancing import BalanceName
+from feitian_sim.runtime.admission import AdmissionConfig
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Arrival, ShapedLoad
 
@@ -83,6 +84,11 @@ class RpcLoad(ShapedLoad):
     service: DurationDistribution | None = Field(
         default=None, description="Time that a server's only thread needs for each call. Default: none."
     )
+    admission: AdmissionConfig | None = Field(
+        default=None,
+        description="Admission control of each server's queue; needs service. A rejected call fails. Default: none, "
+        "every call is served in order of arrival.",
+    )
     deadline: Duration = Field(
         default=written("10s"), gt=0, description="Deadline of each call, in time units; default 10s. Source: chosen."
     )
@@ -106,6 +112,8 @@ class RpcLoad(ShapedLoad):
     def _open_or_closed(self) -> RpcLoad:
         if (self.arrival is None) == (self.outstanding is None):
             raise ValueError("exactly one of arrival (an open load) and outstanding (a closed load) is needed")
+        if self.admission is not None and self.service is None:
+            raise ValueError("admission needs service: without a service time no call waits")
         if self.discovery is not None and self.counted_above is not None:
             raise ValueError("counted_above needs fanout: with discovery the connections are not known in advance")
         return self

@@ -1,0 +1,45 @@
+"""Admission control of a chunk server's reads (``pangu.admission``).
+
+A rejected reader tries the next replica. Writes are exempt, since a replica that refuses one is removed from its chunk.
+So are background reads, such as those of repair, which have their own limits.
+"""
+
+from __future__ import annotations
+
+from feitian_sim.kuafu import Endpoint, IncomingCall
+from feitian_sim.kuafu.endpoint import Handler
+from feitian_sim.pangu.block_messages import BlocksRefused, ReadBlocks
+from feitian_sim.pangu.chunk_messages import PullChunk, PullRefused
+from feitian_sim.runtime.admission import HandlerAdmission, HandlerAdmissionConfig
+
+OVERLOADED = "the chunk server is overloaded"
+
+
+class ReadAdmission(HandlerAdmission):
+    """The read threads of one chunk-server process. Create it after the read handlers are registered."""
+
+    def __init__(self, endpoint: Endpoint, config: HandlerAdmissionConfig) -> None:
+        super().__init__(endpoint, config, _refuse)
+        endpoint.decorate(PullChunk, self)
+        endpoint.decorate(ReadBlocks, self)
+
+    def submit(self, handler: Handler, call: IncomingCall) -> None:
+        """Start, queue or reject a read."""
+        request = call.message
+        if isinstance(request, PullChunk) and (request.into_disk or request.traffic_class == "background"):
+            handler(call)
+        else:
+            super().submit(handler, call)
+
+    def kind_of(self, call: IncomingCall) -> int:
+        """Reads of about the same length take about the same time."""
+        return int(call.message.length_bytes).bit_length()
+
+    def disk_lost(self) -> None:
+        """Free the threads of block reads: those on the failed disk are never answered, and the others end soon."""
+        for call in [call for call in self.in_service if isinstance(call.message, ReadBlocks)]:
+            self.release(call)
+
+
+def _refuse(call: IncomingCall) -> None:
+    call.reply(PullRefused(OVERLOADED) if isinstance(call.message, PullChunk) else BlocksRefused(OVERLOADED))
