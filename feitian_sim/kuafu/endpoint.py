@@ -24,7 +24,7 @@ from feitian_sim.kuafu.facts import AnsweredAgain
 from feitian_sim.kuafu.fair_queue import FairQueue
 from feitian_sim.kuafu.guard import Credential, Need
 from feitian_sim.kuafu.messages import RESET_BYTES, wire_bytes
-from feitian_sim.kuafu.method_stats import ServiceCounters
+from feitian_sim.kuafu.method_stats import ServiceCounters, method_name
 from feitian_sim.kuafu.reply_table import ReplyTable
 
 if TYPE_CHECKING:
@@ -146,7 +146,8 @@ class Endpoint:
 
     def counters_of(self, call: IncomingCall) -> ServiceCounters:
         """Return the running totals of the service to which an incoming call counts."""
-        return self.counters(self.service or self._kuafu.method_of(type(call.message)).name.partition(".")[0])
+        kind = getattr(call.message, "payload_type", type(call.message))
+        return self.counters(self.service or method_name(kind).partition(".")[0])
 
     # State established before time 0
 

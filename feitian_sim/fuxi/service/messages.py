@@ -147,6 +147,11 @@ class Request:
     wire_bytes: int = 256
     until_ns: int = NEVER
 
+    @property
+    def payload_type(self) -> type:
+        """The class whose package names the service to which the request counts in the overload metrics."""
+        return type(self if self.body is None else self.body)
+
 
 @record
 class ReadRequest:
@@ -162,6 +167,11 @@ class ReadRequest:
     def write(self) -> bool:
         """Always False: a read request cannot write."""
         return False
+
+    @property
+    def payload_type(self) -> type:
+        """The class whose package names the service to which the request counts in the overload metrics."""
+        return type(self if self.body is None else self.body)
 
 
 @record

@@ -139,3 +139,45 @@ def test_an_instance_that_boots_elsewhere_is_found_again():
     one.run(5)
     assert one.get(one.browser())[0] == ""
     assert len(one.facts("ace.instance_serving")) == 1
+
+
+SLOW = {"home": {"steps": [{"kind": "compute", "time": "1s"}]}}
+
+
+def burst(one: AceBench, count: int, visitor: Visitor | None = None) -> list[tuple[int, str, float]]:
+    """Request pages at once. Returns the number, error and seconds of each, in the order in which they end."""
+    browser, start_ns, ended = one.browser(), one.sim.now, []
+    for number in range(count):
+        done = lambda error, _, n=number: ended.append((n, error, round((one.sim.now - start_ns) / 1e9, 1)))  # noqa: E731
+        browser.get("home", 0, visitor or Visitor(0), done)
+    one.run(10)
+    return ended
+
+
+def test_the_deadline_covers_the_queue_and_the_attempt():
+    one = bench(instances=1, threads=1, pages=SLOW, routing={"deadline": "1500ms"}, ace={"routers": 1})
+    assert sorted(burst(one, 3)) == [(0, "", 1.0), (1, "504", 1.5), (2, "504", 1.5)]
+    assert burst(bench(instances=0, routing={"deadline": "1500ms"}), 1) == [(0, "503", 1.5)]
+
+
+def test_requests_that_wait_for_their_own_instance_follow_the_admission_order():
+    routing = {"affinity": True, "admission": {"order": "lifo"}}
+    one = bench(instances=2, threads=1, pages=SLOW, routing=routing, ace={"routers": 1})
+    _, cookie = one.get(one.browser())
+    assert burst(one, 3, Visitor(0, cookie)) == [(0, "", 1.0), (2, "", 2.0), (1, "", 3.0)]
+
+
+def test_a_page_that_an_instance_rejects_is_retried_after_the_backoff_even_if_it_writes():
+    """Each of two routers sends one request to the only thread."""
+    pages = {"home": {**SLOW["home"], "side_effects": True}}
+    for backoff, second in (("1500ms", ("", 2.5)), ("500ms", ("503", 0.5))):
+        routing = {"backoff": backoff, "backoff_max": "2s", "jitter": "none"}
+        one = bench(instances=1, threads=1, pages=pages, admission={"max_queue": 0}, routing=routing, ace={"routers": 2})
+        assert sorted(page[1:] for page in burst(one, 2)) == [("", 1.0), second]
+
+
+def test_an_open_circuit_rejects_at_once():
+    routing = {"attempt_timeout": "500ms", "attempts": 1, "circuit_breaker": {"window": 2, "open_for": "1m"}}
+    one = bench(pages=SLOW, routing=routing, ace={"routers": 1})
+    assert burst(one, 2) == [(0, "504", 0.5), (1, "504", 0.5)]
+    assert burst(one, 1) == [(0, "503", 0.0)]

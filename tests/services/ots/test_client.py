@@ -265,3 +265,16 @@ def test_no_answer_and_no_permission(bench: Bench) -> None:
     started_ns = bench.sim.now
     assert bench.code(client.get("orders", ("a", 1))) == "OTSTimeout"
     assert bench.sim.now - started_ns == 30 * SECOND
+
+
+@pytest.mark.parametrize("is_cached", [True, False])
+def test_an_operation_ends_by_its_callers_deadline(is_cached: bool) -> None:
+    """Also while it waits for the schema, whose lookup goes on for other operations."""
+    bench = Bench()
+    bench.fill("a")
+    client = bench.client if is_cached else bench.another("new")
+    bench.partitions.silent = True
+    for operation, arguments in (("get", [("a", 1)]), ("put", [("a", 1), {}]), ("scan", [(), ()])):
+        until_ns = bench.sim.now + 2 * SECOND
+        assert bench.code(getattr(client.until(until_ns), operation)("orders", *arguments)) == "OTSTimeout"
+        assert bench.sim.now == until_ns
