@@ -38,6 +38,7 @@ def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: b
     sections = {
         "question": [textwrap.wrap(done.answer.question, _WIDTH)],
         "verdict": _verdict(done),
+        "recovery": [_unrecovered(done)],
         "incident": _incident(done),
         "loads": _loads(done),
         "simulated": [_simulated(done)],
@@ -141,6 +142,13 @@ def _verdict(done: Experiment) -> list[Lines]:
     head = _labelled(word, [sentence])
     packed = [*head, *_aligned(missed), *_packed("  PASS", values)] if missed else _packed(word, [sentence, *values])
     return [[*head, *_aligned([*missed, *passed])], packed, _cut([*head, *_aligned(missed)], 6)]
+
+
+def _unrecovered(done: Experiment) -> Lines:
+    from feitian_sim.experiments.answer.text import unrecovered_sentences
+
+    run = " (run 0)" if done.summary.runs > 1 else ""
+    return _cut(_packed("Outage", [sentence + run for sentence in unrecovered_sentences(done.answer)]), 4)
 
 
 def _incident(done: Experiment) -> list[Lines]:

@@ -21,6 +21,7 @@ from feitian_sim.kernel.metric import (
 )
 from feitian_sim.kernel.request_bins import BIN_SUFFIX, extent_s, request_count, weights, with_bins
 from feitian_sim.pangu.facts import SERVICES
+from feitian_sim.runtime.overload_metrics import overload_metrics
 
 _OPERATION = "pangu.operation"
 _BIN = _OPERATION + BIN_SUFFIX
@@ -614,4 +615,5 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
         statistics=True,
     ),
+    *overload_metrics("pangu", "Pangu", "pangu.operation"),
 )

@@ -313,6 +313,7 @@ def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: 
         if reason == "expired":
             item[1].expire()
         else:
+            item[1].shed()
             reject(item[1])
 
     threads = Admission(sim, config, config.threads, start, drop)

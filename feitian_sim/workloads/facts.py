@@ -43,6 +43,21 @@ class NotStarted(Fact):
     service: str
 
 
+@fact("workloads.trigger", canonical=False)
+class Trigger(Fact):
+    """At the end of a run, for each load: the span from the start of the first fault or surge to the end of the last.
+
+    A surge is a crowd, a stage that raises the rate until another lowers it, or a short extra load. A fault that never
+    ended counts with its start. The load's baseline begins at ``baseline_ns``. ``is_closed``: whether it is closed-loop.
+    """
+
+    load: str
+    is_closed: bool
+    baseline_ns: int
+    from_ns: int
+    until_ns: int
+
+
 @fact("workloads.account")
 class LoadAccount(Fact):
     """Totals that represent a load in the run's reproducibility digest, which omits its individual operations.

@@ -15,6 +15,7 @@ from feitian_sim.experiments.answer.timeline import Link, incident_window, timel
 from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel.metric import Metric, Tables
+from feitian_sim.runtime.overload_metrics import Recovery, recovery_of, trigger_times_s
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.metrics import declared
@@ -34,6 +35,8 @@ class LoadResult:
     during: WindowStats | None
     #: False for loads that record no single requests, such as packing or an attack.
     has_requests: bool = True
+    #: None without a fault or a surge of load.
+    recovery: Recovery | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,17 +90,17 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
     window = incident_window(tables, links)
     loads = []
     for name, found in requests.items():
-        if found is not None and found.weight is not None and window is not None:
-            found = requests_of(tables, name, binned, scenario.used, window)
+        if found is not None and found.weight is not None and (cuts_s := [*(window or ()), *trigger_times_s(tables)]):
+            found = requests_of(tables, name, binned, scenario.used, cuts_s)
         if found is None:
             loads.append(LoadResult(name, None, None, has_requests=False))
-        elif window is None:
-            loads.append(LoadResult(name, None, window_stats(found, tables.warmup_s, tables.duration_s)))
+            continue
+        if window is None:
+            before, during = None, window_stats(found, tables.warmup_s, tables.duration_s)
         else:
             from_s = tables.warmup_s if tables.warmup_s < window[0] else 0.0
-            loads.append(
-                LoadResult(name, window_stats(found, from_s, window[0], ended_only=True), window_stats(found, *window))
-            )
+            before, during = window_stats(found, from_s, window[0], ended_only=True), window_stats(found, *window)
+        loads.append(LoadResult(name, before, during, recovery=recovery_of(found)))
     headlines = default_headlines(declared(scenario.used), values, after_incident=bool(links))
     names = value_names(scenario.show, loaded.metrics) or headlines
     return Answer(

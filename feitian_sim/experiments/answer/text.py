@@ -106,6 +106,17 @@ def backlog_sentences(answer: Answer) -> list[str]:
     ]
 
 
+def unrecovered_sentences(answer: Answer) -> list[str]:
+    """A sentence for each load whose goodput never recovered from the run's faults and surges."""
+    return [
+        f"goodput of {load.name} never recovered: {format_quantity(found.before_per_s, '1/s')} before, "
+        f"{format_quantity(found.late_per_s, '1/s')} at the end; no new fault or surge after "
+        f"{format_seconds(found.trigger_end_s)}"
+        for load in answer.loads
+        if (found := load.recovery) is not None and not found.has_recovered
+    ]
+
+
 def _load_row(load: LoadResult, *, compared: bool) -> Row:
     if load.before is None and load.during is None:
         return load.name, "not active" if load.has_requests else "no requests recorded"
@@ -133,6 +144,7 @@ def _errors(stats: WindowStats) -> str:
 def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
     """Summarize a run in sentences: missed expectations, the incident, its effect on loads, and bottlenecks."""
     sentences = [f"Not met: {verdict.text}; found {found_text(verdict)}." for verdict in verdicts if not verdict.held]
+    sentences += [f"The {sentence}." for sentence in unrecovered_sentences(answer)]
     if answer.timeline and answer.incident_s is not None:
         start_s, end_s = answer.incident_s
         is_over = all(link.end_s is not None for link in answer.timeline[1:])

@@ -60,6 +60,7 @@ from feitian_sim.scenario.platform.early_stop import early_stop_for
 from feitian_sim.scenario.platform.inspection import Inspections
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.preload import preload_options
+from feitian_sim.scenario.platform.trigger import trigger_facts
 from feitian_sim.scenario.platform.warmup import detect_warmup_s, sample_times_ns
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import bare_machines, machines_added_later, roles
@@ -311,6 +312,8 @@ class Platform:
             if subsystem.stalled is not None:
                 for found in resolved(subsystem.stalled)(tables):
                     self.sim.emit(found)
+        for trigger in trigger_facts(scenario.load, tables):
+            self.sim.emit(trigger)
         digests = self.sim.facts.digest(), self.sim.event_digest()
         loads = scenario.load if self.loads or len(simulated_loads(scenario)) == len(scenario.load) else ()
         kinds = load_kinds(scenario.used)

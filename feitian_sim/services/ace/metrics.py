@@ -21,6 +21,7 @@ from feitian_sim.kernel.metric import (
     rows,
 )
 from feitian_sim.runtime.incident import Incident, Span, counted, waves
+from feitian_sim.runtime.overload_metrics import overload_metrics
 
 _PAGE, _ORDERED, _SERVING = "ace.page", "ace.instance_ordered", "ace.instance_serving"
 #: Number of evenly spaced instants at which instances are counted: each lifetime is exact to 0.01 % of the run.
@@ -230,6 +231,7 @@ METRICS: tuple[Metric, ...] = (
         category="duration",
         better="lower",
     ),
+    *overload_metrics("ace", "ACE", _PAGE),
 )
 
 

@@ -12,6 +12,7 @@ from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
 from feitian_sim.kernel.intervals import Interval, lengths, merged
 from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
 from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
+from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, TIMEOUT
 
 _REQUESTED, _SAMPLED, _MIGRATED = "ecs.instance_requested", "ecs.sampled", "ecs.migrated"
@@ -353,6 +354,7 @@ METRICS: tuple[Metric, ...] = (
         category="duration",
         better="lower",
     ),
+    *overload_metrics("ecs", "ECS", "ecs.operation"),
 )
 
 

@@ -8,6 +8,7 @@ import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables
 from feitian_sim.runtime.load_requests import LoadRequests, measured
+from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.odps.errors import FAILED, TIMEOUT
 
 _STATEMENT, _STARTED, _PROJECTS = "odps.statement", "odps.query_begun", "odps.projects"
@@ -151,4 +152,5 @@ METRICS: tuple[Metric, ...] = (
         label="ODPS table size",
         category="level",
     ),
+    *overload_metrics("odps", "ODPS", _STATEMENT, load_requests),
 )

@@ -12,6 +12,7 @@ import numpy as np
 from feitian_sim.kernel.columns import among
 from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, ratio, rows
 from feitian_sim.runtime.load_requests import LoadRequests, measured
+from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.oss.errors import (
     ACCESS_DENIED,
     INTERNAL_ERROR,
@@ -198,4 +199,5 @@ METRICS: tuple[Metric, ...] = (
         category="level",
         better="lower",
     ),
+    *overload_metrics("oss", "OSS", _OPERATION, load_requests),
 )

@@ -8,6 +8,7 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Column, Measured, Metric, Tables, total
 from feitian_sim.runtime.incident import Incident, Span, counted, first_time
+from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ots import storage_metrics
 from feitian_sim.services.ots.errors import ALREADY_EXIST
 from feitian_sim.services.ots.messages import CONDITION_FAILED
@@ -41,6 +42,7 @@ METRICS: tuple[Metric, ...] = (
         category="total",
     ),
     *storage_metrics.METRICS,
+    *overload_metrics("ots", "OTS", "ots.operation"),
 )
 
 
