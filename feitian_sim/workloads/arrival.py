@@ -5,30 +5,42 @@ from __future__ import annotations
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.workloads.paced_config import Arrival, PoissonArrival
+from feitian_sim.workloads.rate_curve import RateCurve
 
 _NS_PER_S = 1e9
 
 
 class Arrivals:
-    """Generates one load's arrival times in order; arrival n uses the n-th random number of ``stream``."""
+    """Generates one load's arrival times in order; arrival n uses the n-th random number of ``stream``.
 
-    __slots__ = ("_arrival", "_start_ns", "_stream", "_time_ns", "number")
+    ``curve`` is the load's shape, if it has one. Each arrival brings ``operations`` of the rate on average.
+    """
 
-    def __init__(self, arrival: Arrival, start_ns: int, stream: Stream) -> None:
-        self._arrival = arrival
+    __slots__ = ("_curve", "_is_poisson", "_mean_ns", "_start_ns", "_stream", "_time_ns", "number")
+
+    def __init__(
+        self, arrival: Arrival, start_ns: int, stream: Stream, curve: RateCurve | None = None, operations: float = 1
+    ) -> None:
+        self._is_poisson = isinstance(arrival, PoissonArrival)
+        self._mean_ns = _NS_PER_S * operations / arrival.rate
+        self._curve = curve
         self._start_ns = start_ns
         self._time_ns = start_ns
         self._stream = stream
         #: Arrivals returned so far: the number of the next.
         self.number = 0
 
-    def next_ns(self) -> int:
-        """Advance to the next arrival and return its time."""
-        mean_ns = _NS_PER_S / self._arrival.rate
+    def next_ns(self, stop_ns: int | None = None) -> int | None:
+        """Advance to the next arrival and return its time; None if there is none, or none before ``stop_ns``."""
         self.number += 1
-        if isinstance(self._arrival, PoissonArrival):
-            self._time_ns += int(-steady.log(1.0 - self._stream.uniform()) * mean_ns)
+        gap_ns = -steady.log(1.0 - self._stream.uniform()) * self._mean_ns if self._is_poisson else self._mean_ns
+        if self._curve is not None:
+            if (time_ns := self._curve.after(self._time_ns, gap_ns)) is None:
+                return None
+        elif self._is_poisson:
+            time_ns = self._time_ns + int(gap_ns)
         else:
             # Computed from the start, not from the last arrival, so that rounding errors do not add up.
-            self._time_ns = self._start_ns + int(self.number * mean_ns)
-        return self._time_ns
+            time_ns = self._start_ns + int(self.number * gap_ns)
+        self._time_ns = time_ns
+        return time_ns if stop_ns is None or time_ns < stop_ns else None

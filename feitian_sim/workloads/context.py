@@ -12,6 +12,8 @@ from feitian_sim.kernel import Stream
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.workloads.paced_config import ShapedLoad
+from feitian_sim.workloads.rate_curve import RateCurve, rate_curve
 
 T = TypeVar("T")
 
@@ -69,6 +71,10 @@ class LoadContext:
     def data_file(self, name: str) -> Path:
         """Return the path of a data file. Raises ScenarioError if it is not found."""
         return find_data_file(name, self.base_dir, self.data_dirs)
+
+    def curve(self, load: ShapedLoad) -> RateCurve | None:
+        """Return the shape of a load, or None if its rate is constant. Raises ScenarioError for a bad file."""
+        return rate_curve(load, self.data_file, self.duration_ns)
 
     def stream(self, load: str, entity: str, purpose: str) -> Stream:
         """Return the load's random stream for ``entity`` (a client, or the arrivals) and ``purpose``."""

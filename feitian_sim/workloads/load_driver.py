@@ -16,6 +16,7 @@ from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import LoadAccount, OperationDropped
 from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT, Arrival, PacedLoad
+from feitian_sim.workloads.rate_curve import RateCurve
 
 Ended = Callable[[bool], None]
 #: Starts one operation of a worker (or arrival number) and later calls back with its success.
@@ -35,6 +36,7 @@ class LoadDriver:
         *,
         workers: int | None,
         arrival: Arrival | None,
+        curve: RateCurve | None = None,
         think: DurationDistribution | None = None,
         ramp_ns: int = 0,
         stop_ns: int | None = None,
@@ -47,6 +49,7 @@ class LoadDriver:
         self._start = start
         self._workers = workers
         self._arrival = arrival
+        self._curve = curve
         self._think = think
         self._ramp_ns = ramp_ns
         self._stop_ns = stop_ns
@@ -73,6 +76,7 @@ class LoadDriver:
             start,
             workers=config.client_count(len(context.datacenter.machines)),
             arrival=config.arrival,
+            curve=context.curve(config),
             think=config.think,
             ramp_ns=config.ramp,
             stop_ns=config.stop,
@@ -90,7 +94,7 @@ class LoadDriver:
         if self._workers is None:
             assert self._arrival is not None, "a load is open or closed"
             self._arrivals = Arrivals(
-                self._arrival, self._sim.now, self._context.stream(self._name, "arrivals", "arrival")
+                self._arrival, self._sim.now, self._context.stream(self._name, "arrivals", "arrival"), self._curve
             )
             self._schedule_arrival()
             return
@@ -163,8 +167,8 @@ class LoadDriver:
     def _schedule_arrival(self) -> None:
         if self._limit is not None and self._arrivals.number >= self._limit:
             return
-        number, time_ns = self._arrivals.number, self._arrivals.next_ns()
-        if self._stop_ns is None or time_ns < self._stop_ns:
+        number, time_ns = self._arrivals.number, self._arrivals.next_ns(self._stop_ns)
+        if time_ns is not None:
             self._sim.call_at(time_ns, self._arrive, number)
 
     def _arrive(self, number: int) -> None:

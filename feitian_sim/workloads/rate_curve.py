@@ -1,4 +1,4 @@
-"""Rate curve: non-homogeneous Poisson arrivals, whose rate changes over time. Pure.
+"""Rate curve: the shape of an open load, as a factor of its rate over time.
 
 The rate is a mean times a factor that is interpolated linearly between given points. The next arrival occurs when the
 area under the curve reaches an exponential draw (time change of a Poisson process; Law, Simulation Modeling and Analysis,
@@ -7,13 +7,20 @@ ch. 8.6.2). So every arrival uses exactly one draw, and no draw is discarded.
 
 from __future__ import annotations
 
-from bisect import bisect_right
-from collections.abc import Sequence
-from math import sqrt
+import csv
+import math
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Iterator, Sequence
+from itertools import accumulate, pairwise
+from pathlib import Path
 
+from feitian_sim.kernel import YEAR, ScenarioError
+from feitian_sim.kernel.data_files import check_columns, open_text
 from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.workloads.shape_config import CrowdConfig
+from feitian_sim.workloads.paced_config import ShapedLoad
 
+#: A ramp is cut into up to this many pieces where it must be approximated.
+_PIECES = 20
 #: A time and the factor from then on, in order of time.
 Points = Sequence[tuple[int, float]]
 
@@ -24,15 +31,35 @@ class RateCurve:
     def __init__(self, points: Points) -> None:
         self._times = [time_ns for time_ns, _ in points]
         self._factors = [factor for _, factor in points]
+        areas = [(end_ns - time_ns) * (factor + end) / 2 for (time_ns, factor), (end_ns, end) in pairwise(points)]
+        self._areas = [0.0, *accumulate(areas)]
 
-    def factor(self, time_ns: int) -> float:
-        """The factor at a time."""
+    def factor(self, time_ns: int, *, before: bool = False) -> float:
+        """The factor at a time. At a step it is the new factor, or with ``before`` the old one."""
         times, factors = self._times, self._factors
-        place = bisect_right(times, time_ns)
+        place = (bisect_left if before else bisect_right)(times, time_ns)
         if place in (0, len(times)):
             return factors[max(0, place - 1)]
+        if times[place] == time_ns:
+            return factors[place]
         share = (time_ns - times[place - 1]) / (times[place] - times[place - 1])
         return factors[place - 1] + share * (factors[place] - factors[place - 1])
+
+    def area_ns(self, from_ns: int, until_ns: int) -> float:
+        """The area under the curve: the time in which the unshaped load has as many arrivals."""
+        return self._area_until(until_ns) - self._area_until(from_ns)
+
+    def _area_until(self, time_ns: int) -> float:
+        place = max(0, bisect_right(self._times, time_ns) - 1)
+        return self._areas[place] + (time_ns - self._times[place]) * (self._factors[place] + self.factor(time_ns)) / 2
+
+    def cuts(self) -> Iterator[int]:
+        """Yield times, in order, between which the factor changes by at most 5 % of the higher end of its ramp."""
+        for (from_ns, first), (until_ns, last) in pairwise(zip(self._times, self._factors, strict=True)):
+            count = 1 if first == last else math.ceil(_PIECES * abs(last - first) / max(first, last))
+            if until_ns > from_ns:
+                yield from (from_ns + (until_ns - from_ns) * piece // count for piece in range(count))
+        yield self._times[-1]
 
     def after(self, time_ns: int, area_ns: float) -> int | None:
         """The time at which the area under the curve since ``time_ns`` reaches ``area_ns``; None if never."""
@@ -46,7 +73,8 @@ class RateCurve:
             whole_ns = span_ns * (factor + end) / 2
             if whole_ns > area_ns:
                 slope = (end - factor) / span_ns
-                return now_ns + int(2 * area_ns / (factor + sqrt(factor * factor + 2 * slope * area_ns)))
+                reached = math.sqrt(max(0.0, factor * factor + 2 * slope * area_ns))
+                return now_ns + (int(2 * area_ns / (factor + reached)) if area_ns else 0)
             now_ns, factor, area_ns = end_ns, end, area_ns - whole_ns
         return now_ns + int(area_ns / factor) if factor else None
 
@@ -58,15 +86,50 @@ def day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tup
     return [(place * day_ns // step, factors[place % step] * scale) for place in range(count)]
 
 
-def with_crowds(points: Points, crowds: Sequence[CrowdConfig]) -> list[tuple[int, float]]:
-    """Add flash crowds to a curve's points. Each crowd peaks at the mean rate times its factor."""
-    usual = RateCurve(points)
-    curves = []
-    for crowd in crowds:
-        corners = (crowd.at, crowd.at + crowd.rise, crowd.at + crowd.rise + crowd.duration)
-        heights = (0.0, crowd.factor - 1, crowd.factor - 1, 0.0)
-        curves.append(RateCurve(tuple(zip((*corners, corners[-1] + crowd.rise), heights, strict=True))))
-    times = sorted({*usual._times, *[time_ns for curve in curves for time_ns in curve._times]})
-    return [
-        (time_ns, usual.factor(time_ns) + plain_sum([curve.factor(time_ns) for curve in curves])) for time_ns in times
-    ]
+def rate_curve(load: ShapedLoad, find_file: Callable[[str], Path], duration_ns: int | None) -> RateCurve | None:
+    """Return the curve of a load in a run of ``duration_ns``, or None if its rate is constant.
+
+    ``find_file`` locates the file of a daily curve. Raises ScenarioError if that is missing or invalid.
+    """
+    if not load.is_shaped:
+        return None
+    days, stages = [(0, 1.0)], [(0, 1.0)]
+    for stage in load.stages:
+        stages += (stage.at, stages[-1][1]), (stage.at + stage.rise, stage.factor)
+    times = {time_ns for time_ns, _ in stages}
+    if load.day is not None:
+        factors = load.day.factors if load.day.file is None else _read_factors(find_file(load.day.file))
+        days = day_points(factors, load.day.length, duration_ns or getattr(load, "stop", None) or YEAR)
+        # The product of two ramps is not linear.
+        times.update(stage.at + stage.rise * piece // _PIECES for stage in load.stages for piece in range(_PIECES))
+    crowds = []
+    for crowd in load.crowds:
+        corners = crowd.at, crowd.at + crowd.rise, crowd.end_ns - crowd.rise, crowd.end_ns
+        crowds.append(RateCurve(tuple(zip(corners, (0.0, crowd.factor - 1, crowd.factor - 1, 0.0), strict=True))))
+        times.update(corners)
+    day, staged = RateCurve(days), RateCurve(stages)
+
+    def factor(time_ns: int, before: bool) -> float:
+        usual = day.factor(time_ns) * staged.factor(time_ns, before=before)
+        return usual + plain_sum([crowd.factor(time_ns, before=before) for crowd in crowds])
+
+    times.update(time_ns for time_ns, _ in days)
+    points = ((time_ns, factor(time_ns, before)) for time_ns in sorted(times) for before in (True, False))
+    return RateCurve(tuple(dict.fromkeys(points)))
+
+
+def _read_factors(path: Path) -> list[float]:
+    factors = []
+    with open_text(path) as text:
+        rows = csv.DictReader(text, restval="")
+        check_columns(path, 1, rows.fieldnames or (), ("value",))
+        for row in rows:
+            try:
+                factors.append(float(row["value"]))
+            except ValueError:
+                factors.append(math.nan)
+            if not 0 <= factors[-1] < math.inf:
+                raise ScenarioError(f"{path}:{rows.line_num}: value must be a number of at least 0, not {row['value']!r}")
+    if not any(factors):
+        raise ScenarioError(f"{path}: the daily curve has no values above 0")
+    return factors

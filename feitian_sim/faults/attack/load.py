@@ -103,6 +103,7 @@ class Attack:
             self._start,
             workers=None,
             arrival=self.config.arrival,
+            curve=context.curve(self.config),
             stop_ns=self.config.stop,
         )
         self._borderline: LoadDriver | None = None

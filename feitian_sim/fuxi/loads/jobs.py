@@ -285,6 +285,7 @@ class FuxiTrace:
             self._start,
             workers=config.clients,
             arrival=config.arrival,
+            curve=context.curve(config),
             ramp_ns=config.ramp,
             limit=len(self._arrivals),
         )

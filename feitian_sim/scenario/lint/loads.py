@@ -11,8 +11,8 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.load_kinds import KINDS, kind_of
-from feitian_sim.workloads.lint import LoadScope
-from feitian_sim.workloads.paced_config import Load
+from feitian_sim.workloads.lint import DataFile, LoadScope
+from feitian_sim.workloads.paced_config import Load, ShapedLoad
 
 
 def load_names(loads: Sequence[Any]) -> list[str]:
@@ -52,7 +52,8 @@ def check_load(
 def missing_files(load: Load, base_dir: Path | None, data_dirs: Sequence[Path]) -> list[str]:
     """Return a message for each missing data file of a workload, describing the file if possible."""
     problems = []
-    for file in load.data_files():
+    day = load.day if isinstance(load, ShapedLoad) else None
+    for file in (*load.data_files(), *([DataFile(day.file)] if day is not None and day.file else [])):
         try:
             if not file.derived:
                 find_data_file(file.name, base_dir, data_dirs, file.about)

@@ -19,6 +19,7 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.traces import read_trace
 from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.kernel import SECOND, Fact, ScenarioError, Simulation, no_collection
+from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.units import YEAR
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.batched import arrays, loops
@@ -179,7 +180,8 @@ class BatchedRuns:
         cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
         if self._loads:
             given = self._config, scenario.kuafu, self._loads, scenario.warmup, scenario.duration
-            self.requests = Requests(self.datacenter, cell, self.layout, *given)
+            find = partial(find_data_file, base_dir=self._loaded.base_dir, data_dirs=self._loaded.data_dirs)
+            self.requests = Requests(self.datacenter, cell, self.layout, *given, find)
         observer = Observer(sim, cell, self.layout.chunks)
         if self.requests is not None:
             observer.client_bytes = self.requests.hardware.carried_bytes

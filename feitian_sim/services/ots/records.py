@@ -1,7 +1,8 @@
 """Records of the Yahoo! Cloud Serving Benchmark (YCSB), with which a table may be preloaded.
 
 Record ``n`` has the key ``user`` and a hash of n as a number, as with YCSB's ``insertorder=hashed``, so that consecutive
-insertions are scattered over the table. Its fields are ``field0``, ``field1`` and so on.
+insertions are scattered over the table. With ``insertorder=ordered``, the number is n itself, padded with nines and zeros
+so that the keys rise and follow the hashed ones. Its fields are ``field0``, ``field1`` and so on.
 
 Source: CoreWorkload and Utils of YCSB 0.17 (Cooper and others, "Benchmarking cloud serving systems with YCSB", SoCC
 2010).
@@ -23,6 +24,8 @@ _WORD = (1 << 64) - 1
 _POWERS = [pow(_PRIME, exponent, _WORD + 1) for exponent in range(9)]
 #: Maximum number of digits of a hash.
 _DIGITS = 19
+#: The number in the key of ordered record 0. It has as many digits as a hash, and is larger than any.
+_FIRST_ORDERED = 9_999_999_999 * 1_000_000_000
 
 
 def fnv_hash(number: int) -> int:
@@ -97,21 +100,26 @@ class Records:
 
 
 class RecordNames:
-    """Maps YCSB record numbers to keys; the first ``count`` are precomputed."""
+    """Maps YCSB record numbers to keys. ``count`` records exist at the start; if ``hashed``, their keys are hashes.
 
-    __slots__ = ("_hashes",)
+    Later records have hashed keys too, unless ``ordered``.
+    """
 
-    def __init__(self, count: int) -> None:
-        self._hashes = _hashes(count).data
+    __slots__ = ("_hashes", "_ordered")
+
+    def __init__(self, count: int, *, hashed: bool, ordered: bool) -> None:
+        self._hashes = _hashes(count if hashed else 0).data
+        self._ordered = ordered
 
     def __getitem__(self, number: int) -> str:
         hashes = self._hashes
-        return f"user{hashes[number]}" if number < len(hashes) else record_name(number)
+        if number < len(hashes):
+            return f"user{hashes[number]}"
+        return f"user{_FIRST_ORDERED + number}" if self._ordered else record_name(number)
 
-
-def name_at(place: int, count: int) -> str:
-    """Return the key at zero-based position ``place`` when the first ``count`` records are sorted by key."""
-    return f"user{_in_order(count)[place]}"
+    def at(self, place: int) -> str:
+        """Return the key at zero-based position ``place`` when the initial records are sorted by key."""
+        return f"user{_in_order(len(self._hashes))[place]}" if len(self._hashes) else self[place]
 
 
 @lru_cache(4)

@@ -33,7 +33,10 @@ class RequestQueue:
         self._owner = context.sim.owner(f"load.{self.name}")
         self._service = context.stream(self.name, "arrivals", "service")
         self._arrivals = Arrivals(
-            self.config.arrival, self.config.start, context.stream(self.name, "arrivals", "arrival")
+            self.config.arrival,
+            self.config.start,
+            context.stream(self.name, "arrivals", "arrival"),
+            context.curve(self.config),
         )
 
     def start(self) -> None:
@@ -53,8 +56,8 @@ class RequestQueue:
     def _schedule(self) -> None:
         if self._limit_reached:
             return
-        time_ns = self._arrivals.next_ns()
-        if self.config.stop is None or time_ns < self.config.stop:
+        time_ns = self._arrivals.next_ns(self.config.stop)
+        if time_ns is not None:
             self._sim.call_at(time_ns, self._arrive)
 
     def _arrive(self) -> None:

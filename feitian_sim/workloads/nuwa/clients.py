@@ -54,6 +54,7 @@ class NuwaClients:
             self._start,
             workers=closed * config.outstanding if closed else None,
             arrival=config.arrival,
+            curve=context.curve(config),
             think=config.think,
             ramp_ns=config.ramp,
             stop_ns=config.stop,

@@ -178,6 +178,7 @@ class RpcProcesses:
             self._start,
             workers=None if outstanding is None else outstanding * len(self._callers),
             arrival=config.arrival,
+            curve=context.curve(config),
             think=config.think,
             stop_ns=config.stop,
         )

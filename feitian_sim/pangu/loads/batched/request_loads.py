@@ -17,6 +17,7 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.workloads.paced_config import PoissonArrival
 from feitian_sim.workloads.popularity import Chooser
+from feitian_sim.workloads.rate_curve import RateCurve
 
 #: Arrivals that are drawn in one step; few enough for the CPU cache.
 BLOCK = 1 << 13
@@ -54,6 +55,7 @@ class OpenLoad:
     """The arrivals of one load. ``clients``: the indices of the client machines.
 
     ``store(sizes)`` places written files and returns the first chunk of each, or -1 where there was no room.
+    With a ``curve``, the rate in each segment of the run is the curve's mean there: see :meth:`enter`.
     """
 
     def __init__(
@@ -65,11 +67,15 @@ class OpenLoad:
         clients: range,
         chunk_size_bytes: int,
         store: Callable[[Ints], Ints],
+        curve: RateCurve | None,
     ) -> None:
         assert config.arrival is not None, "only open loads are simulated"
         self.name = name
         self.config = config
-        self.rate = config.arrival.rate
+        self.curve = curve
+        #: Arrivals per second in the present segment, and without the shape.
+        self.rate: float = config.arrival.rate
+        self._base_rate = self.rate
         #: The files that it reads; or those that it has written, if another load reads them.
         self.files = files
         #: No request arrives from this time on.
@@ -85,7 +91,7 @@ class OpenLoad:
         self._chunk_size_bytes = chunk_size_bytes
         self._store = store
         self._chooser = Chooser(config.popularity) if isinstance(config, ReadLoad) else None
-        # Arrival times that have been drawn and not used, counted from the start of the load.
+        # Arrival times that have been drawn and not used, counted from the start of the load at its base rate.
         self._times_ns = np.zeros(0, dtype=np.int64)
         self._drawn = self._last_ns = self._elapsed_ns = 0
         self._skipped = 0.0
@@ -93,8 +99,29 @@ class OpenLoad:
     def _stream(self, purpose: str) -> Stream:
         return self._sim.stream(f"load.{self.name}", "arrivals", purpose)
 
+    def enter(self, from_ns: int, until_ns: int) -> None:
+        """Set the rate for a segment of the run."""
+        if self.curve is not None:
+            self.rate = self.expected(from_ns, until_ns) * SECOND / (until_ns - from_ns)
+
+    def expected(self, from_ns: int, until_ns: int) -> float:
+        """Return the mean number of arrivals between two times, whatever the load's start, stop and limit."""
+        span_ns = until_ns - from_ns if self.curve is None else self.curve.area_ns(from_ns, until_ns)
+        return self._base_rate * max(0, span_ns) / SECOND
+
+    def time_of(self, count: int) -> int:
+        """Return the time by which ``count`` arrivals are expected, or one after any run."""
+        start_ns, span_ns = self.config.start, count / self._base_rate * SECOND
+        return start_ns + int(span_ns) if self.curve is None else self.curve.after(start_ns, span_ns) or 1 << 62
+
     def _times(self, span_ns: int) -> Ints:
-        mean_ns, until_ns = SECOND / self.rate, self._elapsed_ns + span_ns
+        if self.curve is None:
+            return self._base_times(span_ns)
+        base_ns = round(span_ns * self.rate / self._base_rate)
+        return np.minimum((self._base_times(base_ns) * (span_ns / max(1, base_ns))).astype(np.int64), span_ns - 1)
+
+    def _base_times(self, span_ns: int) -> Ints:
+        mean_ns, until_ns = SECOND / self._base_rate, self._elapsed_ns + span_ns
         while self._last_ns < until_ns:
             if isinstance(self.config.arrival, PoissonArrival):
                 gaps = -steady.logs(1.0 - self._stream("arrival").uniforms(BLOCK)) * mean_ns

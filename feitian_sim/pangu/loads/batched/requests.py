@@ -1,8 +1,9 @@
 """Runs open ``read`` and ``write`` loads in the batched model, in windows if they exceed ``pangu.request_budget``.
 
 The run is cut into *segments*: at each sample, at each change (a fault, a detection, the end of a repair, the start or
-stop of a load), and at growing intervals after a change. The request loop follows behind the simulation and catches up at
-the end of each segment. It simulates a share of the segment, the *window*, and weights its requests by the inverse.
+stop of a load, a stage or a spike), at growing intervals after a change, and along the ramps of a load's rate. The
+request loop follows behind the simulation and catches up at the end of each segment. It simulates a share of the segment,
+the *window*, and weights its requests by the inverse.
 
 The loop's clock stands still between windows. So each window starts from the queues that the last one left: it needs no
 warm-up, and a backlog is kept. Part of the budget is reserved for longer windows after each change, and while a backlog
@@ -12,7 +13,9 @@ grows or shrinks.
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
+from pathlib import Path
 
 import numpy as np
 
@@ -36,6 +39,7 @@ from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.placement.policy import full_servers
 from feitian_sim.workloads.facts import ArrivalsDropped
 from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT_BATCHED
+from feitian_sim.workloads.rate_curve import rate_curve
 
 #: The utilisation of disks at queue depth 1 up to which ``tests.pangu.agreement`` compares the models: without repair,
 #: and with it.
@@ -69,6 +73,7 @@ class Requests:
         loads: Mapping[str, ReadLoad | WriteLoad],
         warmup_ns: int,
         duration_ns: int,
+        find_file: Callable[[str], Path],
     ) -> None:
         self._sim = sim = datacenter.sim
         self._cell = cell
@@ -80,7 +85,16 @@ class Requests:
             files["dataset"].add(sizes, first_chunks(sizes, config.chunk_size)[:-1])
         clients = range(len(datacenter.machines), len(datacenter.machines) + len(datacenter.client_machines))
         self._loads = [
-            OpenLoad(sim, name, load, files.get(getattr(load, "over", name)), clients, config.chunk_size, self._store)
+            OpenLoad(
+                sim,
+                name,
+                load,
+                files.get(getattr(load, "over", name)),
+                clients,
+                config.chunk_size,
+                self._store,
+                rate_curve(load, find_file, duration_ns),
+            )
             for name, load in loads.items()
         ]
         quantum = datacenter.network.disk_piece_bytes
@@ -107,8 +121,13 @@ class Requests:
         self._offered = self._max_offered = self._max_offered_in_repair = 0.0
         for load in self._loads:
             if self._is_windowed and load.config.limit is not None:
-                load.stop_ns = min(load.stop_ns, load.config.start + int(load.config.limit / load.rate * SECOND))
-        for time_ns in sorted({time_ns for load in self._loads for time_ns in (load.config.start, load.stop_ns)}):
+                load.stop_ns = min(load.stop_ns, load.time_of(load.config.limit))
+            if load.curve is not None:
+                self._cut_at_next(load.curve.cuts())
+        changes = {time_ns for load in self._loads for time_ns in (load.config.start, load.stop_ns)}
+        changes.update(stage.at for load in loads.values() for stage in load.stages)
+        changes.update(time_ns for load in loads.values() for each in load.crowds for time_ns in (each.at, each.end_ns))
+        for time_ns in sorted(changes):
             if time_ns < duration_ns:
                 sim.call_at(time_ns, self._change_loads)
         self.hardware.note_speeds()
@@ -145,10 +164,9 @@ class Requests:
 
     def _expected(self, from_ns: int) -> float:
         """The budget that it would take to simulate all requests from ``from_ns`` on."""
-        spans_ns = [min(load.stop_ns, self._duration_ns) - max(from_ns, load.config.start) for load in self._loads]
         return steady.plain_sum(
-            cost * min(load.left, load.rate * max(0, span_ns) / SECOND)
-            for load, cost, span_ns in zip(self._loads, self._costs, spans_ns, strict=True)
+            cost * min(load.left, load.expected(max(from_ns, load.config.start), min(load.stop_ns, self._duration_ns)))
+            for load, cost in zip(self._loads, self._costs, strict=True)
         )
 
     def _share(self) -> float:
@@ -163,7 +181,9 @@ class Requests:
         if not span_ns:
             return
         window_ns = span_ns
-        if (share := self._share()) < 1.0:
+        for number in active:
+            self._loads[number].enter(self._done_ns, self._sim.now)
+        if (share := self._share()) < 1.0 and any(self._loads[number].rate for number in active):
             whole = steady.plain_sum(self._costs[n] * self._loads[n].rate for n in active) * span_ns / SECOND
             extra = min(self._extra / 4, (1.0 - share) * whole, max(0.0, self._budget - share * whole))
             self._extra, self._reserve = self._extra - extra, self._reserve - extra
@@ -210,7 +230,24 @@ class Requests:
 
     def _change_loads(self) -> None:
         self._change()
-        self._offered = self.hardware.mean.expect([self._demands[number] for number in self._active()])
+        self._expect_loads()
+
+    def _cut_at_next(self, cuts: Iterator[int]) -> None:
+        time_ns = next(cuts, self._duration_ns)
+        if time_ns < self._duration_ns:
+            self._sim.call_at(time_ns, self._cut, cuts)
+
+    def _cut(self, cuts: Iterator[int]) -> None:
+        self._end_segment()
+        self._expect_loads()
+        self._cut_at_next(cuts)
+
+    def _expect_loads(self) -> None:
+        active = []
+        for number in self._active():
+            demand, curve = self._demands[number], self._loads[number].curve
+            active.append(demand if curve is None else replace(demand, rate=demand.rate * curve.factor(self._sim.now)))
+        self._offered = self.hardware.mean.expect(active)
         self._max_offered = max(self._max_offered, self._offered)
 
     def _change(self) -> None:

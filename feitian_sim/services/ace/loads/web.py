@@ -6,23 +6,19 @@ who gets an error continues with the next page.
 
 from __future__ import annotations
 
-import csv
 from bisect import bisect_right
 from itertools import accumulate
 from typing import NamedTuple
 
-from feitian_sim.kernel import SECOND, YEAR, LoadComplete, ScenarioError, Simulation, Stream
-from feitian_sim.kernel import portable_math as steady
-from feitian_sim.kernel.data_files import check_columns, open_text
+from feitian_sim.kernel import LoadComplete, ScenarioError, Simulation, Stream
 from feitian_sim.services.ace.client import Visitor
 from feitian_sim.services.ace.loads.config import WebLoad
 from feitian_sim.services.ace.wiring import AceCell
+from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import LoadAccount, OperationDropped
 from feitian_sim.workloads.popularity import Chooser
-from feitian_sim.workloads.rate_curve import RateCurve, day_points, with_crowds
 from feitian_sim.workloads.readiness import awaiting
-from feitian_sim.workloads.shape_config import DayConfig
 
 _USER = "web"
 
@@ -58,30 +54,14 @@ class WebVisitors:
         self._pages, self._ends = tuple(weights), tuple(accumulate(weights.values()))
         self._chooser = Chooser(config.popularity)
         self._draws: Stream = context.stream(self.name, "arrivals", "visit")
-        self._arrivals: Stream = context.stream(self.name, "arrivals", "arrival")
+        self._gaps: Stream = context.stream(self.name, "arrivals", "arrival")
         self._browsers = [
             cell.browser(endpoint, config.application, config.timeout, name=f"{self.name}-{number}", load=self.name)
             for number, endpoint in enumerate(context.endpoints(self.name, config.processes, _USER))
         ]
-        until_ns = config.stop or context.duration_ns or YEAR
-        points = [(0, 1.0)]
-        if config.day is not None:
-            points = day_points(self._factors(context, config.day), config.day.length, until_ns)
-        self._curve = RateCurve(with_crowds(points, config.crowds))
+        self._curve = context.curve(config)
         self._visits = 0
         self._sim.final_probes.append(self._emit)
-
-    def _factors(self, context: LoadContext, day: DayConfig) -> tuple[float, ...]:
-        if day.file is None:
-            return day.factors
-        path = context.data_file(day.file)
-        with open_text(path) as text:
-            rows = csv.DictReader(text)
-            check_columns(path, 1, rows.fieldnames or (), ("value",))
-            factors = tuple([float(row["value"]) for row in rows])
-        if not sum(factors):
-            raise ScenarioError(f"load {self.name}: {day.file} has no values above 0")
-        return factors
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
@@ -109,16 +89,12 @@ class WebVisitors:
     # Visits
 
     def _start(self) -> None:
-        self._time_ns = self._sim.now
+        # The configured rate is in pages, and each arrival is a visit.
+        self._arrivals = Arrivals(self.config.arrival, self._sim.now, self._gaps, self._curve, self.config.visit)
         self._await_next()
 
     def _await_next(self) -> None:
-        """Schedule the next visit. The configured rate is in pages, so it is divided by the pages per visit."""
-        mean_ns = SECOND * self.config.visit / self.config.arrival.rate
-        area_ns = -steady.log(1.0 - self._arrivals.uniform()) * mean_ns
-        time_ns = self._curve.after(self._time_ns, area_ns)
-        if time_ns is not None and (self.config.stop is None or time_ns < self.config.stop):
-            self._time_ns = time_ns
+        if (time_ns := self._arrivals.next_ns(self.config.stop)) is not None:
             self._sim.call_at(time_ns, self._arrive)
 
     def _arrive(self) -> None:

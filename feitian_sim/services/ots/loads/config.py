@@ -66,6 +66,12 @@ class YcsbKeys(StrictModel):
         "newest most often) or sequential (in the order of their keys, each client process in a range of its own); "
         f"default uniform. {_SOURCE}",
     )
+    insertorder: Literal["hashed", "ordered"] | None = Field(
+        default="hashed",
+        description="Keys of the records that the load writes: hashed (scattered over the table) or ordered (rising, "
+        "like time stamps, so that all insertions go to the last partition; in YCSB, with zeropadding). Records that "
+        f"the table has at the start stay hashed. Default hashed. {_SOURCE}",
+    )
     minscanlength: int | None = Field(
         default=1, ge=1, description=f"Minimum records of a scan (count); default 1. {_SOURCE}"
     )
@@ -93,6 +99,7 @@ class YcsbProperties:
     scanproportion: float
     readmodifywriteproportion: float
     requestdistribution: Distribution
+    insertorder: Literal["hashed", "ordered"]
     minscanlength: int
     maxscanlength: int
     scanlengthdistribution: Literal["uniform"]

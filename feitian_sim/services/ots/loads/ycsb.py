@@ -22,7 +22,7 @@ from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.loads.config import YcsbLoad, YcsbProperties, misfits, read_properties
 from feitian_sim.services.ots.loads.facts import TableOperation, YcsbBegun
 from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser
-from feitian_sim.services.ots.records import RecordNames, field_names, first_row, name_at, record_bytes, record_name
+from feitian_sim.services.ots.records import RecordNames, field_names, first_row, record_bytes
 from feitian_sim.services.ots.row_requests import Done, RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
 from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN
@@ -57,7 +57,8 @@ class YcsbClients:
         #: Records that can be used: all up to the first that is not inserted yet.
         self._count = self._next_record = self._records
         self._inserted_early: dict[int, None] = {}
-        self._names = RecordNames(self._records)
+        ordered = of.insertorder == "ordered"
+        self._names = RecordNames(self._records, hashed=self._has_records or not ordered, ordered=ordered)
         expected = round(of.operationcount * of.insertproportion / plain_sum(of.proportions.values()))
         self._chooser = RecordChooser(of.requestdistribution, self._records, expected)
         is_sequential = of.requestdistribution == "sequential"
@@ -122,7 +123,7 @@ class YcsbClients:
     def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:
         client.rows.is_internal = True
         for first in firsts:
-            names = [record_name(number) for number in range(first, min(first + self._batch_rows, self._records))]
+            names = [self._names[number] for number in range(first, min(first + self._batch_rows, self._records))]
             of = self._properties
             writes = [RowWrite("put", (name,), first_row(name, of.fieldcount, of.fieldlength)) for name in names]
             while writes:
@@ -154,12 +155,12 @@ class YcsbClients:
         done = partial(self._ended, op, now_ns, unfinished, ended)
         if op == "insert":
             number, self._next_record = self._next_record, self._next_record + 1
-            self._put(worker, record_name(number), partial(self._inserted, number, done))
+            self._put(worker, self._names[number], partial(self._inserted, number, done))
             return
         if self._ranges is None:
             name = self._names[self._chooser.choose(draws, self._count)]
         else:
-            name = name_at(self._ranges.take(worker % self.config.processes), self._records)
+            name = self._names.at(self._ranges.take(worker % self.config.processes))
         if op == "read":
             self._read(worker, name, draws, done)
         elif op == "update":
