@@ -82,8 +82,8 @@ class CircuitBreakerConfig(StrictModel):
     open_for: Duration = Field(
         default=written("5s"),
         gt=0,
-        description="An open circuit lets one attempt through at this interval, and closes if it succeeds; in time units; "
-        "default 5s. Source: sleepWindowInMilliseconds of Hystrix.",
+        description="An open circuit lets one attempt through at this interval, and closes if it succeeds; in time "
+        "units; default 5s. Source: sleepWindowInMilliseconds of Hystrix.",
     )
 
 
@@ -228,7 +228,7 @@ class ClientPolicy:
         return pause_ns
 
     def backoff_ns(self, attempts: int, previous_ns: int = 0) -> int:
-        """Draw the pause after ``attempts`` failures in a row, whatever the limits; the last pause was ``previous_ns``."""
+        """Draw the pause after ``attempts`` failures in a row, whatever the limits. See :meth:`pause_ns`."""
         config = self.config
         if config.jitter == "decorrelated":
             spread_ns = 3 * max(previous_ns, config.backoff) - config.backoff

@@ -10,6 +10,7 @@ import numpy.typing as npt
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.replog import ReplogConfig
 
@@ -262,9 +263,22 @@ class ScrubConfig(StrictModel):
     )
 
 
-class ClientConfig(StrictModel):
+class ClientConfig(ClientPolicyConfig):
     """Clients: their deadlines and retries."""
 
+    deadline: Duration = client_key(
+        "deadline",
+        "10m",
+        "above every restart simulated",
+        note="Writes to logs and blocks notice it only when they change replicas, after their slow_after.",
+    )
+    attempt_timeout: Duration | None = client_key(
+        "attempt_timeout",
+        None,
+        "call_deadline and data_deadline apply",
+        note="It shortens both of those; a read that then goes to another replica is a further attempt.",
+    )
+    backoff_max: Duration = client_key("backoff_max", "10s", "gRPC's order")
     call_deadline: Duration = Field(
         default=written("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."
     )
@@ -273,11 +287,6 @@ class ClientConfig(StrictModel):
         gt=0,
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
         "slow but does not restart; default 60s. Source: a chunk at 1 MB/s; dfs.client.socket-timeout of HDFS.",
-    )
-    operation_deadline: Duration = Field(
-        default=written("10m"),
-        gt=0,
-        description="For a whole operation with all its retries; default 10m. Source: above every restart simulated.",
     )
     avoid: Duration = Field(
         default=written("60s"),
@@ -296,12 +305,6 @@ class ClientConfig(StrictModel):
         description="A read that takes longer than this share of the client's earlier reads of such a size is also sent "
         "to a second replica, and the first answer counts; default: one replica is read at a time. Source: Dean and "
         "Barroso, The Tail at Scale, CACM 2013, who propose 95%.",
-    )
-    backoff: Duration = Field(
-        default=written("100ms"), gt=0, description="First pause before a retry; default 100ms. Source: gRPC's order."
-    )
-    backoff_max: Duration = Field(
-        default=written("10s"), gt=0, description="Longest pause before a retry; default 10s. Source: gRPC's order."
     )
 
 

@@ -72,6 +72,7 @@ KEYS: Mapping[str, str] = MappingProxyType(
         "oss.space.living_below": "rewrite_threshold",
         "ots.most": "max_partitions",
         "ots.storage.remember": "dedup_window",
+        "pangu.client.operation_deadline": "deadline",
         "pangu.client.remember_locations": "location_cache_ttl",
         "pangu.election.give_up": "resign_after",
         "rds.databases.replication.silent_after": "standby_timeout",

@@ -6,7 +6,7 @@ description: >-
   For `feitian check`: the cell of `check/chunks.yaml`, with short client timeouts: an operation that starts after the faults
   have healed and gets no reply fails before the run ends.
 # A client avoids an unresponsive server for longer than a flapping one is down: there is time for few retries.
-pangu: {client: {operation_deadline: 2s, avoid: 2s}}
+pangu: {client: {deadline: 2s, avoid: 2s}}
 check:
   profile: crash-heavy
   # Nothing rots here.

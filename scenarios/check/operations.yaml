@@ -39,7 +39,7 @@ pangu:
   client:
     call_deadline: 400ms
     data_deadline: 800ms
-    operation_deadline: 8s
+    deadline: 8s
     avoid: 500ms
     backoff: 20ms
     backoff_max: 300ms

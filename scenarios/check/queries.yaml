@@ -44,7 +44,7 @@ pangu:
   client:
     call_deadline: 300ms
     data_deadline: 500ms
-    operation_deadline: 5s
+    deadline: 5s
     avoid: 400ms
     backoff: 20ms
     backoff_max: 200ms

@@ -30,7 +30,7 @@ pangu:
   replicas: 2
   dataset: {bytes: 578.6GB, file_size: 526MB}
   # A reduce takes longer than the usual ten minutes to write its 10 GB.
-  client: {operation_deadline: 5h}
+  client: {deadline: 5h}
 
 fuxi:
   resources: {reserved_memory: 1GB}

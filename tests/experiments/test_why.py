@@ -27,7 +27,7 @@ cluster:
   clients: {machines: 2}
 pangu:
   heartbeat: {timeout: 5s}
-  client: {operation_deadline: 2s}
+  client: {deadline: 2s}
 load:
   - {kind: write, name: ingest, file_size: 64MiB, arrival: {kind: poisson, rate: 5/s}}
 faults:

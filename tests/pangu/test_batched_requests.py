@@ -121,7 +121,7 @@ def test_reads_of_missing_pieces_decode_from_k_others():
 
 @pytest.mark.parametrize("budget", [10**7, 5000])
 def test_reads_of_unavailable_data_fail_at_their_deadline(budget):
-    pangu = {"replicas": 1, "client": {"operation_deadline": "30s"}, "dataset": {"bytes": "600GiB"}}
+    pangu = {"replicas": 1, "client": {"deadline": "30s"}, "dataset": {"bytes": "600GiB"}}
     ran = run([reads(60)], {**pangu, "request_budget": budget}, faults=[LOSS], duration="1100s")
     assert count(ran, ok=False) == pytest.approx(60 * 975 / 12, rel=0.15)
     assert count(ran, above_s=15, ok=False) == count(ran, ok=False)
@@ -146,7 +146,7 @@ def test_a_load_that_the_windows_barely_sample_gets_a_warning(budget, warned):
 
 
 def test_requests_time_out_in_a_queue_that_outgrows_their_deadline():
-    client = {"data_deadline": "2s", "operation_deadline": "5s"}
+    client = {"data_deadline": "2s", "deadline": "5s"}
     ran = run([reads(100)], {**ONE_CHUNK, "client": client}, cluster=ONE_DISK)
     assert count(ran, error="timed out") == pytest.approx((100 - 1 / (SEEK_S + MIB_S)) * 300, rel=0.05)
 

@@ -145,7 +145,7 @@ def test_p13_what_does_not_fit_says_why():
 
 
 def test_p13_a_write_to_full_disks_says_so():
-    bench = CellBench(**QUICK | {"client": {"call_deadline": "2s", "operation_deadline": "20s"}}, seed=4)
+    bench = CellBench(**QUICK | {"client": {"call_deadline": "2s", "deadline": "20s"}}, seed=4)
     file = opened(bench, client=bench.client("r0/m0"))
     bench.do(file.write(0, BLOCK))
     disks = [disk for server in bench.holders(bench.chunks("/v")[0]) for disk in bench.machine(server).disks]

@@ -165,7 +165,7 @@ def test_a_full_cluster_rejects_writes_and_loses_nothing():
         per_rack=1,
         disks=1,
         dataset={"bytes": "1990GB", "file_size": "50GB"},
-        client={"operation_deadline": "1m"},
+        client={"deadline": "1m"},
     )
     client = bench.client("r0/m0")
     with pytest.raises(PanguError):

@@ -12,8 +12,10 @@ from cell_bench import MIB, CellBench
 
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import CallError
+from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, RetryPolicy
+from feitian_sim.pangu.config import ClientConfig
 from feitian_sim.pangu.messages import Failed
 
 BLOCK = 4096
@@ -28,7 +30,7 @@ def outage(start: StartRequest, *, master_s: float = 0, servers_s: float = 0) ->
         masters=1,
         writer_lease="20s",
         dataset={"bytes": "1GiB", "file_size": "1GiB"},
-        client={"operation_deadline": "1m"},
+        client={"deadline": "1m"},
     )
     client = bench.client()
     log, blocks = bench.do(client.create_log("/log"), client.create_blocks("/blocks", 100 * MIB))
@@ -126,8 +128,7 @@ def test_the_backoff_starts_over_when_a_new_master_is_reported(sim: Simulation):
             on_reply(replies.pop(0))
 
     calls = MasterCalls(sim, SimpleNamespace(call=call, at_next_move=moves.append, is_resolved=True), SECOND)
-    limits = {"deadline_ns": 600 * SECOND, "backoff_ns": SECOND // 10, "backoff_max_ns": 10 * SECOND}
-    retry = RetryPolicy(sim, sim.stream("retry"), on_pause=lambda _: None, **limits)
+    retry = RetryPolicy(sim, ClientConfig().build(sim.stream("retry")), ServiceCounters(), lambda _: None)
     sim.call_at(30 * SECOND, lambda: [report() for report in moves])
     assert sim.run(until=sim.process(calls.query("request", retry))) == "done"
     assert 30.05 <= sim.now / SECOND <= 30.15

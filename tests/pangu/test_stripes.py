@@ -171,7 +171,7 @@ def test_a_degraded_read_goes_round_damage_that_nobody_knew_of():
 
 
 def test_a_read_fails_where_too_few_pieces_are_left():
-    bench = coded(chunks=4, client={"operation_deadline": "30s"})
+    bench = coded(chunks=4, client={"deadline": "30s"})
     destroy(bench, [0, 1, 2])
 
     def read():

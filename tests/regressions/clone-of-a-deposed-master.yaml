@@ -27,7 +27,7 @@ pangu:
   election: {session: 800ms, retry: 100ms}
   heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   dataset: {bytes: 16MiB, file_size: 2MiB}
 load:
 - {kind: write, name: files, file_size: 1536KiB, clients: 1, think: 200ms, stop: 7s}

@@ -29,7 +29,7 @@ pangu:
   heartbeat: {every: 300ms, timeout: 900ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
   drain: {bandwidth: 3MB/s, retry_after: 500ms, linger: 500ms}
-  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   dataset: {bytes: 16MiB, file_size: 2MiB}
 fuxi:
   masters: 2

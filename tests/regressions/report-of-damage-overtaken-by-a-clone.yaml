@@ -26,7 +26,7 @@ pangu:
   election: {session: 800ms, retry: 100ms}
   heartbeat: {every: 100ms, timeout: 400ms, scan: 50ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   dataset: {bytes: 8MiB, file_size: 2MiB}
   hot: {copies: 2, window: 500ms, above: 3, idle: 500ms}
 load:

@@ -28,7 +28,7 @@ pangu:
   scrub: {every: 3s}
   repair: {delay: 300ms, retry_after: 300ms, dispatch_cost: 1ms}
   drain: {retry_after: 300ms}
-  client: {call_deadline: 400ms, data_deadline: 800ms, operation_deadline: 8s, avoid: 500ms, backoff: 20ms, backoff_max: 300ms}
+  client: {call_deadline: 400ms, data_deadline: 800ms, deadline: 8s, avoid: 500ms, backoff: 20ms, backoff_max: 300ms}
   dataset: {bytes: 64MiB, file_size: 8MiB}
 dayu:
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}

@@ -27,7 +27,7 @@ pangu:
   election: {session: 1200ms, retry: 100ms}
   heartbeat: {every: 200ms, timeout: 1200ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 300ms, dispatch_cost: 1ms}
-  client: {call_deadline: 400ms, data_deadline: 800ms, operation_deadline: 8s, avoid: 500ms, backoff: 20ms, backoff_max: 300ms}
+  client: {call_deadline: 400ms, data_deadline: 800ms, deadline: 8s, avoid: 500ms, backoff: 20ms, backoff_max: 300ms}
   dataset: {bytes: 128MiB, file_size: 8MiB}
 load:
 - {kind: write, name: files, file_size: 6MiB, clients: 2, think: 250ms, stop: 11s}

@@ -36,8 +36,10 @@ START_NS, LOAD, CLIENT, CHUNK, OFFSET, SIZE, DRAW, FILE = range(ARRIVAL_COLUMNS 
 # Bytes still to move and those of this step; its open legs; masks of pieces that failed and that were read; whether a leg
 # of this step failed; latency outside all queues; the next backoff; time between windows that its timers may still use.
 LEFT, STEP, PENDING, FAILED, GOT, HAS_FAILED, EXTRA_NS, BACKOFF_NS, CREDIT_NS, OUTCOME = range(8, 18)
-# The real time at which its client located the file.
-LOCATED_NS, REQUEST_COLUMNS = 18, 19
+# The real time at which its client located the file, and its failed attempts.
+LOCATED_NS, FAILURES, REQUEST_COLUMNS = 18, 19, 20
+# Values of HAS_FAILED other than 0.
+BACKED_OFF, CALL_FAILED = 1, 2
 # Columns of a leg. PEER is the machine at the other end. BYTES is what is left, PART what is being transferred.
 REQUEST, STATE, DISK, SERVER, PIECE, PEER, BYTES, PART, TRANSFER_NS, BULK, NEXT, RANK, DEPTH, SINCE_NS = range(14)
 LEG_COLUMNS = 14
@@ -67,8 +69,8 @@ FROM_NS, TO_NS, USE, FOLLOWING = range(4)
 # Places in ``counts``: the state, then settings. The real time is the clock plus SKIPPED_NS.
 CLOCK_NS, SKIPPED_NS, HEAP, FREE_REQUESTS, FREE_LEGS, READ_BYTES, WRITTEN_BYTES = range(7)
 QUANTUM, CORE_LINK, STALL_NS, DATA_DEADLINE_NS, DEADLINE_NS, AVOID_NS, FIRST_BACKOFF_NS, MAX_BACKOFF_NS = range(7, 15)
-# How long clients cache locations, and when the latest repair ended.
-CACHE_NS, REBUILT_NS = range(15, COUNTS := 17)
+# How long clients cache locations, and when the latest repair ended. The client policy's limits, or 0 for none.
+CACHE_NS, REBUILT_NS, MAX_ATTEMPTS, TIMEOUT_NS = range(15, COUNTS := 19)
 # Outcomes, and the sums in a bin: requests simulated, requests represented, and their latency and bytes.
 OK, DEGRADED, UNAVAILABLE, TIMED_OUT, FULL = range(OUTCOMES := 5)
 SIMULATED, COUNT, LATENCY_NS, SIZE_BYTES = range(4)
@@ -174,7 +176,23 @@ def _time_out(s: Traffic, leg: int, delay_ns: int, resets: bool) -> None:
         s.machines[server, SUSPECT_NS] = max(s.machines[server, SUSPECT_NS], now_ns + delay_ns + s.counts[AVOID_NS])
     elif resets and noticed_ns > now_ns:
         delay_ns = noticed_ns - now_ns
-    _wait(s, leg, TIMING_OUT, delay_ns)
+    left_ns = max(0, s.counts[DEADLINE_NS] - _age_ns(s, s.legs[leg, REQUEST]))
+    _wait(s, leg, TIMING_OUT, min(delay_ns, left_ns, s.counts[TIMEOUT_NS] or delay_ns))
+
+
+@_inlined
+def _age_ns(s: Traffic, request: int) -> int:
+    return int(s.counts[CLOCK_NS] - s.requests[request, START_NS] + s.requests[request, EXTRA_NS])
+
+
+@_inlined
+def _overdue(s: Traffic, leg: int) -> None:
+    """Fail a leg whose timeout has passed at a disk. A request's latency counts the attempt only up to the timeout."""
+    request = s.legs[leg, REQUEST]
+    if s.counts[TIMEOUT_NS] and s.requests[request, PENDING] == 1:
+        s.requests[request, EXTRA_NS] -= s.counts[CLOCK_NS] - s.legs[leg, SINCE_NS] - s.counts[DATA_DEADLINE_NS]
+    s.requests[request, OUTCOME] = TIMED_OUT
+    _time_out(s, leg, 0, False)
 
 
 @_compiled
@@ -317,9 +335,12 @@ def _serve(t: Table, s: Traffic, disk: int) -> None:
         if t.disk_states[disk] != a.READABLE:
             _time_out(s, leg, s.machines[server, FAILS_NS], s.machines[server, RESETS] > 0)
             continue
-        if is_late or not slowdown:
+        if is_late:
+            _overdue(s, leg)
+            continue
+        if not slowdown:
             s.requests[s.legs[leg, REQUEST], OUTCOME] = TIMED_OUT
-            _time_out(s, leg, 0 if is_late else s.counts[STALL_NS], False)
+            _time_out(s, leg, s.counts[STALL_NS], False)
             continue
         lead_ns, weight = return_ns, s.weights[_class(s, leg)]
         if s.legs[leg, BULK] != LATER_PIECE:
@@ -505,7 +526,10 @@ def _new_leg(s: Traffic, request: int) -> int:
 @_inlined
 def _end(s: Traffic, request: int, outcome: int) -> None:
     load, weight = s.requests[request, LOAD], s.own_weights[request] or s.weights[-1]
-    latency_ns = s.counts[CLOCK_NS] - s.requests[request, START_NS] + s.requests[request, EXTRA_NS]
+    latency_ns = _age_ns(s, request)
+    if latency_ns > s.counts[DEADLINE_NS]:
+        # Its client gave up while it was waiting for a disk.
+        latency_ns, outcome = s.counts[DEADLINE_NS], TIMED_OUT if outcome <= DEGRADED else outcome
     mantissa, exponent = math.frexp(latency_ns + 1.0)
     place = exponent * _BINS_PER_OCTAVE + int((2 * mantissa - 1) * _BINS_PER_OCTAVE)
     s.histogram[load, outcome, place, SIMULATED] += 1
@@ -526,20 +550,24 @@ def _step(t: Table, s: Traffic, request: int) -> None:
     if not s.requests[request, LEFT] or s.requests[request, CHUNK] < 0:
         _end(s, request, FULL if s.requests[request, LEFT] else DEGRADED if outcome == DEGRADED else OK)
         return
+    has_failed, age_ns = s.requests[request, HAS_FAILED] == CALL_FAILED, _age_ns(s, request)
     group, own, offset = s.requests[request, CHUNK] // k, s.requests[request, CHUNK] % k, s.requests[request, OFFSET]
     size_bytes = min(s.requests[request, LEFT], int(t.lengths[group, own]) - offset, s.loads[load, MAX_STEP])
     s.requests[request, STEP], s.requests[request, HAS_FAILED] = size_bytes, 0
     pieces = _to_write(t, s, request, group, own) if is_write else _to_read(t, s, request, group, own)
+    s.requests[request, FAILURES] += int(has_failed or not pieces)
+    if age_ns >= s.counts[DEADLINE_NS] or 0 < s.counts[MAX_ATTEMPTS] <= s.requests[request, FAILURES]:
+        _end(s, request, TIMED_OUT if pieces or outcome == TIMED_OUT else UNAVAILABLE)
+        return
     if not pieces:
         backoff_ns = s.requests[request, BACKOFF_NS]
         s.requests[request, DRAW] = _mixed(s.requests[request, DRAW], 64)
         delay_ns = int(backoff_ns * (0.5 + s.requests[request, DRAW] / (1 << 31)))
-        age_ns = s.counts[CLOCK_NS] - s.requests[request, START_NS] + s.requests[request, EXTRA_NS]
         if age_ns + delay_ns >= s.counts[DEADLINE_NS]:
             _end(s, request, TIMED_OUT if outcome == TIMED_OUT else UNAVAILABLE)
             return
         s.requests[request, BACKOFF_NS] = min(2 * backoff_ns, s.counts[MAX_BACKOFF_NS])
-        s.requests[request, FAILED], s.requests[request, GOT], s.requests[request, HAS_FAILED] = 0, 0, 1
+        s.requests[request, FAILED], s.requests[request, GOT], s.requests[request, HAS_FAILED] = 0, 0, BACKED_OFF
         s.requests[request, LOCATED_NS] = 1 << 62
         _wait(s, _new_leg(s, request), BACKING_OFF, delay_ns)
         return
@@ -577,7 +605,7 @@ def _continue(t: Table, s: Traffic, leg: int) -> bool:
     if state >= TIMING_OUT:
         if state == TIMING_OUT:
             s.requests[request, FAILED] |= 1 << s.legs[leg, PIECE]
-            s.requests[request, HAS_FAILED] = 1
+            s.requests[request, HAS_FAILED] = CALL_FAILED
             s.located[_cache_key(s, request)[1], 0] = -1
         return True
     disk, is_write, end_ns = s.legs[leg, DISK], s.loads[s.requests[request, LOAD], IS_WRITE], 0.0
@@ -590,7 +618,9 @@ def _continue(t: Table, s: Traffic, leg: int) -> bool:
         s.legs[leg, BULK] = LATER_PIECE
     needs_sync = is_write and state != SYNCING and s.models[s.disks[disk, MODEL], SYNC_NS] > 0
     has_ended = False
-    if end_ns - now_ns > s.counts[DATA_DEADLINE_NS]:
+    if state == AT_DISK and 0 < s.counts[TIMEOUT_NS] < now_ns - s.legs[leg, SINCE_NS]:
+        _overdue(s, leg)
+    elif end_ns - now_ns > s.counts[DATA_DEADLINE_NS]:
         s.requests[request, OUTCOME] = TIMED_OUT
         _time_out(s, leg, s.counts[STALL_NS if end_ns == np.inf else DATA_DEADLINE_NS], False)
     elif end_ns > now_ns:

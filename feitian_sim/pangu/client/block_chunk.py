@@ -155,7 +155,7 @@ class BlockChunk:
         yield from self._level(retry)
         while True:
             since_ns, opened = retry.now_ns, self._opened
-            found, failed, reason = yield from self._read_one(opened, first, count)
+            found, failed, reason = yield from self._read_one(opened, first, count, retry)
             if found is not None and failed is None:
                 retry.progressed()
                 values = {place: block.extent.value for place, block in found.blocks}
@@ -245,7 +245,7 @@ class BlockChunk:
         return failed
 
     def _read_one(
-        self, opened: OpenChunk, first: int, count: int
+        self, opened: OpenChunk, first: int, count: int, retry: RetryPolicy
     ) -> Generator[Any, Any, tuple[BlocksRead | None, Failures, str]]:
         """Read blocks from the nearest working replica and return (reply, failures, error text).
 
@@ -256,10 +256,14 @@ class BlockChunk:
         servers = calls.reader.nearest_first(opened.servers)
         for position in range(len(servers)):
             try:
-                server, reply = yield from calls.reader.request_read(servers, position, request, calls.slow_after_ns)
+                server, reply = yield from calls.reader.request_read(
+                    servers, position, request, calls.slow_after_ns, retry
+                )
             except CallFailed as error:
                 reason = str(error)
                 calls.suspects.failed((servers[position],), calls.sim.now)
+                if position + 1 < len(servers):
+                    retry.fail_over(reason)
                 continue
             calls.suspects.answered(server)
             if isinstance(reply, BlocksRead):
@@ -281,6 +285,8 @@ class BlockChunk:
         ``since_ns``: start of the failed attempt.
         """
         retry.failed_at(since_ns)
+        if failed:
+            retry.fail_over(self._reason)
         while self._opened is before:
             yield from self._alone(partial(self._change, failed, retry))
 

@@ -18,6 +18,7 @@ from feitian_sim.kuafu import CallFailed, Endpoint
 from feitian_sim.pangu.block_messages import ReadBlocks
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.client.hedged_calls import HedgedCalls
+from feitian_sim.pangu.client.retry import RetryPolicy
 from feitian_sim.pangu.content import checksum
 from feitian_sim.pangu.messages import ChunkPlace
 from feitian_sim.pangu.suspects import SuspectList
@@ -68,23 +69,31 @@ class ReadPath:
         return [key[-1] for key in sorted(keyed)]
 
     def request_read(
-        self, servers: list[int], position: int, request: PullChunk | ReadBlocks, deadline_ns: int
+        self, servers: list[int], position: int, request: PullChunk | ReadBlocks, max_ns: int, retry: RetryPolicy
     ) -> Generator[Any, Any, tuple[int, Any]]:
         """Send a read to ``servers[position]``, and with hedging to the next server too if the first is slow.
 
         Returns the server that replied first, and its reply. Raises CallFailed if none replied. If the second server
         wins, the two swap places in ``servers``, so that a caller that continues does not read from it twice.
         """
-        first = self._address_of(servers[position])
+        first, deadline_ns = self._address_of(servers[position]), retry.left_ns(max_ns)
         if self._hedged is None or position + 1 == len(servers):
-            return servers[position], (yield self._endpoint.query(first, request, deadline_ns))
-        address, reply = yield self._hedged.query(first, self._address_of(servers[position + 1]), request, deadline_ns)
+            return servers[position], (yield retry.bounded(self._endpoint.query(first, request, deadline_ns), max_ns))
+        answer = self._hedged.query(first, self._address_of(servers[position + 1]), request, deadline_ns)
+        address, reply = yield retry.bounded(answer, max_ns)
         if address != first:
             servers[position], servers[position + 1] = servers[position + 1], servers[position]
         return servers[position], reply
 
     def pull(
-        self, source: ChunkPlace, offset_bytes: int, length_bytes: int, *, records: bool = False, replicas: int = 1
+        self,
+        source: ChunkPlace,
+        offset_bytes: int,
+        length_bytes: int,
+        retry: RetryPolicy,
+        *,
+        records: bool = False,
+        replicas: int = 1,
     ) -> Generator[Any, Any, Pull]:
         """Read a byte range of a chunk, or the records that start in it, from the nearest working replica.
 
@@ -104,10 +113,12 @@ class ReadPath:
                 records=records,
             )
             try:
-                server, reply = yield from self.request_read(servers, failed, request, self._deadline_ns)
+                server, reply = yield from self.request_read(servers, failed, request, self._deadline_ns, retry)
             except CallFailed as error:
                 reason = str(error)
                 self._suspects.failed((first,), self._sim.now)
+                if failed + 1 < len(servers):
+                    retry.fail_over(reason)
                 continue
             self._suspects.answered(server)
             address = self._address_of(server)

@@ -12,11 +12,12 @@ from __future__ import annotations
 from collections.abc import Callable, Generator
 from typing import Any
 
-from feitian_sim.hardware import DataCenter, TrafficClass
+from feitian_sim.hardware import DataCenter, Flow, TrafficClass
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import CallFailed, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.chunk_messages import CommitWrite, OpenWrite, WriteCommitted, WriteOpened, WriteRefused
+from feitian_sim.pangu.client.retry import RetryPolicy
 from feitian_sim.pangu.content import Extent, total_bytes
 from feitian_sim.pangu.messages import Leased
 
@@ -42,35 +43,42 @@ class WritePath:
         self._deadline_ns = data_deadline_ns
         self._traffic_class = traffic_class
 
-    def push(self, target: Leased, extents: tuple[Extent, ...]) -> Generator[Any, Any, Pushed]:
+    def push(self, target: Leased, extents: tuple[Extent, ...], retry: RetryPolicy) -> Generator[Any, Any, Pushed]:
         """Append ``extents`` to the chunk. Remote failures are returned, never raised."""
         length_bytes = total_bytes(extents)
         primary, *others = (self._address_of(server) for server in target.servers)
         try:
             opened = yield self._endpoint.query(
-                primary, OpenWrite(target.chunk, target.version, length_bytes, tuple(others)), self._deadline_ns
+                primary,
+                OpenWrite(target.chunk, target.version, length_bytes, tuple(others)),
+                retry.left_ns(self._deadline_ns),
             )
             if not isinstance(opened, WriteOpened):
                 rejected: WriteRefused = opened
                 return rejected
-            broken = yield self._flow(target, opened, length_bytes)
+            flow, ended = self._flow(target, opened, length_bytes)
+            try:
+                broken = yield retry.bounded(ended, self._deadline_ns)
+            except CallFailed:
+                flow.cancel()
+                raise
             if broken is not None:
                 return WriteRefused(f"the transfer failed: {broken}", failed=self._unreachable(target))
             committed: Pushed = yield self._endpoint.query(
-                primary, CommitWrite(opened.session, extents), self._deadline_ns
+                primary, CommitWrite(opened.session, extents), retry.left_ns(self._deadline_ns)
             )
         except CallFailed as error:
             return WriteRefused(str(error), failed=(primary,))
         return committed
 
-    def _flow(self, target: Leased, opened: WriteOpened, length_bytes: int) -> CallEvent:
+    def _flow(self, target: Leased, opened: WriteOpened, length_bytes: int) -> tuple[Flow, CallEvent]:
         """Stream the data through all replicas. The returned event yields None, or the failure reason."""
         answer = CallEvent(self._sim)
         machines = [self._datacenter.machines[server] for server in target.servers]
         zones = [self._endpoint.machine.zone, *(machine.zone for machine in machines)]
         machines.sort(key=lambda machine: zones.index(machine.zone))
         into = tuple(link for disk in opened.disks for link in self._datacenter.disk(disk).write_links)
-        self._datacenter.network.transfer(
+        flow = self._datacenter.network.transfer(
             self._endpoint.machine,
             machines[-1],
             length_bytes,
@@ -81,7 +89,7 @@ class WritePath:
             on_done=lambda _: answer.arrived(None),
             on_fail=lambda _, reason: answer.arrived(reason),
         )
-        return answer
+        return flow, answer
 
     def servers_at(self, target: Leased, addresses: tuple[str, ...]) -> tuple[int, ...]:
         """Return the indexes of the chunk's replica servers that have these addresses."""

@@ -10,6 +10,8 @@ A client caches chunk locations. It backs off and retries while the master or a 
 (:mod:`feitian_sim.pangu.client.retry`), leaves a chunk that cannot be written for another one, and checks every byte that
 it reads against its checksum and against what was acknowledged.
 
+Reads and writes take ``until_ns``, the time at which their caller gives up. They fail then, or at their own deadline.
+
 Each operation ends with a ``pangu.operation`` fact, each interruption of one with a ``pangu.client_paused``.
 """
 
@@ -78,7 +80,6 @@ class PanguClient:
         acknowledged: AcknowledgedWrites,
     ) -> None:
         self._sim = sim
-        self._config = config.client
         self._endpoint = endpoint
         self._address_of = address_of
         self._whole_config = config
@@ -86,7 +87,8 @@ class PanguClient:
         self.load = load
         self._acknowledged = acknowledged
         self._changes = 0
-        self._backoff = sim.stream("pangu.client", name, "backoff")
+        self._policy = config.client.build(sim.stream("pangu.client", name, "backoff"))
+        self._counters = endpoint.counters("pangu")
         self._master = MasterCalls(sim, finder, config.client.call_deadline)
         data_ns = config.client.data_deadline
         suspects = self._suspects = SuspectList(config.client.avoid)
@@ -137,29 +139,41 @@ class PanguClient:
         """The maximum chunk size in bytes."""
         return self._whole_config.chunk_size
 
-    def write_file(self, path: str, size_bytes: int, request_bytes: int | None = None) -> Steps:
+    def write_file(
+        self, path: str, size_bytes: int, request_bytes: int | None = None, *, until_ns: int | None = None
+    ) -> Steps:
         """Create a file and write ``size_bytes`` into it, in requests of ``request_bytes`` or of a chunk each."""
         yield from self._operation(
-            "write", path, size_bytes, lambda p: self._writing.write_file(path, size_bytes, request_bytes, p)
+            "write", path, size_bytes, lambda p: self._writing.write_file(path, size_bytes, request_bytes, p), until_ns
         )
 
-    def write_records(self, path: str, records: Sequence[tuple[int, bytes]]) -> Steps:
+    def write_records(self, path: str, records: Sequence[tuple[int, bytes]], *, until_ns: int | None = None) -> Steps:
         """Create a file from records, each given as (size in bytes, value). A record never spans chunks.
 
         All records of a chunk are sent in one transfer. :meth:`read_records` reads them.
         """
         size_bytes = sum(size for size, _ in records)
-        yield from self._operation("write", path, size_bytes, lambda p: self._writing.write_records(path, records, p))
+        yield from self._operation(
+            "write", path, size_bytes, lambda p: self._writing.write_records(path, records, p), until_ns
+        )
 
-    def append(self, path: str, size_bytes: int) -> Steps:
+    def append(self, path: str, size_bytes: int, *, until_ns: int | None = None) -> Steps:
         """Append one record to a file."""
-        yield from self._operation("append", path, size_bytes, lambda p: self._writing.append(path, size_bytes, p))
+        yield from self._operation(
+            "append", path, size_bytes, lambda p: self._writing.append(path, size_bytes, p), until_ns
+        )
 
-    def read_file(self, path: str, offset: int = 0, length: int | None = None) -> Steps:
+    def read_file(self, path: str, offset: int = 0, length: int | None = None, *, until_ns: int | None = None) -> Steps:
         """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read."""
-        return (yield from self._operation("read", path, length or 0, partial(self._reading.read, path, offset, length)))
+        return (
+            yield from self._operation(
+                "read", path, length or 0, partial(self._reading.read, path, offset, length), until_ns
+            )
+        )
 
-    def read_records(self, path: str, offset: int = 0, length: int | None = None) -> Steps:
+    def read_records(
+        self, path: str, offset: int = 0, length: int | None = None, *, until_ns: int | None = None
+    ) -> Steps:
         """Read the records that start in a byte range, or in the whole file, and return their stored extents.
 
         A record is the data of one write or append, and is always read whole. Clients of the traffic class ``normal``
@@ -168,7 +182,7 @@ class PanguClient:
         records: list[Extent] = []
         started_ns = self._sim.now
         yield from self._operation(
-            "read", path, length or 0, lambda p: self._reading.read_records(path, offset, length, p, records)
+            "read", path, length or 0, lambda p: self._reading.read_records(path, offset, length, p, records), until_ns
         )
         if length is None and not offset and self._sim.facts.wants(RecordsRead):
             self._sim.emit(RecordsRead(self.name, path, started_ns, content_of(records)))
@@ -329,16 +343,20 @@ class PanguClient:
     def _request(self, message: object) -> Steps:
         """Query the master without emitting a ``pangu.operation`` fact."""
         with self._retry_policy() as retry:
+            retry.check_circuit()
             return (yield from self._master.query(message, retry))
 
-    def _operation(self, op: str, path: str, size_bytes: int, steps: Callable[[RetryPolicy], Steps]) -> Steps:
+    def _operation(
+        self, op: str, path: str, size_bytes: int, steps: Callable[[RetryPolicy], Steps], until_ns: int | None = None
+    ) -> Steps:
         """Run an operation and publish its outcome."""
-        retry = self._retry_policy()
+        retry = self._retry_policy(until_ns)
         start_ns = self._sim.now
         unfinished = self._sim.unfinished
         number = unfinished.start(start_ns, Operation.kind, op, self.load or SERVICES)
         try:
             with retry:
+                retry.check_circuit()
                 result = yield from steps(retry)
         except PanguError as failure:
             self._ended(op, path, size_bytes, start_ns, str(failure), retry)
@@ -353,16 +371,9 @@ class PanguClient:
         ok = not error
         self._sim.emit(Operation(self.name, self.load, op, path, size_bytes, start_ns, ok, error, retry.retries))
 
-    def _retry_policy(self) -> RetryPolicy:
-        return RetryPolicy(
-            self._sim,
-            self._backoff,
-            deadline_ns=self._config.operation_deadline,
-            backoff_ns=self._config.backoff,
-            backoff_max_ns=self._config.backoff_max,
-            on_pause=self._report_pause,
-            load=self.load or SERVICES,
-        )
+    def _retry_policy(self, until_ns: int | None = None) -> RetryPolicy:
+        self._counters.operations += 1
+        return RetryPolicy(self._sim, self._policy, self._counters, self._report_pause, self.load or SERVICES, until_ns)
 
     def _report_pause(self, pause_ns: int) -> None:
         self._sim.emit(ClientPaused(self.name, self.load, pause_ns))

@@ -12,9 +12,11 @@ from collections.abc import Callable, Generator, Sequence
 from typing import Any
 
 from feitian_sim.hardware import TrafficClass
-from feitian_sim.kuafu import Endpoint
+from feitian_sim.kuafu import CallFailed, Endpoint
+from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk
 from feitian_sim.pangu.client.chunk_reader import Pull, ReadPath
+from feitian_sim.pangu.client.retry import RetryPolicy
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum, total_bytes
 from feitian_sim.pangu.messages import ChunkPlace
@@ -51,7 +53,7 @@ class CodedReads:
         self._suspects = suspects
 
     def pull(
-        self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, *, records: bool
+        self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, retry: RetryPolicy, *, records: bool
     ) -> Generator[Any, Any, Pull]:
         """Read an erasure-coded chunk like :meth:`.ReadPath.pull`, decoding it from other fragments if necessary.
 
@@ -60,20 +62,21 @@ class CodedReads:
         avoided = self._suspects.avoided(self._sim.now)
         is_tried_first = any(server not in avoided for server in place.servers)
         if is_tried_first:
-            direct = yield from self._path.pull(place, offset_bytes, length_bytes, records=records)
+            direct = yield from self._path.pull(place, offset_bytes, length_bytes, retry, records=records)
             if direct.got is not None:
                 return direct
+            retry.fail_over(direct.reason)
         number = self._sim.unfinished.start(start_ns, DegradedRead.kind, "")
         try:
-            outcome = yield from self._decode(place, offset_bytes, length_bytes, start_ns, records)
+            outcome = yield from self._decode(place, offset_bytes, length_bytes, start_ns, retry, records)
         finally:
             self._sim.unfinished.end(number)
         if outcome.got is None and place.servers and not is_tried_first:
-            return (yield from self._path.pull(place, offset_bytes, length_bytes, records=records))
+            return (yield from self._path.pull(place, offset_bytes, length_bytes, retry, records=records))
         return Pull(outcome.got, outcome.failed + is_tried_first, outcome.reason)
 
     def _decode(
-        self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, records: bool
+        self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, retry: RetryPolicy, records: bool
     ) -> Generator[Any, Any, Pull]:
         stripe = place.stripe
         assert stripe is not None, f"chunk {place.chunk} is not coded"
@@ -100,10 +103,17 @@ class CodedReads:
                 )
                 for source in wanted
             }
-            ended = self._sim.event()
-            PieceReads(self._endpoint, self._address_of, stripe, requests, self._deadline_ns, ended.succeed)
-            reads: PieceReads = yield ended
+            ended = CallEvent(self._sim)
+            PieceReads(
+                self._endpoint, self._address_of, stripe, requests, retry.left_ns(self._deadline_ns), ended.arrived
+            )
+            try:
+                reads: PieceReads = yield retry.bounded(ended, self._deadline_ns)
+            except CallFailed as error:
+                return Pull(None, failed + 1, str(error))
             self._suspects.failed(reads.silent, self._sim.now)
+            if reads.silent:
+                retry.fail_over(f"a piece of the stripe of chunk {place.chunk} was not read in time")
             got.update(reads.got)
             missing |= mask_of(source for source in wanted if source not in got)
             read_bytes, failed = read_bytes + reads.moved_bytes, failed + len(reads.failed)

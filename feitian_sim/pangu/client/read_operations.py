@@ -128,9 +128,9 @@ class ReadOperations:
             promised, started_ns = self._acknowledged.promised(place.chunk), self._sim.now
             replicas = 1 if place.length_bytes else self._replicas_of_open
             if place.stripe is None:
-                outcome = yield from self._path.pull(place, skip, wanted, records=records, replicas=replicas)
+                outcome = yield from self._path.pull(place, skip, wanted, retry, records=records, replicas=replicas)
             else:
-                outcome = yield from self._coded.pull(place, skip, wanted, start_ns, records=records)
+                outcome = yield from self._coded.pull(place, skip, wanted, start_ns, retry, records=records)
             if outcome.failed:
                 # The locations of its replicas have changed since, or will.
                 self.forget(path)

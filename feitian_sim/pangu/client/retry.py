@@ -1,11 +1,14 @@
-"""Client retry policy: exponential backoff, per-client jitter, and a deadline for the whole operation."""
+"""Errors of Pangu's client, and the driver that applies the client policy to one operation."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from typing import Any, Self
 
-from feitian_sim.kernel import SimulatedError, Simulation, Steps, Stream
+from feitian_sim.kernel import SimulatedError, Simulation, Steps
+from feitian_sim.kuafu import CallError, ClientPolicy
+from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.pangu.facts import ClientPaused
 
 
@@ -31,50 +34,31 @@ class RetryPolicy:
 
     An interruption lasts from a failed attempt until the next progress or the end of the block; ``on_pause`` receives its
     length. ``retries`` counts backoffs. ``load``: the workload charged with an interruption that is still ongoing when
-    the run ends.
+    the run ends. ``until_ns``: the caller's deadline.
     """
 
-    __slots__ = (
-        "_backoff_ns",
-        "_delay_ns",
-        "_load",
-        "_max_ns",
-        "_on_pause",
-        "_sim",
-        "_stall",
-        "_stalled_since_ns",
-        "_stream",
-        "_unfinished",
-        "_until_ns",
-        "retries",
-    )
+    # The state until the first failure. Class attributes, so that an operation that succeeds sets none of them.
+    retries = _failures = _streak = _pause_ns = 0
+    # When the operation was interrupted, and the handle of that in ``sim.unfinished``; negative while it is not.
+    _stalled_since_ns = _stall = -1
 
     def __init__(
         self,
         sim: Simulation,
-        stream: Stream,
-        *,
-        deadline_ns: int,
-        backoff_ns: int,
-        backoff_max_ns: int,
+        policy: ClientPolicy,
+        counters: ServiceCounters,
         on_pause: Callable[[int], object],
         load: str = "",
+        until_ns: int | None = None,
     ) -> None:
         self._sim = sim
-        self._stream = stream
-        self._until_ns = sim.now + deadline_ns
-        self._backoff_ns = backoff_ns
-        self._max_ns = backoff_max_ns
+        self._policy = policy
+        self._counters = counters
+        self._until_ns = policy.start(sim.now, until_ns)
         self._on_pause = on_pause
-        self._delay_ns = backoff_ns
-        # When the operation was interrupted; negative while it is not.
-        self._stalled_since_ns = -1
-        # Handle of the interruption in ``sim.unfinished``.
-        self._stall = -1
         # Cached: an operation cut off by the end of the run exits after the simulation is gone.
         self._unfinished = sim.unfinished
         self._load = load
-        self.retries = 0
 
     def __enter__(self) -> Self:
         return self
@@ -82,6 +66,8 @@ class RetryPolicy:
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         if error is None or isinstance(error, PanguError):
             self.progressed()
+            if error is None or isinstance(error, PanguRejected):
+                self._policy.succeeded(self._sim.now)
         else:
             # The client's process is dead, or the run is over.
             self._end()
@@ -91,9 +77,20 @@ class RetryPolicy:
         """The current simulated time."""
         return self._sim.now
 
+    def check_circuit(self) -> None:
+        """Raise :class:`PanguError` if the policy allows no attempt now."""
+        if not self._policy.allows(self._sim.now):
+            raise PanguError("the circuit breaker is open")
+
     def left_ns(self, max_ns: int) -> int:
-        """Timeout of one attempt: ``max_ns``, or the time left until the deadline if that is shorter."""
-        return max(1, min(max_ns, self._until_ns - self._sim.now))
+        """Timeout of one call: ``max_ns``, or less if the policy or the deadline says so."""
+        return min(max_ns, self._policy.timeout_ns(self._sim.now, self._until_ns))
+
+    def bounded(self, answer: CallEvent, max_ns: int) -> CallEvent:
+        """Fail ``answer`` after :meth:`left_ns` if that is below ``max_ns``, even while its data is still streaming."""
+        if (left_ns := self.left_ns(max_ns)) < max_ns:
+            self._sim.call_later(left_ns, answer.failed, CallError("deadline", "the client"))
+        return answer
 
     def failed_at(self, since_ns: int) -> None:
         """Record that the attempt started at ``since_ns`` failed; the operation counts as stalled from then."""
@@ -107,19 +104,38 @@ class RetryPolicy:
         ``since_ns``: start of the failed attempt; None if the wait is not an interruption. Raises :class:`PanguError` if
         there is no time for another attempt.
         """
-        if since_ns is not None:
+        self._streak += 1
+        if since_ns is None:
+            self._pause_ns = self._policy.backoff_ns(self._streak, self._pause_ns)
+            if self._sim.now + self._pause_ns >= self._until_ns:
+                raise PanguError(reason)
+        else:
             self.failed_at(since_ns)
-        delay_ns = int(self._delay_ns * (0.5 + self._stream.uniform()))
-        self._delay_ns = min(2 * self._delay_ns, self._max_ns)
-        if self._sim.now + delay_ns >= self._until_ns:
-            raise PanguError(reason)
+            self._pause_ns = self._next_attempt(reason, self._streak)
         self.retries += 1
-        pause = self._sim.timeout(delay_ns)
+        pause = self._sim.timeout(self._pause_ns)
         yield pause if sooner is None else pause | sooner
+        if since_ns is not None:
+            self.check_circuit()
+
+    def fail_over(self, reason: str) -> None:
+        """Count an immediate attempt at other servers. Raises :class:`PanguError` if the policy allows none."""
+        self._next_attempt(reason, 0)
+        self.check_circuit()
+
+    def _next_attempt(self, reason: str, streak: int) -> int:
+        self._failures += 1
+        self._policy.failed(self._sim.now)
+        pause_ns = self._policy.pause_ns(self._sim.now, self._until_ns, self._failures, self._pause_ns, streak=streak)
+        if pause_ns is None:
+            raise PanguError(reason)
+        self._counters.retries += 1
+        return pause_ns
 
     def reset_backoff(self) -> None:
         """Reset the backoff after a preparatory step, such as locating a chunk; this is not yet progress."""
-        self._delay_ns = self._backoff_ns
+        if self._streak:
+            self._streak = self._pause_ns = 0
 
     def progressed(self) -> None:
         """Record progress (data read or made durable, or the operation ended), and report any stall that ends."""

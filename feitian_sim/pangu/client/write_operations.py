@@ -133,18 +133,18 @@ class WriteOperations:
                     # The previous chunk is sealed.
                     retry.progressed()
             self._issue(target.chunk, tuple([extent for each in requests for extent in each]))
-            outcome = yield from self._push_each(target, requests)
+            outcome = yield from self._push_each(target, requests, retry)
             if isinstance(outcome, WriteCommitted):
                 return target.chunk
             has_failed = True
             self._suspects.failed(self._path.servers_at(target, outcome.failed), retry.now_ns)
             yield from retry.wait(since_ns, outcome.reason)
 
-    def _push_each(self, target: Leased, requests: Sequence[Extents]) -> Generator[Any, Any, Pushed]:
+    def _push_each(self, target: Leased, requests: Sequence[Extents], retry: RetryPolicy) -> Generator[Any, Any, Pushed]:
         """Send the requests in sequence; returns the last outcome, or the first rejection."""
         outcome: Pushed = WriteCommitted(0)
         for extents in requests:
-            outcome = yield from self._path.push(target, extents)
+            outcome = yield from self._path.push(target, extents, retry)
             if not isinstance(outcome, WriteCommitted):
                 break
         return outcome
@@ -160,7 +160,7 @@ class WriteOperations:
             since_ns = retry.now_ns
             target = yield from self._lease(path, full, retry)
             self._issue(target.chunk, extents)
-            outcome = yield from self._path.push(target, extents)
+            outcome = yield from self._path.push(target, extents, retry)
             if isinstance(outcome, WriteCommitted):
                 self._acknowledge(path, target.chunk, outcome.length_bytes - size_bytes, extents)
                 return

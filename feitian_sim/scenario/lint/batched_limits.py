@@ -35,10 +35,11 @@ _SIMULATED = (
 #: The keys that the batched model reads only if it has loads.
 LOAD_KEYS = (
     "pangu.repair.weight", "pangu.request", "pangu.request_budget", "pangu.client.data_deadline",
-    "pangu.client.operation_deadline", "pangu.client.avoid", "pangu.client.location_cache_ttl", "pangu.client.backoff",
+    "pangu.client.deadline", "pangu.client.avoid", "pangu.client.location_cache_ttl", "pangu.client.backoff",
     "pangu.client.backoff_max", "cluster.sharing.classes", "cluster.sharing.online", "cluster.sharing.normal",
     "cluster.sharing.background", "cluster.sharing.disk_quantum", "cluster.network.latency.nic",
     "cluster.network.latency.rack", "cluster.network.stall_timeout", "kuafu.keepalive", "kuafu.cpu_per_message",
+    "pangu.client.attempts", "pangu.client.attempt_timeout",
 )  # fmt: skip
 #: The keys that the batched model does not read, but for :data:`LOAD_KEYS`: it has no messages or master processes.
 IGNORED_KEYS = (

@@ -34,7 +34,7 @@ class SpaceConfig(StrictModel):
         default=written("15m"),
         gt=0,
         description="Age at which something unfinished counts as failed, in time units; default 15m. A write that takes "
-        "almost as long is given up. Source: own assumption, above pangu.client.operation_deadline.",
+        "almost as long is given up. Source: own assumption, above pangu.client.deadline.",
     )
     abort_uploads_after: Duration = Field(
         default=written("7d"),

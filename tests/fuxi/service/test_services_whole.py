@@ -254,7 +254,7 @@ def test_a_worker_whose_log_was_taken_over_gives_the_partition_up() -> None:
 @pytest.mark.slow
 def test_partitions_are_served_again_when_pangu_is_back() -> None:
     """What cannot be written is not acknowledged; nothing that was acknowledged is gone."""
-    bench = ServiceBench(pangu={"client": {"operation_deadline": "5s"}})
+    bench = ServiceBench(pangu={"client": {"deadline": "5s"}})
     bench.up()
     bench.query(50, 40)
     daemons = [one for one in bench.pangu.daemons if one.role == "pangu.chunkserver"]

@@ -228,8 +228,11 @@ def _traffic(datacenter: DataCenter, cell: BatchedCell, config: PanguConfig, loa
     counts = np.zeros(r.COUNTS, dtype=np.int64)
     counts[[r.FREE_REQUESTS, r.FREE_LEGS]] = _FIRST_ROWS
     counts[r.QUANTUM], counts[r.CORE_LINK] = network.disk_piece_bytes, copies.counts[a.CORE_LINK]
-    counts[r.STALL_NS], counts[r.DATA_DEADLINE_NS] = datacenter.config.network.stall_timeout, client.data_deadline
-    counts[r.DEADLINE_NS], counts[r.AVOID_NS] = client.operation_deadline, client.avoid
+    counts[r.MAX_ATTEMPTS] = client.attempts or 0
+    counts[r.TIMEOUT_NS] = timeout_ns = min(client.attempt_timeout or 0, client.data_deadline)
+    counts[r.STALL_NS] = datacenter.config.network.stall_timeout
+    counts[r.DATA_DEADLINE_NS] = timeout_ns or client.data_deadline
+    counts[r.DEADLINE_NS], counts[r.AVOID_NS] = client.deadline, client.avoid
     counts[r.FIRST_BACKOFF_NS], counts[r.MAX_BACKOFF_NS] = client.backoff, client.backoff_max
     counts[r.CACHE_NS] = client.location_cache_ttl
     machines = np.zeros((len(everywhere), r.MACHINE_COLUMNS), dtype=np.int64)
