@@ -56,8 +56,7 @@ class OssBench(CellBench):
         name = name or f"client-{self._clients}"
         owner, at = self.sim.owner(name), self.machines.machine(machine)
         endpoint = self.kuafu.endpoint(owner, at, 50_000 + self._clients, self.guard.user(name))
-        caller = ServiceCaller(endpoint, Servers(self), self.sim.stream("client", name, "retry"))
-        return ObjectClient(self.sim, owner, caller, self.oss.client, name=name)
+        return ObjectClient(endpoint, Servers(self), self.oss.client, name=name, balance="round-robin")
 
     # What is there
 

@@ -50,10 +50,7 @@ class CellBackends:
     def objects(self, endpoint: Endpoint, name: str) -> ObjectClient:
         """See :class:`~.page_steps.Backends`."""
         resolver = self._context.cell(NuwaCell).agent(endpoint.machine).resolver
-        stream = self._sim.stream("ace.objects", name, "retry")
-        caller = ServiceCaller(endpoint, resolver, stream, balance="least-outstanding")
-        config = self._context.cell(OssCell).config.client
-        return ObjectClient(self._sim, endpoint.owner, caller, config, name=f"ace.{name}")
+        return ObjectClient(endpoint, resolver, self._context.cell(OssCell).config.client, name=f"ace.{name}")
 
     def database(self, endpoint: Endpoint, database: str, name: str) -> DatabaseClient:
         """See :class:`~.page_steps.Backends`."""

@@ -1,7 +1,7 @@
 """InstanceClient, the interface of ECS for other packages: operations on instances, disks and snapshots.
 
 They are SimPy generators: ``name = yield from client.run(flavour="g-large")``. They raise :class:`EcsError` with a
-``code`` of the real service (:mod:`.errors`). Each request is retried until a master answers or its deadline passes;
+``code`` of the real service (:mod:`.errors`). Each request is retried under the client policy ``ecs.client``;
 requests that create something carry an idempotency token. Each operation ends with an ``ecs.operation`` fact.
 """
 
@@ -15,10 +15,10 @@ from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_election import LeaderDirectory
-from feitian_sim.runtime.leader_finder import LeaderFinder
+from feitian_sim.services.common.requests import MasterCaller, MasterErrors
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.config import EcsConfig
-from feitian_sim.services.ecs.errors import FORBIDDEN, NO_SNAPSHOT, TIMEOUT, EcsError
+from feitian_sim.services.ecs.errors import FORBIDDEN, NO_SNAPSHOT, THROTTLING, TIMEOUT, EcsError
 from feitian_sim.services.ecs.facts import (
     DiskMade,
     InstanceRequested,
@@ -30,9 +30,9 @@ from feitian_sim.services.ecs.facts import (
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
 
-#: Deadline of a live migration, whose duration depends on the memory size.
+#: Replaces ``request_deadline`` for a live migration, whose duration depends on the memory size.
 _MOVE_NS = 1800 * SECOND
-_RETRY_NS = SECOND // 4
+_ERRORS = MasterErrors(EcsError, FORBIDDEN, TIMEOUT, THROTTLING)
 
 
 class InstanceClient:
@@ -50,8 +50,8 @@ class InstanceClient:
         load: str = "",
     ) -> None:
         self._sim = sim
-        self._endpoint = endpoint
-        self._finder = LeaderFinder(endpoint, directory)
+        stream = sim.stream("ecs.client", name, "backoff")
+        self._caller = MasterCaller(endpoint, directory, config.client, stream, "ecs", _ERRORS)
         self._config = config.client
         self._flavours = config.flavours
         self.user = user
@@ -98,15 +98,16 @@ class InstanceClient:
         return name
 
     def _run(self, request: m.RunInstance, waits: bool) -> Generator[Any, Any, str]:
+        until_ns = self._config.end_ns(self._sim.now)
         try:
-            created: m.Created = yield from self.query(request)
+            created: m.Created = yield from self.query(request, until_ns)
         except EcsError as error:
             self._emit_requested(request, error.code)
             raise
         self._emit_requested(request, "")
         self._sim.trace(InstanceWanted, created.id, True)
         if waits:
-            yield from self.query(m.Describe(self.user, created.id, "running"))
+            yield from self.query(m.Describe(self.user, created.id, "running"), until_ns)
         return created.id
 
     def _emit_requested(self, request: m.RunInstance, error: str) -> None:
@@ -120,13 +121,14 @@ class InstanceClient:
         yield from self._operation(change, self._change(instance, change, state if waits else ""))
 
     def _change(self, instance: str, change: Any, state: str) -> Steps:
+        until_ns = self._config.end_ns(self._sim.now)
         if change in ("stop", "delete"):
             self._sim.trace(InstanceWanted, instance, False)
-        yield from self.query(m.ChangeInstance(self.user, instance, change))
+        yield from self.query(m.ChangeInstance(self.user, instance, change), until_ns)
         if change == "start":
             self._sim.trace(InstanceWanted, instance, True)
         if state:
-            yield from self.query(m.Describe(self.user, instance, state))
+            yield from self.query(m.Describe(self.user, instance, state), until_ns)
 
     def resize(self, instance: str, flavour: str) -> Steps:
         """Change the flavour of a stopped instance."""
@@ -135,7 +137,7 @@ class InstanceClient:
     def migrate(self, instance: str, host: str = "") -> Generator[Any, Any, str]:
         """Migrate a running instance to the given host, or to any other; returns the new host."""
         request = m.MigrateInstance(self.user, instance, host)
-        moved = yield from self._operation("migrate", self.query(request, _MOVE_NS))
+        moved = yield from self._operation("migrate", self.query(request))
         name: str = moved.host
         return name
 
@@ -172,10 +174,10 @@ class InstanceClient:
         return name
 
     def _snapshot(self, disk: str, waits: bool) -> Generator[Any, Any, str]:
-        start_ns = self._sim.now
-        created: m.Created = yield from self.query(m.CreateSnapshot(self._token(), self.user, disk))
+        start_ns, until_ns = self._sim.now, self._config.end_ns(self._sim.now)
+        created: m.Created = yield from self.query(m.CreateSnapshot(self._token(), self.user, disk), until_ns)
         if waits:
-            described: m.Described = yield from self.query(m.Describe(self.user, created.id, "ready"))
+            described: m.Described = yield from self.query(m.Describe(self.user, created.id, "ready"), until_ns)
             if described.found is None:
                 raise EcsError(NO_SNAPSHOT, f"{disk} was deleted before {created.id} was ready")
             self._sim.trace(SnapshotTaken, created.id, disk, start_ns)
@@ -191,28 +193,14 @@ class InstanceClient:
         self._tokens += 1
         return f"{self.name}-{self._tokens}"
 
-    def query(self, message: object, deadline_ns: int = 0) -> Steps:
-        """Send a request to the master and retry until it answers. Raises :class:`EcsError`."""
-        ended, until_ns = CallEvent(self._sim), self._sim.now + (deadline_ns or self._config.deadline)
-        self._try(message, until_ns, ended)
-        answer = yield ended
+    def query(self, message: object, until_ns: int | None = None) -> Steps:
+        """Send a request to the master, and return its answer by the time ``until_ns``. Raises :class:`EcsError`."""
+        usual_ns = _MOVE_NS if isinstance(message, m.MigrateInstance) else 0
+        is_patient = m.is_long(message) or (isinstance(message, m.ChangeInstance) and message.change == "reboot")
+        answer = yield from self._caller.query(message, until_ns, usual_ns, is_patient=is_patient)
         if isinstance(answer, m.Refused):
             raise EcsError(answer.code, answer.text)
         return answer
-
-    def _try(self, message: object, until_ns: int, ended: CallEvent) -> None:
-        left_ns = until_ns - self._sim.now
-        if left_ns <= 0:
-            ended.arrived(m.Refused(TIMEOUT, "no master of ECS has answered in time"))
-            return
-        # A call ends at once when another master leads.
-        self._finder.call(message, left_ns, ended.arrived, partial(self._failed, message, until_ns, ended))
-
-    def _failed(self, message: object, until_ns: int, ended: CallEvent, error: CallError) -> None:
-        if error.kind == "denied":
-            ended.arrived(m.Refused(FORBIDDEN, error.text))
-        else:
-            self._endpoint.owner.call_later(_RETRY_NS, self._try, message, until_ns, ended)
 
     def _operation(self, op: str, steps: Steps) -> Steps:
         """Execute an operation and emit its outcome."""

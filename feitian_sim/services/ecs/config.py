@@ -7,6 +7,8 @@ from typing import Any
 
 from pydantic import Field, model_validator
 
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.services.common.requests import MasterClientConfig
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
@@ -155,17 +157,6 @@ class QuotaConfig(StrictModel):
     )
 
 
-class EcsClientConfig(StrictModel):
-    """Clients of ECS."""
-
-    deadline: Duration = Field(
-        default=written("60s"),
-        gt=0,
-        description="Deadline of a request, all its tries together, in time units; default 60s. Source: own assumption, "
-        "above a failover of the masters.",
-    )
-
-
 class EcsConfig(StrictModel):
     """The compute service."""
 
@@ -200,7 +191,15 @@ class EcsConfig(StrictModel):
     )
     migration: MigrationConfig = Field(default_factory=MigrationConfig, description="Live migration.")
     quota: QuotaConfig = Field(default_factory=QuotaConfig, description="Quota of each user.")
-    client: EcsClientConfig = Field(default_factory=EcsClientConfig, description="Clients.")
+    client: MasterClientConfig = Field(
+        default_factory=MasterClientConfig,
+        description="The client policy. attempt_timeout does not apply to migrations, reboots and waits for a state.",
+    )
+    admission: HandlerAdmissionConfig | None = Field(
+        default=None,
+        description="Admission control of the master for users' requests, except migrations and waits for a state. "
+        "Expired ones are always dropped. Rejected requests get Throttling. Default: none, every request starts on arrival.",
+    )
 
     def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""

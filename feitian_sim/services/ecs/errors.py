@@ -24,13 +24,15 @@ DISK_STATUS = "IncorrectDiskStatus"
 SAME_HOST = "InvalidParameter.SameHost"
 PARAMETER = "InvalidParameter"
 FORBIDDEN = "Forbidden.RAM"
+#: The master is overloaded, or the client's circuit breaker is open: nothing was done.
+THROTTLING = "Throttling"
 #: No master answered in time. Whether the request was executed is unknown.
 TIMEOUT = "RequestTimeout"
 
 #: The codes that servers return. Clients generate the others, also for a call that the guard denies.
 SERVER_ERRORS = (
     NO_STOCK, NO_FLAVOUR, NO_IMAGE, NO_INSTANCE, NO_DISK, NO_SNAPSHOT, NO_HOST, QUOTA, DISK_SIZE, INSTANCE_STATUS,
-    DISK_STATUS, SAME_HOST, PARAMETER,
+    DISK_STATUS, SAME_HOST, PARAMETER, THROTTLING,
 )  # fmt: skip
 
 

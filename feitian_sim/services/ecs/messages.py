@@ -369,6 +369,11 @@ class Taken:
     """Target host to source host: the migrating VM was received, by this call or an earlier try."""
 
 
+def is_long(request: object) -> bool:
+    """Whether the master answers a user's request only when something slow has happened."""
+    return isinstance(request, MigrateInstance) or (isinstance(request, Describe) and bool(request.until))
+
+
 def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ECS; none for any other answer."""
     return (answer.code,) if isinstance(answer, Refused) else ()

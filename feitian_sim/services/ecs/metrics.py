@@ -13,7 +13,7 @@ from feitian_sim.kernel.intervals import Interval, lengths, merged
 from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
 from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
 from feitian_sim.runtime.overload_metrics import overload_metrics
-from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, TIMEOUT
+from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, THROTTLING, TIMEOUT
 
 _REQUESTED, _SAMPLED, _MIGRATED = "ecs.instance_requested", "ecs.sampled", "ecs.migrated"
 _RUNNING, _DOWN, _DELETED = "ecs.instance_running", "ecs.instance_down", "ecs.instance_deleted"
@@ -110,7 +110,8 @@ def _disk_stalls(tables: Tables) -> Measured:
 
 
 def _timeouts(tables: Tables) -> Measured:
-    return float(sum(1 for load in tables.settled("ecs.operation", error=TIMEOUT).get("load", ()) if load))
+    failed = (tables.settled("ecs.operation", error=code).get("load", ()) for code in (TIMEOUT, THROTTLING))
+    return float(sum(1 for loads in failed for load in loads if load))
 
 
 def _starts(tables: Tables) -> Measured:
@@ -292,7 +293,7 @@ METRICS: tuple[Metric, ...] = (
         "ecs.timeouts_count",
         "",
         "Requests of loads that timed out after the warm-up, such as for an instance that never started (ecs.operation "
-        "with RequestTimeout). They are not in ecs.start_s.",
+        "with RequestTimeout or Throttling). They are not in ecs.start_s.",
         _timeouts,
         label="ECS requests timed out",
         category="failure",

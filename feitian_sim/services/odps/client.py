@@ -18,15 +18,15 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.runtime.leader_election import LeaderDirectory
-from feitian_sim.runtime.leader_finder import LeaderFinder
+from feitian_sim.services.common.requests import MasterCaller, MasterClientConfig, MasterErrors
 from feitian_sim.services.odps import messages as m
-from feitian_sim.services.odps.errors import FAILED, FORBIDDEN, TIMEOUT, OdpsError
+from feitian_sim.services.odps.errors import FAILED, FORBIDDEN, TIMEOUT, UNAVAILABLE, OdpsError
 from feitian_sim.services.odps.facts import RowsRead, StatementBegan, StatementEnded
 from feitian_sim.services.odps.records import Partition, Query, Table
 from feitian_sim.services.odps.rows import as_csv
 from feitian_sim.services.odps.sql.types import arrow_type
 
-_RETRY_NS = SECOND // 4
+_ERRORS = MasterErrors(OdpsError, FORBIDDEN, TIMEOUT, UNAVAILABLE)
 #: Timeout of one long poll for the end of a query.
 _WATCH_NS = 300 * SECOND
 
@@ -49,7 +49,7 @@ class OdpsClient:
         directory: LeaderDirectory,
         pangu: Callable[[], PanguClient],
         contents: Mapping[str, Any],
-        deadline_ns: int,
+        config: MasterClientConfig,
         *,
         project: str,
         user: str,
@@ -57,11 +57,11 @@ class OdpsClient:
         load: str = "",
     ) -> None:
         self._sim = sim
-        self._endpoint = endpoint
-        self._finder = LeaderFinder(endpoint, directory)
+        stream = sim.stream("odps.client", name, "backoff")
+        self._caller = MasterCaller(endpoint, directory, config, stream, "odps", _ERRORS)
         self._pangu = pangu
         self._contents = contents
-        self._deadline_ns = deadline_ns
+        self._config = config
         self.project = project
         self.user = user
         self.name = name
@@ -94,13 +94,18 @@ class OdpsClient:
 
     def execute(self, request: m.RunStatement) -> Generator[Any, Any, Answer]:
         """Send a statement, wait for its end and read its answer; emits no fact. Raises :class:`OdpsError`."""
-        reported: m.StatementIs = yield from self.query(request, self._deadline_ns)
+        until_ns = self._config.end_ns(self._sim.now)
+        reported: m.StatementIs = yield from self.query(request, until_ns)
         query = reported.query
         if query is None:
             columns = [pa.array([row[at] for row in reported.rows], pa.string()) for at in range(len(reported.names))]
             return Answer("", pa.table(columns, names=list(reported.names)) if reported.names else None)
         while query.state in ("waiting", "running"):
-            reported = yield from self.query(m.AskQuery(self.user, self.project, query.id), self._deadline_ns, _WATCH_NS)
+            try:
+                reported = yield from self.query(m.AskQuery(self.user, self.project, query.id), until_ns)
+            except OdpsError as error:
+                # The statement was accepted, so "nothing was done" would be wrong.
+                raise OdpsError(TIMEOUT if error.code == UNAVAILABLE else error.code, error.text) from None
             assert reported.query is not None, "a query stays in the records"
             query = reported.query
         if query.state == "failed":
@@ -126,31 +131,17 @@ class OdpsClient:
 
     def upload(self, table: Table, partitions: tuple[Partition, ...]) -> Steps:
         """Create a table from files that are already in Pangu."""
-        answer = yield from self.query(m.UploadTable(self.project, table, partitions), self._deadline_ns)
+        answer = yield from self.query(m.UploadTable(self.project, table, partitions))
         if answer.reason:
             raise OdpsError(FORBIDDEN, answer.reason)
 
     # Requests
 
-    def query(self, message: object, deadline_ns: int, call_ns: int = 0) -> Steps:
-        """Retry a request until the master answers. ``call_ns``: timeout of one call. Raises :class:`OdpsError`."""
-        ended, until_ns = CallEvent(self._sim), self._sim.now + max(deadline_ns, call_ns)
-        self._try(message, until_ns, ended)
-        answer = yield ended
+    def query(self, message: object, until_ns: int | None = None) -> Steps:
+        """Send a request to the master, and return its answer by the time ``until_ns``. Raises :class:`OdpsError`."""
+        is_poll = isinstance(message, m.AskQuery)
+        usual_ns = max(self._config.request_deadline, _WATCH_NS) if is_poll else 0
+        answer = yield from self._caller.query(message, until_ns, usual_ns, is_patient=is_poll)
         if isinstance(answer, m.Refused):
             raise OdpsError(answer.code, answer.text)
         return answer
-
-    def _try(self, message: object, until_ns: int, ended: CallEvent) -> None:
-        left_ns = until_ns - self._sim.now
-        if left_ns <= 0:
-            ended.arrived(m.Refused(TIMEOUT, "no master of ODPS has answered in time"))
-            return
-        # A call ends at once when another master leads.
-        self._finder.call(message, left_ns, ended.arrived, partial(self._failed, message, until_ns, ended))
-
-    def _failed(self, message: object, until_ns: int, ended: CallEvent, error: CallError) -> None:
-        if error.kind == "denied":
-            ended.arrived(m.Refused(FORBIDDEN, error.text))
-        else:
-            self._endpoint.owner.call_later(_RETRY_NS, self._try, message, until_ns, ended)

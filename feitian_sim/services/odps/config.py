@@ -8,6 +8,8 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.services.common.requests import MasterClientConfig
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
@@ -185,11 +187,14 @@ class OdpsConfig(StrictModel):
         "assumption, that of this compiler for a query of TPC-H.",
     )
     costs: CostConfig = Field(default_factory=CostConfig, description="What instances compute.")
-    deadline: Duration = Field(
-        default=written("60s"),
-        gt=0,
-        description="Time in which a master must answer a client, all tries together, in time units; default 60s. "
-        "Source: own assumption, above a failover of the masters. A query itself may take any time.",
+    client: MasterClientConfig = Field(
+        default_factory=MasterClientConfig,
+        description="The client policy. A client that reaches its deadline stops waiting; the query itself runs on.",
+    )
+    admission: HandlerAdmissionConfig | None = Field(
+        default=None,
+        description="Admission control of the master for statements, until they are compiled and recorded. "
+        "Rejected requests get ServiceUnavailable. Default: none, every request starts on arrival.",
     )
 
     @model_validator(mode="after")

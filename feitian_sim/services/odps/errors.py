@@ -24,11 +24,13 @@ QUOTA = "QuotaExceeded"
 NO_ROWS = "NoRows"
 #: The job of a query has failed for a reason that is not in the query.
 FAILED = "ODPS-0010000"
+#: The master is overloaded, or the client's circuit breaker is open: nothing was done. Source: PyODPS, odps.errors.
+UNAVAILABLE = "ServiceUnavailable"
 #: No master answered in time. Whether the statement was executed is unknown.
 TIMEOUT = "RequestTimeout"
 
 #: The codes that servers return. Clients generate the others, also for a call that the guard denies.
-SERVER_ERRORS = (PARSE, SEMANTICS, NO_TABLE, DDL, RUNTIME, NO_PROJECT, QUOTA, NO_ROWS, FAILED)
+SERVER_ERRORS = (PARSE, SEMANTICS, NO_TABLE, DDL, RUNTIME, NO_PROJECT, QUOTA, NO_ROWS, FAILED, UNAVAILABLE)
 
 
 class OdpsError(ServiceError):

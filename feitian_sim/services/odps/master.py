@@ -12,6 +12,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from feitian_sim.runtime.admission import admitted
+from feitian_sim.services.odps.errors import UNAVAILABLE
 from feitian_sim.fuxi.client import FuxiClient
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
@@ -54,6 +56,8 @@ class Term:
     warehouse: Warehouse
     queries: Queries
     statements: Statements
+    #: Runs a statement through admission control.
+    admit: Callable[[IncomingCall], object]
 
 
 Handler = Callable[[Term, IncomingCall], object]
@@ -71,7 +75,7 @@ class OdpsMaster(ElectedServer[Term]):
         # The calls of this term, from the oldest one that is not answered.
         self._calls: deque[IncomingCall] = deque()
         handlers: dict[type, Handler] = {
-            m.RunStatement: self._run,
+            m.RunStatement: lambda term, call: term.admit(call),
             m.AskQuery: lambda term, call: term.queries.query(call),
             m.CommitQuery: lambda term, call: term.queries.commit(call),
             m.UploadTable: lambda term, call: term.statements.upload(call),
@@ -106,7 +110,9 @@ class OdpsMaster(ElectedServer[Term]):
             if self.term is term:
                 term.statements.run(call)
 
-        self.machine.cpu.submit(self._parts.queries.config.compile, self.process.owner, compiled)
+        # A call that was queued when its term ended has been answered.
+        if not call.answered:
+            self.machine.cpu.submit(self._parts.queries.config.compile, self.process.owner, compiled)
 
     def elected(self) -> None:
         """Start a leadership term: load the records from the log, then serve requests."""
@@ -121,5 +127,10 @@ class OdpsMaster(ElectedServer[Term]):
         config, contents = parts.queries.config, parts.queries.contents
         warehouse = Warehouse(sim, process.owner, log, pangu, config, contents)
         queries = Queries(sim, warehouse, parts.fuxi(process), parts.queries)
-        self.term = Term(epoch, warehouse, queries, Statements(sim, warehouse, queries, parts.queries))
+        admit = admitted(process.endpoint, config.admission, _reject)(lambda call: self._run(term, call))
+        self.term = term = Term(epoch, warehouse, queries, Statements(sim, warehouse, queries, parts.queries), admit)
         self.announce()
+
+
+def _reject(call: IncomingCall) -> None:
+    call.reply(m.Refused(UNAVAILABLE, "the master is overloaded"))

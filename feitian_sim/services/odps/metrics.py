@@ -9,7 +9,7 @@ import numpy as np
 from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables
 from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.runtime.overload_metrics import overload_metrics
-from feitian_sim.services.odps.errors import FAILED, TIMEOUT
+from feitian_sim.services.odps.errors import FAILED, TIMEOUT, UNAVAILABLE
 
 _STATEMENT, _STARTED, _PROJECTS = "odps.statement", "odps.query_begun", "odps.projects"
 
@@ -21,7 +21,7 @@ def load_requests(tables: Tables) -> LoadRequests | None:
     return LoadRequests.of(
         tables,
         _STATEMENT,
-        lambda code: code in (FAILED, TIMEOUT),
+        lambda code: code in (FAILED, TIMEOUT, UNAVAILABLE),
         min_overdue_s=30.0,
         op_column="name",
         is_setup=lambda load, name: (load, name) in setup,

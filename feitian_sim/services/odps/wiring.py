@@ -122,7 +122,7 @@ class OdpsCell:
             directory,
             reader,
             self.contents,
-            self.config.deadline,
+            self.config.client,
             project=project,
             user=user,
             name=name,

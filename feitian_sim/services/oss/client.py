@@ -4,8 +4,8 @@ Operations are SimPy generators: ``got = yield from client.get("photos", "2024/a
 with a ``code`` of the real service (:mod:`.errors`). If the code is in ``UNCERTAIN``, a write may have taken effect, or
 may do so later. :meth:`ObjectClient.request` is the underlying callback API for one request.
 
-A request goes to one of the servers, and is retried on another if that one dies. A write keeps its request id across
-retries, so the index applies it only once.
+A request goes to one of the servers, and is retried on another under the client policy. A write keeps its request id
+across retries, so the index applies it only once.
 
 Objects larger than the configured ``part`` size are transferred in parts, several at once.
 
@@ -20,7 +20,9 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import SECOND, Owner, Simulation, Steps, noop
-from feitian_sim.kuafu import CallError, ServiceCaller
+from feitian_sim.kuafu import CallError, Endpoint, ServiceCaller
+from feitian_sim.kuafu.load_balancing import BalanceName
+from feitian_sim.kuafu.service_client import NameResolver
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.config import OssClientConfig
@@ -42,6 +44,7 @@ from feitian_sim.services.oss.object_rows import Versioning
 Done = Callable[[Any], object]
 
 SERVICE = "oss"
+_TARGET = f"nuwa://cell/{SERVICE}"
 #: These requests are not retried, since a retry would be rejected if the first attempt succeeded.
 _ONCE = (m.DeleteBucket, m.AbortUpload)
 _CODES = {
@@ -51,7 +54,6 @@ _CODES = {
     "unavailable": SERVICE_UNAVAILABLE,
     "remote": INTERNAL_ERROR,
 }
-_LONGEST_PAUSE_NS = 5 * SECOND
 
 
 class ObjectClient:
@@ -59,18 +61,17 @@ class ObjectClient:
 
     def __init__(
         self,
-        sim: Simulation,
-        owner: Owner,
-        caller: ServiceCaller,
+        endpoint: Endpoint,
+        resolver: NameResolver,
         config: OssClientConfig,
         *,
         name: str,
         load: str = "",
+        balance: BalanceName = "least-outstanding",
     ) -> None:
-        self._sim = sim
-        self._owner = owner
-        self._backoff = sim.stream("oss.client", name, "backoff")
-        self._caller = caller
+        self._sim = endpoint.sim
+        stream = self._sim.stream("oss.client", name, "backoff")
+        self._caller = ServiceCaller(endpoint, resolver, stream, balance=balance, retry=config, service=SERVICE)
         self._config = config
         self.name = name
         self.load = load
@@ -79,41 +80,37 @@ class ObjectClient:
 
     # Requests
 
-    def request(self, message: Any, done: Done) -> None:
-        """Send a request; ``done`` gets the answer, or an :class:`OssError`."""
+    def request(self, message: Any, done: Done, until_ns: int | None = None) -> None:
+        """Send a request; ``done`` gets the answer or an :class:`OssError`, at the latest at the time ``until_ns``."""
         if hasattr(message, "request"):
             self._requests += 1
             message = replace(message, request=f"{self.name.replace('/', '.')}~{self._requests}")
-        self._send(message, self._sim.now + self._config.deadline, self._config.backoff, done)
-
-    def _send(self, message: object, until_ns: int, pause_ns: int, done: Done) -> None:
         repeatable = not isinstance(message, _ONCE)
 
+        def error_in(reply: Any) -> CallError | None:
+            if not isinstance(reply, m.Refused):
+                return None
+            if reply.code == INTERNAL_ERROR and repeatable:
+                # As after a reset, the outcome is unknown.
+                return CallError("reset", SERVICE, f"{INTERNAL_ERROR}: {reply.text}")
+            return CallError("unavailable", SERVICE, reply.text) if reply.code == SERVICE_UNAVAILABLE else None
+
         def answered(reply: Any) -> None:
-            if isinstance(reply, m.Refused):
-                ended(OssError(reply.code, reply.text), repeatable and reply.code == INTERNAL_ERROR)
-            else:
-                done(reply)
+            done(OssError(reply.code, reply.text) if isinstance(reply, m.Refused) else reply)
 
         def failed(error: CallError) -> None:
-            code = _CODES.get(error.kind, REQUEST_TIMEOUT)
-            ended(OssError(code, str(error)), code == SERVICE_UNAVAILABLE)
-
-        def ended(error: OssError, may_succeed: bool) -> None:
-            if may_succeed and self._sim.now + 2 * pause_ns < until_ns:
-                longer_ns = min(2 * pause_ns, _LONGEST_PAUSE_NS)
-                delay_ns = int(pause_ns * (0.5 + self._backoff.uniform()))
-                self._owner.call_later(delay_ns, self._send, message, until_ns, longer_ns, done)
+            if error.text.startswith(INTERNAL_ERROR):
+                done(OssError(INTERNAL_ERROR, error.text.partition(": ")[2]))
             else:
-                done(error)
+                done(OssError(_CODES.get(error.kind, REQUEST_TIMEOUT), str(error)))
 
-        left_ns = until_ns - self._sim.now
-        self._caller.call(f"nuwa://cell/{SERVICE}", message, left_ns, answered, failed, repeatable=repeatable)
+        left_ns = self._config.request_ns(self._sim.now, until_ns)
+        self._caller.call(_TARGET, message, left_ns, answered, failed, repeatable=repeatable, error_in=error_in)
 
-    def query(self, message: object) -> Steps:
-        """Send a request; returns its answer. Raises :class:`OssError`."""
+    def query(self, message: object, until_ns: int | None = None) -> Steps:
+        """Send a request; returns its answer, at the latest at the time ``until_ns``. Raises :class:`OssError`."""
         ended = CallEvent(self._sim)
-        self.request(message, ended.arrived)
+        self.request(message, ended.arrived, until_ns)
         answer = yield ended
         if isinstance(answer, OssError):
             raise answer
@@ -163,22 +160,25 @@ class ObjectClient:
         return content_of(f"{self.name}#{self._written}", size_bytes)
 
     def put(
-        self, bucket: str, key: str, content: Content, conditions: m.Conditions | None = None
+        self, bucket: str, key: str, content: Content, conditions: m.Conditions | None = None, until_ns: int | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        """Write an object, using a multipart upload if it is larger than the configured part size."""
-        size_bytes = size_of(content)
+        """Write an object, using a multipart upload if it is larger than the configured part size.
+
+        ``until_ns``: the time at which the caller gives up, if that is before the client's own deadline.
+        """
+        size_bytes, until_ns = size_of(content), self._config.end_ns(self._sim.now, until_ns)
         steps = (
-            self.query(m.PutObject(bucket, key, content, conditions))
+            self.query(m.PutObject(bucket, key, content, conditions), until_ns)
             if size_bytes <= self._config.part
-            else self._put_parts(bucket, key, content, conditions)
+            else self._put_parts(bucket, key, content, conditions, until_ns)
         )
         info: m.ObjectInfo = yield from self._operation("put", bucket, steps, size_bytes)
         return info
 
     def _put_parts(
-        self, bucket: str, key: str, content: Content, conditions: m.Conditions | None
+        self, bucket: str, key: str, content: Content, conditions: m.Conditions | None, until_ns: int | None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        initiated: m.UploadInitiated = yield from self.query(m.InitiateUpload(bucket, key))
+        initiated: m.UploadInitiated = yield from self.query(m.InitiateUpload(bucket, key), until_ns)
         upload, part_bytes = initiated.upload, self._config.part
         starts = range(0, size_of(content), part_bytes)
         try:
@@ -186,24 +186,25 @@ class ObjectClient:
                 [
                     m.UploadPart(bucket, key, upload, number, part_of(content, start, start + part_bytes))
                     for number, start in enumerate(starts, start=1)
-                ]
+                ],
+                until_ns,
             )
             named = [(part.number, part.etag) for part in parts]
-            info: m.ObjectInfo = yield from self.query(m.CompleteUpload(bucket, key, upload, tuple(named), conditions))
+            info: m.ObjectInfo = yield from self.query(m.CompleteUpload(bucket, key, upload, tuple(named), conditions), until_ns)
             return info
         except OssError:
             # If this abort fails, the service eventually aborts the upload itself.
             self.request(m.AbortUpload(bucket, key, upload), noop)
             raise
 
-    def _in_parallel(self, messages: Sequence[object]) -> Generator[Any, Any, list[Any]]:
+    def _in_parallel(self, messages: Sequence[object], until_ns: int | None) -> Generator[Any, Any, list[Any]]:
         """Send the requests with limited concurrency, and return their answers in order. Raises the first error."""
         answers: list[Any] = [None] * len(messages)
         ended, waiting, left = CallEvent(self._sim), iter(enumerate(messages)), len(messages)
 
         def send_next() -> None:
             for place, message in waiting:
-                self.request(message, partial(answered, place))
+                self.request(message, partial(answered, place), until_ns)
                 return
 
         def answered(place: int, answer: Any) -> None:
@@ -230,20 +231,25 @@ class ObjectClient:
         end_bytes: int | None = None,
         version: str = "",
         conditions: m.Conditions | None = None,
+        until_ns: int | None = None,
     ) -> Generator[Any, Any, m.ObjectGot]:
-        """Read an object, or its bytes from ``start_bytes`` up to ``end_bytes``. A negative start counts from the end."""
+        """Read an object, or its bytes from ``start_bytes`` up to ``end_bytes``. A negative start counts from the end.
+
+        ``until_ns``: as in :meth:`put`.
+        """
         requested = m.GetObject(bucket, key, start_bytes, end_bytes, version, conditions)
-        got: m.ObjectGot = yield from self._operation("get", bucket, self._get(requested))
+        got: m.ObjectGot = yield from self._operation("get", bucket, self._get(requested, until_ns))
         return got
 
-    def _get(self, requested: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
+    def _get(self, requested: m.GetObject, until_ns: int | None) -> Generator[Any, Any, m.ObjectGot]:
+        until_ns = self._config.end_ns(self._sim.now, until_ns)
         part_bytes, start = self._config.part, requested.start_bytes
         if start < 0:
-            tail: m.ObjectGot = yield from self.query(requested)
+            tail: m.ObjectGot = yield from self.query(requested, until_ns)
             return tail
         while True:
             end = start + part_bytes if requested.end_bytes is None else min(requested.end_bytes, start + part_bytes)
-            first: m.ObjectGot = yield from self.query(replace(requested, end_bytes=end))
+            first: m.ObjectGot = yield from self.query(replace(requested, end_bytes=end), until_ns)
             info = first.info
             last = info.size_bytes if requested.end_bytes is None else min(requested.end_bytes, info.size_bytes)
             same = m.Conditions(if_match=info.etag)
@@ -254,7 +260,7 @@ class ObjectClient:
             if not parts:
                 return first
             try:
-                others = yield from self._in_parallel(parts)
+                others = yield from self._in_parallel(parts, until_ns)
             except OssError as error:
                 if error.code not in (PRECONDITION_FAILED, NO_SUCH_KEY):
                     raise

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from pydantic import Field, model_validator
 
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.kuafu.client_policy import client_key
+from feitian_sim.services.common.requests import RequestPolicyConfig
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
 
 
@@ -44,21 +47,10 @@ class SpaceConfig(StrictModel):
     )
 
 
-class OssClientConfig(StrictModel):
+class OssClientConfig(RequestPolicyConfig):
     """Configuration of the clients of OSS."""
 
-    deadline: Duration = Field(
-        default=written("60s"),
-        gt=0,
-        description="Deadline of a request, all its tries together, in time units; default 60s. Source: the "
-        "read timeout of the service's Python client.",
-    )
-    backoff: Duration = Field(
-        default=written("100ms"),
-        gt=0,
-        description="First pause before a request is sent again; it doubles each time; in time units; default 100ms. "
-        "Source: gRPC proposal A6.",
-    )
+    backoff_max: Duration = client_key("backoff_max", "5s", "own assumption: about the session timeout of a server")
     part: Size = Field(
         default=written("8MiB"),
         gt=0,
@@ -130,6 +122,11 @@ class OssConfig(StrictModel):
         "takes so long. Source: own assumption.",
     )
     space: SpaceConfig = Field(default_factory=SpaceConfig, description="Reclamation of the space of deleted objects.")
+    admission: HandlerAdmissionConfig | None = Field(
+        default=None,
+        description="Admission control of each server. "
+        "Rejected requests get ServiceUnavailable. Default: none, every request starts on arrival.",
+    )
     client: OssClientConfig = Field(
         default_factory=OssClientConfig, description="Deadline, retries and parts of clients."
     )

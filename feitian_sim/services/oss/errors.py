@@ -33,7 +33,7 @@ INTERNAL_ERROR = "InternalError"
 OPERATION_ABORTED = "OperationAborted"
 #: The client got no answer: a write may have taken effect.
 REQUEST_TIMEOUT = "RequestTimeout"
-#: No server could be reached: nothing was done.
+#: No server could be reached, the servers are overloaded, or the client's circuit breaker is open: nothing was done.
 SERVICE_UNAVAILABLE = "ServiceUnavailable"
 
 #: After these errors a write may have taken effect, or may do so later.
@@ -44,6 +44,7 @@ SERVER_ERRORS = (
     BUCKET_ALREADY_EXISTS, BUCKET_NOT_EMPTY, ENTITY_TOO_SMALL, INVALID_ARGUMENT, INVALID_BUCKET_NAME,
     INVALID_OBJECT_NAME, INVALID_PART, INVALID_PART_ORDER, INVALID_RANGE, METHOD_NOT_ALLOWED, NO_SUCH_BUCKET, NO_SUCH_KEY,
     NO_SUCH_UPLOAD, NO_SUCH_VERSION, NOT_MODIFIED, PRECONDITION_FAILED, INTERNAL_ERROR, OPERATION_ABORTED,
+    SERVICE_UNAVAILABLE,
 )  # fmt: skip
 
 

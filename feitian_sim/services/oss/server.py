@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, Protocol
 
+from feitian_sim.runtime.admission import admitted
 from feitian_sim.hardware import Machine, TrafficClass
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import Endpoint, Identities, IncomingCall, Kuafu
@@ -20,7 +21,7 @@ from feitian_sim.services.oss.collector import Collector
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.content import size_of
 from feitian_sim.services.oss.data_files import DataFiles
-from feitian_sim.services.oss.errors import INTERNAL_ERROR, OssError
+from feitian_sim.services.oss.errors import INTERNAL_ERROR, SERVICE_UNAVAILABLE, OssError
 from feitian_sim.services.oss.index import Index
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.objects import Objects
@@ -76,13 +77,14 @@ class OssServer:
         self.process.on_start.append(self._start)
         self.daemon = self.process.daemon
         for message_class, need in NEEDS.items():
-            self.process.serve(message_class, self._serve, need, once=True)
+            self.process.serve(message_class, lambda call: self._admit(call), need, once=True)
 
     def _start(self) -> None:
         self._incarnation += 1
         sim, owner, config = self._sim, self.process.owner, self._config
         name = f"{self._number}.{self._incarnation}"
         endpoint = self.process.endpoint
+        self._admit = admitted(endpoint, config.admission, _reject)(self._serve)
         pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
         background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
         index = Index(sim, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)
@@ -133,3 +135,7 @@ class OssServer:
             # OTS or Pangu could not do their part.
             reply = m.Refused(INTERNAL_ERROR, str(error))
         call.reply(reply)
+
+
+def _reject(call: IncomingCall) -> None:
+    call.reply(m.Refused(SERVICE_UNAVAILABLE, "the server is overloaded"))

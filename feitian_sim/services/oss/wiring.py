@@ -86,9 +86,7 @@ class OssCell:
         self._clients += 1
         owner, port = self._sim.owner(f"oss.client.{name}"), _FIRST_CLIENT_PORT + self._clients
         endpoint = self._kuafu.endpoint(owner, machine, port, credential or self._identities.user(name))
-        stream = self._sim.stream("oss.client", name, "retry")
-        caller = ServiceCaller(endpoint, self._names.resolver(machine), stream, balance="least-outstanding")
-        return ObjectClient(self._sim, owner, caller, self.config.client, name=name, load=load)
+        return ObjectClient(endpoint, self._names.resolver(machine), self.config.client, name=name, load=load)
 
     def _create_tables(self) -> Generator[Any, Any, None]:
         machine = self.servers[0].process.machine

@@ -20,6 +20,9 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
+from feitian_sim.kuafu.client_policy import NO_DEADLINE
+from feitian_sim.services.common.requests import FAIL_FAST_NS
+from feitian_sim.services.rds.errors import TOO_MANY_CONNECTIONS
 from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
@@ -31,14 +34,18 @@ from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY, RETRIABLE,
 from feitian_sim.services.rds.facts import TransactionEnded, TryFailed
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 
-_LONGEST_PAUSE_NS = SECOND
+#: The errors that count against a circuit breaker. The others are answers of a healthy server.
+_FAILURES = (READ_ONLY, SERVER_LOST, TOO_MANY_CONNECTIONS)
+#: Queries of a commit's status wait for a failover, so they back off as after this many attempts: by ``backoff_max``.
+_MANY = 64
 
 
 class OpenTransaction:
     """A transaction that has not ended. Its statements raise :class:`RdsError`."""
 
-    def __init__(self, client: DatabaseClient, connection: str, number: int) -> None:
+    def __init__(self, client: DatabaseClient, connection: str, number: int, until_ns: int | None = None) -> None:
         self._client = client
+        self.until_ns = until_ns
         self.connection = connection
         self.number = number
         self._is_first = True
@@ -55,7 +62,7 @@ class OpenTransaction:
     def _execute(self, statements: tuple[Statement, ...], *, commit: bool) -> Generator[Any, Any, m.Executed]:
         message = m.Execute(self._client.database, self.connection, self.number, statements, self._is_first, commit)
         self._is_first = False
-        reply = yield from self._client.query(message)
+        reply = yield from self._client.query(message, self.until_ns)
         if isinstance(reply, m.Refused):
             self.is_over = not reply.is_open
             raise RdsError(reply.code, reply.text)
@@ -67,7 +74,8 @@ class OpenTransaction:
         if self._is_first:
             self.is_over = True
             return
-        self.is_committing = True
+        # A commit that is not sent because the deadline has passed has a known outcome.
+        self.is_committing = self.until_ns is None or self._client.sim.now < self.until_ns
         executed = yield from self._execute((), commit=True)
         self.is_alone = executed.is_alone
         self.is_over = True
@@ -76,7 +84,7 @@ class OpenTransaction:
         """Roll the transaction back. It is not retried."""
         if not self.is_over and not self._is_first:
             self.is_over = True
-            yield from self._client.query(m.RollBack(self._client.database, self.connection, self.number))
+            yield from self._client.query(m.RollBack(self._client.database, self.connection, self.number), self.until_ns)
         self.is_over = True
 
     # Single statements: see :mod:`.statements`
@@ -132,24 +140,27 @@ class DatabaseClient:
         name: str,
         load: str = "",
     ) -> None:
-        self._sim = sim
+        self.sim = sim
         self._endpoint = endpoint
         self._finder = finder
         self._replicas = replicas
         self.database = database
-        self._config = config
         self.name = name
         self.load = load
-        self._jitter = sim.stream("rds.client", name, "backoff")
+        self._policy = config.build(sim.stream("rds.client", name, "backoff"))
+        self._counters = endpoint.counters("rds")
         # Idle connections, each with the number of its last transaction.
         self._free: list[tuple[str, int]] = []
         self._connections = 0
         self._reads = 0
 
-    def query(self, message: object) -> Generator[Any, Any, Any]:
-        """Send a request to the primary and return its reply. Raises :class:`RdsError` if there is none."""
-        ended = CallEvent(self._sim)
-        self._finder.call(message, self._config.call, ended.arrived, ended.arrived)
+    def query(self, message: object, until_ns: int | None = None) -> Generator[Any, Any, Any]:
+        """Send a request to the primary and return its reply. Raises :class:`RdsError` if there is none in time."""
+        now_ns, until_ns = self.sim.now, until_ns or NO_DEADLINE
+        if now_ns >= until_ns:
+            raise RdsError(SERVER_LOST, "the deadline has passed")
+        ended = CallEvent(self.sim)
+        self._finder.call(message, self._policy.timeout_ns(now_ns, until_ns), ended.arrived, ended.arrived)
         reply = yield ended
         if isinstance(reply, CallError):
             raise _error(reply)
@@ -157,32 +168,60 @@ class DatabaseClient:
 
     # Transactions
 
-    def transaction(self, steps: Callable[[OpenTransaction], Steps], op: str = "") -> Steps:
-        """Run ``steps`` as a transaction, with retries, and return its result. ``op`` labels the emitted facts."""
-        start_ns, unfinished = self._sim.now, self._sim.unfinished
-        until_ns, pause_ns, tries = start_ns + self._config.deadline, self._config.backoff, 0
+    def transaction(self, steps: Callable[[OpenTransaction], Steps], op: str = "", until_ns: int | None = None) -> Steps:
+        """Run ``steps`` as a transaction, with retries, and return its result. ``op`` labels the emitted facts.
+
+        ``until_ns``: the time at which the caller gives up, if that is before the client's own deadline.
+        """
+        start_ns, unfinished, tries = self.sim.now, self.sim.unfinished, 0
         connection, number = self._connection()
+        transaction: OpenTransaction | None = None
+
+        def attempt(attempts: int, until_ns: int) -> Steps:
+            nonlocal transaction, tries
+            tries = attempts
+            transaction = OpenTransaction(self, connection, number + tries, until_ns)
+            return self._try(transaction, steps, until_ns)
+
         unfinished_number = unfinished.start(start_ns, TransactionEnded.kind, op, self.load or self.name)
         try:
-            while True:
-                tries, number = tries + 1, number + 1
-                transaction = OpenTransaction(self, connection, number)
-                try:
-                    result = yield from self._try(transaction, steps, until_ns)
-                except RdsError as error:
-                    if error.code not in RETRIABLE or self._sim.now + 2 * pause_ns > until_ns:
-                        self._emit(op, start_ns, tries, error.code, False)
-                        raise
-                    self._sim.trace(TryFailed, self.database, op, error.code)
-                    yield from self._pause(pause_ns, error.code)
-                    pause_ns = min(2 * pause_ns, _LONGEST_PAUSE_NS)
-                else:
-                    self._emit(op, start_ns, tries, "", transaction.is_alone)
-                    return result
+            result = yield from self._retried(attempt, until_ns, op)
+        except RdsError as error:
+            if transaction is not None and error.code == SERVER_LOST:
+                # As a closed connection would: the locks of an abandoned transaction must not hold up others.
+                self._finder.call(m.RollBack(self.database, connection, transaction.number), SECOND)
+            self._emit(op, start_ns, tries, error.code, False)
+            raise
         finally:
             # Also when the client's process dies.
             unfinished.end(unfinished_number)
-            self._free.append((connection, number))
+            self._free.append((connection, number + tries))
+        self._emit(op, start_ns, tries, "", transaction is not None and transaction.is_alone)
+        return result
+
+    def _retried(self, attempt: Callable[[int, int], Steps], until_ns: int | None, op: str | None) -> Steps:
+        """Run ``attempt(number, until_ns)`` under the client policy. ``op``: of a transaction; None for a replica read."""
+        sim, policy, attempts, pause_ns = self.sim, self._policy, 0, 0
+        until_ns = policy.start(sim.now, until_ns)
+        self._counters.operations += 1
+        while policy.allows(sim.now):
+            self._counters.retries += attempts > 0
+            attempts += 1
+            try:
+                result = yield from attempt(attempts, until_ns)
+            except RdsError as error:
+                (policy.failed if error.code in (*_FAILURES, UNKNOWN_OUTCOME) else policy.succeeded)(sim.now)
+                next_ns = policy.pause_ns(sim.now, until_ns, attempts, pause_ns) if error.code in RETRIABLE else None
+                if next_ns is None:
+                    raise
+                if op is not None:
+                    sim.trace(TryFailed, self.database, op, error.code)
+                yield from self._pause(pause_ns := next_ns, error.code)
+            else:
+                policy.succeeded(sim.now)
+                return result
+        yield sim.timeout(max(0, min(FAIL_FAST_NS, until_ns - sim.now)))
+        raise RdsError(TOO_MANY_CONNECTIONS, "the circuit breaker is open")
 
     def _connection(self) -> tuple[str, int]:
         if self._free:
@@ -191,7 +230,7 @@ class DatabaseClient:
         return f"{self._endpoint.identity}.{self._connections}", 0
 
     def _emit(self, op: str, start_ns: int, tries: int, error: str, is_alone: bool) -> None:
-        self._sim.trace(TransactionEnded, self.database, self.load, op, start_ns, tries, error, is_alone)
+        self.sim.trace(TransactionEnded, self.database, self.load, op, start_ns, tries, error, is_alone)
 
     def _try(self, transaction: OpenTransaction, steps: Callable[[OpenTransaction], Steps], until_ns: int) -> Steps:
         result = None
@@ -216,22 +255,24 @@ class DatabaseClient:
         message = m.AskFate(self.database, transaction.connection, transaction.number)
         while True:
             try:
-                reply = yield from self.query(message)
+                reply = yield from self.query(message, until_ns)
             except RdsError as error:
                 if error.code not in RETRIABLE:
                     raise
             else:
                 if isinstance(reply, m.Fate):
                     return reply.has_committed
-            if self._sim.now + _LONGEST_PAUSE_NS > until_ns:
+            # This repeats no work, so neither attempts nor the retry budget limit it.
+            pause_ns = self._policy.backoff_ns(_MANY)
+            if self.sim.now + pause_ns >= until_ns:
                 raise RdsError(UNKNOWN_OUTCOME, "the commit status of the transaction is unknown")
-            yield from self._pause(_LONGEST_PAUSE_NS, SERVER_LOST)
+            yield from self._pause(pause_ns, SERVER_LOST)
 
     def _pause(self, pause_ns: int, code: str) -> Steps:
         """Back off before a retry. If the primary was lost, stop waiting as soon as a new primary is found."""
-        pause = self._sim.timeout(int(pause_ns * (0.5 + self._jitter.uniform())))
+        pause = self.sim.timeout(pause_ns)
         if code in (SERVER_LOST, READ_ONLY):
-            moved = CallEvent(self._sim)
+            moved = CallEvent(self.sim)
             self._finder.at_next_move(partial(moved.arrived, None))
             yield pause | moved
         else:
@@ -239,28 +280,23 @@ class DatabaseClient:
 
     # Replicas
 
-    def read(self, *statements: Select | SelectRange) -> Generator[Any, Any, m.RowsRead]:
+    def read(self, *statements: Select | SelectRange, until_ns: int | None = None) -> Generator[Any, Any, m.RowsRead]:
         """Read a consistent snapshot from one of the replicas; returns the results and their maximum staleness.
 
         The first attempt goes to a replica in the client's zone, if there is one.
         """
-        until_ns, is_first = self._sim.now + self._config.call, True
-        while True:
-            try:
-                return (yield from self._read(m.ReadRows(self.database, statements), until_ns - self._sim.now, is_first))
-            except RdsError as error:
-                if error.code not in RETRIABLE or self._sim.now + _LONGEST_PAUSE_NS >= until_ns:
-                    raise
-            is_first = False
-            yield self._sim.timeout(int(_LONGEST_PAUSE_NS * (0.5 + self._jitter.uniform())))
+        found: m.RowsRead = yield from self._retried(
+            partial(self._read, m.ReadRows(self.database, statements)), until_ns, None
+        )
+        return found
 
-    def _read(self, message: m.ReadRows, deadline_ns: int, is_local: bool) -> Generator[Any, Any, m.RowsRead]:
-        addresses = self._endpoint.in_own_zone(self._replicas()) if is_local else self._replicas()
+    def _read(self, message: m.ReadRows, attempt: int, until_ns: int) -> Generator[Any, Any, m.RowsRead]:
+        addresses = self._endpoint.in_own_zone(self._replicas()) if attempt == 1 else self._replicas()
         if not addresses:
             raise RdsError(SERVER_LOST, f"no replica of {self.database} is known")
         self._reads += 1
-        ended = CallEvent(self._sim)
-        self._endpoint.call(addresses[self._reads % len(addresses)], message, deadline_ns, ended.arrived, ended.arrived)
+        ended, timeout_ns = CallEvent(self.sim), self._policy.timeout_ns(self.sim.now, until_ns)
+        self._endpoint.call(addresses[self._reads % len(addresses)], message, timeout_ns, ended.arrived, ended.arrived)
         reply = yield ended
         if isinstance(reply, CallError):
             raise _error(reply)

@@ -7,6 +7,8 @@ from typing import Annotated, Literal
 
 from pydantic import Field, field_validator, model_validator
 
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.config import FlavourConfig
@@ -229,6 +231,12 @@ class DatabaseConfig(StrictModel):
     transactions: TransactionConfig = Field(
         default_factory=TransactionConfig, description="Timeouts and CPU time of transactions."
     )
+    admission: HandlerAdmissionConfig | None = Field(
+        default=None,
+        description="Admission control of each member, for reads from replicas and the first statements of a transaction; "
+        "open transactions never wait, as with the high-priority queue of MySQL's thread pool. "
+        "Rejected requests get error 1040. Default: none, every request starts on arrival.",
+    )
     replication: ReplicationConfig = Field(
         default_factory=ReplicationConfig, description="Replication to standby and replicas, and failover."
     )
@@ -267,27 +275,14 @@ def origin_of(database: DatabaseConfig, others: Iterable[DatabaseConfig]) -> Dat
     return database
 
 
-class RdsClientConfig(StrictModel):
-    """Configuration of the clients of databases."""
+class RdsClientConfig(ClientPolicyConfig):
+    """The client policy for databases. An operation is a transaction, or a read from a replica."""
 
-    call: Duration = Field(
-        default=written("30s"),
-        gt=0,
-        description="Longest wait for the answer to a statement beyond the wait for a lock, in time units; default "
-        "30s. Source: net_read_timeout of MySQL.",
+    deadline: Duration | None = client_key("deadline", "5m", "own assumption, above a failover")
+    attempt_timeout: Duration | None = client_key(
+        "attempt_timeout", "30s", "net_read_timeout of MySQL", note="It applies to each statement of a transaction."
     )
-    deadline: Duration = Field(
-        default=written("5m"),
-        gt=0,
-        description="Longest time of a transaction with all its tries, in time units; default 5m. Source: own "
-        "assumption, above a failover.",
-    )
-    backoff: Duration = Field(
-        default=written("10ms"),
-        gt=0,
-        description="Initial backoff before a transaction is retried; it doubles up to 1s; in time units; default "
-        "10ms. Source: own assumption: some times the length of a transaction.",
-    )
+    backoff: Duration = client_key("backoff", "10ms", "own assumption: some times the length of a transaction")
 
 
 class RdsConfig(StrictModel):

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from feitian_sim.runtime.service_error import ServiceError
 
+#: ER_CON_COUNT_ERROR: the server is overloaded, or the client's circuit breaker is open. Nothing was done.
+TOO_MANY_CONNECTIONS = "1040"
 #: ER_ACCESS_DENIED_ERROR.
 ACCESS_DENIED = "1045"
 #: ER_BAD_FIELD_ERROR.
@@ -34,12 +36,12 @@ INVALID_RESTORE_TIME = "InvalidRestoreTime.Format"
 UNKNOWN_OUTCOME = "unknown"
 
 #: After these errors the whole transaction can be retried: none of it has taken effect.
-RETRIABLE = (DEADLOCK, LOCK_WAIT_TIMEOUT, READ_ONLY, SERVER_LOST, IDLE_TIMEOUT)
+RETRIABLE = (DEADLOCK, LOCK_WAIT_TIMEOUT, READ_ONLY, SERVER_LOST, IDLE_TIMEOUT, TOO_MANY_CONNECTIONS)
 
 #: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
 SERVER_ERRORS = (
     ACCESS_DENIED, UNKNOWN_COLUMN, DUPLICATE_KEY, NO_SUCH_TABLE, TRANSACTION_TOO_LARGE, LOCK_WAIT_TIMEOUT, DEADLOCK,
-    READ_ONLY, SERVER_LOST, IDLE_TIMEOUT,
+    READ_ONLY, SERVER_LOST, IDLE_TIMEOUT, TOO_MANY_CONNECTIONS,
 )  # fmt: skip
 
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation
 from feitian_sim.services.ecs.client import InstanceClient
-from feitian_sim.services.ecs.errors import NO_STOCK, TIMEOUT, EcsError
+from feitian_sim.services.ecs.errors import NO_STOCK, THROTTLING, TIMEOUT, EcsError
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.placement.groups import SUBGROUP
 from feitian_sim.services.ecs.wiring import EcsCell
@@ -103,9 +103,10 @@ class DatabaseInstances:
                     disks=[(size_bytes, "") for size_bytes in instance.disks.values()],
                     group=PlacementGroup(group, at_most_per_host=1, spread=True),
                     security_group="rds",
+                    token=f"rds-{instance.name}",
                 )
             except EcsError as error:
-                if error.code not in (NO_STOCK, TIMEOUT):
+                if error.code not in (NO_STOCK, THROTTLING, TIMEOUT):
                     raise ScenarioError(f"rds: {instance.name}: ECS rejects its instance: {error.text}") from error
                 if not is_rejected:
                     is_rejected = True

@@ -11,6 +11,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, Protocol
 
+from feitian_sim.runtime.admission import admitted
+from feitian_sim.services.rds.errors import TOO_MANY_CONNECTIONS
 from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
@@ -115,14 +117,20 @@ class Member:
         self.run(self._start())
 
     def _handlers(self) -> dict[type, Callable[[IncomingCall], object]]:
+        admit = admitted(
+            self.endpoint, self.database.admission, lambda call: call.reply(m.Refused(TOO_MANY_CONNECTIONS, "overloaded"))
+        )
+        execute = partial(self._as_primary, Primary.execute)
+        begin = admit(execute)
         return {
-            m.Execute: lambda call: self._as_primary(Primary.execute, call),
+            # Later statements bypass the queue: the requests that hold the threads may be waiting for their locks.
+            m.Execute: lambda call: begin(call) if call.message.is_first else execute(call),
             m.RollBack: lambda call: self._as_primary(Primary.roll_back, call),
             m.AskFate: lambda call: self._as_primary(Primary.send_commit_status, call),
             m.Follow: lambda call: self._as_primary(Primary.admit, call),
             m.CopyPages: lambda call: self._as_primary(Primary.copy, call),
             m.AppendRedo: self._append,
-            m.ReadRows: self._read,
+            m.ReadRows: admit(self._read),
         }
 
     def _serve(self, handle: Callable[[IncomingCall], object], call: IncomingCall) -> None:

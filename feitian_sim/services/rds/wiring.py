@@ -61,9 +61,8 @@ class RdsCell:
     def _objects_of(self, oss: OssCell, instance: RunningInstance) -> ObjectClient:
         """Create the OSS client that a database VM uses for backups and restores."""
         endpoint, name = instance.endpoint(_OBJECTS_PORT), f"rds.{instance.id}.{instance.boot}"
-        stream = self._sim.stream("rds.backups", name, "retry")
-        caller = ServiceCaller(endpoint, self._nuwa.agent(endpoint.machine).resolver, stream)
-        return ObjectClient(self._sim, instance.owner, caller, oss.config.client, name=name)
+        resolver = self._nuwa.agent(endpoint.machine).resolver
+        return ObjectClient(endpoint, resolver, oss.config.client, name=name, balance="round-robin")
 
     def client(self, machine: Machine, database: str, name: str, load: str = "") -> DatabaseClient:
         """Create a client process on a machine. ``load`` names the load that its transactions belong to."""

@@ -23,7 +23,7 @@ from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, Wrong
 class EcsTenant(Tenant):
     """Tenant that sends invalid requests to ECS."""
 
-    undecided = (errors.TIMEOUT, errors.FORBIDDEN)
+    undecided = (errors.TIMEOUT, errors.THROTTLING, errors.FORBIDDEN)
 
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)

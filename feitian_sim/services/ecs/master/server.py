@@ -9,6 +9,8 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
+from feitian_sim.runtime.admission import admitted
+from feitian_sim.services.ecs.errors import THROTTLING
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation, Steps, Stream
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
@@ -62,6 +64,8 @@ class Term:
     epoch: int
     controller: Controller
     requests: InstanceRequests
+    #: Serves a user's request through admission control.
+    admit: Callable[[IncomingCall], object]
 
 
 class EcsMaster(ElectedServer[Term]):
@@ -74,7 +78,7 @@ class EcsMaster(ElectedServer[Term]):
         self._parts = parts
         process.daemon.export("ecs.instances_waiting_count", self._instances_waiting)
         for message_class, need in NEEDS.items():
-            self.serve(message_class, lambda term, call: term.requests.serve(call), need)
+            self.serve(message_class, _serve, need)
         self.serve(m.VacateHost, _vacate, OPERATE)
         self.serve(m.HelloHost, _hello, BE_HOST)
         self.serve(m.BeatHost, self._beat, BE_HOST)
@@ -101,7 +105,18 @@ class EcsMaster(ElectedServer[Term]):
         controller = Controller(process, epoch, log, registry, parts.config, parts.programs)
         disks = DiskRequests(sim, process, controller, pangu)
         requests = InstanceRequests(sim, controller, disks, parts.config, parts.programs.names)
-        self.term = Term(epoch, controller, requests)
+
+        def serve(call: IncomingCall) -> None:
+            if self.term is not term:
+                call.fail("not the elected master of ECS any more")
+            elif call.has_expired:
+                # Whatever drop_expired says: the user's next request may have overtaken this one.
+                call.expire()
+            else:
+                requests.serve(call)
+
+        admit = admitted(process.endpoint, parts.config.admission, _throttle)(serve)
+        self.term = term = Term(epoch, controller, requests, admit)
         controller.start()
         self.announce()
         parts.on_term_change()
@@ -126,6 +141,14 @@ class EcsMaster(ElectedServer[Term]):
         else:
             term.controller.registry.record_contact(beat.machine, self._sim.now)
             call.reply(m.Heard(term.epoch, beat.sent_ns))
+
+
+def _serve(term: Term, call: IncomingCall) -> None:
+    (term.requests.serve if m.is_long(call.message) else term.admit)(call)
+
+
+def _throttle(call: IncomingCall) -> None:
+    call.reply(m.Refused(THROTTLING, "the master is overloaded"))
 
 
 def _hello(term: Term, call: IncomingCall) -> None:

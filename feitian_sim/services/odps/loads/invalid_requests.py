@@ -23,7 +23,7 @@ _JOB_FAILED = (errors.FAILED, errors.RUNTIME)
 class OdpsTenant(Tenant):
     """Tenant that sends invalid requests to the first configured ODPS project."""
 
-    undecided = (errors.TIMEOUT, errors.FORBIDDEN)
+    undecided = (errors.TIMEOUT, errors.UNAVAILABLE, errors.FORBIDDEN)
 
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
@@ -67,7 +67,7 @@ class OdpsTenant(Tenant):
         table, run, request = self._table, self._run, self._client.query
         drop, insert = f"DROP TABLE {table}", f"INSERT INTO TABLE {table} PARTITION (p='2')"
         elsewhere = m.UploadTable("missing", self._without_rows("missing"), ())
-        foreign, deadline_ns = m.AskQuery(self.name, "other", self._query), self._cell.config.deadline
+        foreign = m.AskQuery(self.name, "other", self._query)
         yield from (
             wrong("run two statements at once", errors.PARSE, run, f"{drop}; {drop}"),
             wrong("select a missing column", errors.SEMANTICS, run, f"{insert} SELECT missing FROM {table}"),
@@ -75,10 +75,10 @@ class OdpsTenant(Tenant):
             wrong("create a table that exists", errors.DDL, run, f"CREATE TABLE {table} (other BIGINT)"),
             wrong("drop a missing partition", errors.DDL, run, f"ALTER TABLE {table} DROP PARTITION (p='2')"),
             wrong("drop a table in a missing project", errors.NO_PROJECT, run, drop, "missing"),
-            wrong("upload a table to a missing project", errors.NO_PROJECT, request, elsewhere, deadline_ns),
+            wrong("upload a table to a missing project", errors.NO_PROJECT, request, elsewhere),
             wrong("drop a table without the right", errors.FORBIDDEN, run, drop, "", self._operator),
             wrong("ask for rows that are not known", errors.NO_ROWS, run, f"SELECT n FROM {table}_unknown"),
-            wrong("ask for the query of another project", errors.FAILED, request, foreign, deadline_ns),
+            wrong("ask for the query of another project", errors.FAILED, request, foreign),
         )
         overflow = f"{insert} SELECT CAST({2**63 - 1} + length('text') AS STRING)"
         yield wrong("compute too large a number", errors.RUNTIME, run, overflow, undecided=_JOB_FAILED)

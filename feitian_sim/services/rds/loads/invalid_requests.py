@@ -36,10 +36,10 @@ class RdsTenant(Tenant):
             raise ScenarioError(f"load {name}: a database of rds needs a table for it: add tables: [{{name: notes}}]")
         self._database, self._table = database, database.tables[0].name
         self._change = Update(self._table, _KEY, add={"value": 1})
-        # The call timeout must exceed the lock wait timeout.
-        patient = cell.config.client.model_copy(
-            update={"call": cell.config.client.call + database.transactions.lock_wait}
-        )
+        # The attempt timeout must exceed the lock wait timeout.
+        policy = cell.config.client
+        timeout_ns = policy.attempt_timeout and policy.attempt_timeout + database.transactions.lock_wait
+        patient = policy.model_copy(update={"attempt_timeout": timeout_ns})
         self._client = cell.client_of(self.endpoint(name), database.name, name, name, patient)
         self._operator = cell.client_of(self.operator_endpoint(), database.name, f"{name}-operator", name)
 

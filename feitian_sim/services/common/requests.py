@@ -1,0 +1,128 @@
+"""The client policy of services whose operations consist of several requests, and requests to an elected master."""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from typing import Any, NamedTuple
+
+from pydantic import Field
+
+from feitian_sim.kernel import Duration, Stream, written
+from feitian_sim.kuafu import CallError, Endpoint
+from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.kuafu.client_policy import NO_DEADLINE, ClientPolicyConfig, Jitter, client_key
+from feitian_sim.runtime.leader_election import LeaderDirectory
+from feitian_sim.runtime.leader_finder import LeaderFinder
+from feitian_sim.runtime.service_error import ServiceError
+
+#: The time that an operation takes to fail at an open circuit, so that a closed loop of clients cannot stop the clock.
+FAIL_FAST_NS = 1_000_000
+
+
+class RequestPolicyConfig(ClientPolicyConfig):
+    """A client policy for operations of any length, such as a query. Attempts count for each of their requests."""
+
+    deadline: Duration | None = client_key(
+        "deadline", None, "the SDKs, which limit only single requests", note="See request_deadline."
+    )
+    request_deadline: Duration = Field(
+        default=written("60s"),
+        gt=0,
+        description="Without a deadline: longest time for each request of an operation, with all its attempts, in time "
+        "units; default 60s. Source: the read timeout of the Python SDK of OSS; above a failover of masters.",
+    )
+
+    def end_ns(self, now_ns: int, until_ns: int | None = None) -> int | None:
+        """When an operation that starts now must end: at its deadline or the caller's ``until_ns``; None: never."""
+        return until_ns if self.deadline is None else min(now_ns + self.deadline, until_ns or NO_DEADLINE)
+
+    def request_ns(self, now_ns: int, until_ns: int | None, usual_ns: int = 0) -> int:
+        """The time that a request has in an operation ending at ``until_ns``. ``usual_ns`` replaces request_deadline."""
+        return min(self.deadline or usual_ns or self.request_deadline, (until_ns or NO_DEADLINE) - now_ns)
+
+
+class MasterClientConfig(RequestPolicyConfig):
+    """The client policy of a service that has one elected master."""
+
+    backoff: Duration = client_key("backoff", "250ms", "own assumption: short beside a failover")
+    backoff_multiplier: float = client_key("backoff_multiplier", 1, "own assumption: a new master is found soon")
+    jitter: Jitter = client_key("jitter", "none", "own assumption: a master has few clients")
+
+
+class MasterErrors(NamedTuple):
+    """A service's exception, and its codes for a missing permission, an unknown outcome, and overload."""
+
+    error: type[ServiceError]
+    denied: str
+    timeout: str
+    overloaded: str
+
+
+class MasterCaller:
+    """Sends the requests of one client process to the elected master of ``service``, under a client policy."""
+
+    def __init__(
+        self,
+        endpoint: Endpoint,
+        directory: LeaderDirectory,
+        config: MasterClientConfig,
+        stream: Stream,
+        service: str,
+        errors: MasterErrors,
+    ) -> None:
+        self._sim = endpoint.sim
+        self._owner = endpoint.owner
+        self._finder = LeaderFinder(endpoint, directory)
+        self._config = config
+        self._policy = config.build(stream)
+        self._counters = endpoint.counters(service)
+        self._service = service.upper()
+        self._errors = errors
+
+    def query(
+        self, message: object, until_ns: int | None, usual_ns: int = 0, *, is_patient: bool = False
+    ) -> Generator[Any, Any, Any]:
+        """Return the master's answer, or raise the service's error. See :meth:`RequestPolicyConfig.request_ns`.
+
+        ``is_patient``: ``attempt_timeout`` does not apply, because the master answers only when something has happened,
+        or because a repetition could be executed too. The error says "overloaded" only if no attempt can have run.
+        """
+        sim, policy, errors = self._sim, self._policy, self._errors
+        until_ns = policy.start(sim.now, sim.now + self._config.request_ns(sim.now, until_ns, usual_ns))
+        self._counters.operations += 1
+        attempts, pause_ns, may_have_run, is_overloaded = 0, 0, False, False
+        while sim.now < until_ns:
+            if not policy.allows(sim.now):
+                is_overloaded = True
+                yield from self._sleep(min(FAIL_FAST_NS, until_ns - sim.now))
+                break
+            self._counters.retries += attempts > 0
+            attempts += 1
+            ended = CallEvent(sim)
+            # A call ends at once when another master leads.
+            timeout_ns = until_ns - sim.now if is_patient else policy.timeout_ns(sim.now, until_ns)
+            self._finder.call(message, timeout_ns, ended.arrived, ended.arrived)
+            answer = yield ended
+            if isinstance(answer, CallError):
+                if answer.kind == "denied":
+                    raise errors.error(errors.denied, answer.text)
+                may_have_run |= answer.kind != "refused"
+            elif getattr(answer, "code", "") == errors.overloaded:
+                is_overloaded = True
+            else:
+                policy.succeeded(sim.now)
+                return answer
+            policy.failed(sim.now)
+            next_ns = policy.pause_ns(sim.now, until_ns, attempts, pause_ns)
+            if next_ns is None:
+                break
+            yield from self._sleep(pause_ns := next_ns)
+        if is_overloaded and not may_have_run:
+            raise errors.error(errors.overloaded, f"{self._service} is overloaded, or the circuit breaker is open")
+        raise errors.error(errors.timeout, f"no master of {self._service} has answered in time")
+
+    def _sleep(self, pause_ns: int) -> Generator[Any, Any, None]:
+        """Wait on a timer of the client's process, which stops if that is paused or dies."""
+        woken = CallEvent(self._sim)
+        self._owner.call_later(pause_ns, woken.arrived, None)
+        yield woken
