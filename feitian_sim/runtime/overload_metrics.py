@@ -83,8 +83,8 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
     served = by_then(end_s, answered)
     deficit = expected - served
     peak, span_s = int(np.argmax(deficit)), last_s - until_s
-    after_s = float(grid_s[peak] - until_s)
-    has_recovered = bool(deficit[peak] < _MIN_DEFICIT or after_s < (1 - _LAST_SHARE) * span_s)
+    after_s = float(grid_s[peak] - until_s) if deficit[peak] >= _MIN_DEFICIT else 0.0
+    has_recovered = after_s < (1 - _LAST_SHARE) * span_s
     late_per_s = float(served[-1] - np.interp(until_s + span_s / 2, grid_s, served)) / (span_s / 2)
     return Recovery(until_s, after_s, has_recovered, before_per_s, late_per_s)
 
