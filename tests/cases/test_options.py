@@ -109,6 +109,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].instances_per_worker", *_trace("bytes", "instances_per_worker: 2")),
     ("load[0].popularity", "fuxi={}", f"load=[{{kind: fuxi-service, clients: 1, popularity: zipf, service: {SERVICE}}}]"),
     ("fuxi.schedule.preemption", "fuxi={schedule: {preempts: false, preemption: largest}}"),
+    ("fuxi.services.client.backoff", "fuxi={services: {client: {backoff: 5ms}}}"),
     ("fuxi.schedule.reclaim_every", "fuxi={schedule: {reclaim_every: 1s}}"),
     ("fuxi.jobs.blacklist.task_after", "fuxi={jobs: {blacklist: {enabled: false, task_after: 1}}}"),
     ("load[0].jobs[0].job.tasks.t.time", *_task("time: 1s, times: [2s]")),

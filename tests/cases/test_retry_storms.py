@@ -49,9 +49,11 @@ def run(text: str, table: str) -> dict[str, np.ndarray]:
     return platform.facts.columns(table)
 
 
-def late_goodput_per_s(ended: dict[str, np.ndarray]) -> float:
-    """Successes per second in the last minute, which starts 90 s or more after the spike."""
-    return float(np.sum((ended["time_s"] >= 180) & (ended["error"] == ""))) / 60
+def goodput_per_s(ended: dict[str, np.ndarray], from_s: int = 180, to_s: int = 240) -> float:
+    """Successes per second in a window, by default the last minute."""
+    return float(np.sum((ended["time_s"] >= from_s) & (ended["time_s"] < to_s) & (ended["error"] == ""))) / (
+        to_s - from_s
+    )
 
 
 @pytest.mark.parametrize(
@@ -59,36 +61,33 @@ def late_goodput_per_s(ended: dict[str, np.ndarray]) -> float:
 )
 def test_a_table_recovers_only_with_a_cure(cure: str, recovers: bool) -> None:
     ended = run(TABLE.replace("CURE", cure), "ots.operation")
-    assert late_goodput_per_s(ended) > 0.85 * 6 if recovers else late_goodput_per_s(ended) < 0.5 * 6
+    assert goodput_per_s(ended) > 0.85 * 6 if recovers else goodput_per_s(ended) < 0.5 * 6
     assert np.max(ended["time_s"] - ended["start_s"]) < 30 + 1e-9
     assert ("OTSServerBusy" in ended["error"]) == (cure == SHED)
 
 
-@pytest.mark.parametrize(
-    ("cure", "budget", "recovers"),
-    [
-        ("threads: 500", "100%", False),
-        ("threads: 500", "10%", True),
-        ("threads: 2", "100%", False),
-        (f"threads: 2, {SHED}", "100%", True),
-    ],
-)
-def test_an_application_recovers_only_with_a_cure(cure: str, budget: str, recovers: bool) -> None:
-    """With two threads, six routers send an instance 2.4 s of work, so that its queue outlasts an attempt."""
+def pages(keys: str, budget: str = "100%", routers: int = 3) -> dict[str, np.ndarray]:
     routing = f"routing: {{deadline: 8s, attempt_timeout: 2s, attempts: 3, retry_budget: {budget}}}"
-    text = PAGES.replace("CURE", f"{cure}, {routing}")
-    ended = run(text.replace("ace:\n", "ace:\n  routers: 6\n") if "threads: 2" in cure else text, "ace.page")
-    assert late_goodput_per_s(ended) > 0.85 * 9 if recovers else late_goodput_per_s(ended) < 0.5 * 9
+    ended = run(PAGES.replace("CURE", f"{keys}, {routing}").replace("ace:", f"ace:\n  routers: {routers}"), "ace.page")
     # The user also waits for the way to the router and back.
     assert np.max(ended["time_s"] - ended["start_s"]) < 8.01
+    return ended
+
+
+def test_an_application_recovers_only_with_a_retry_budget() -> None:
+    assert goodput_per_s(pages("threads: 500")) == 0
+    assert goodput_per_s(pages("threads: 500", budget="10%")) > 0.85 * 9
+
+
+def test_shedding_in_the_instances_prevents_the_storm() -> None:
+    """Six routers send an instance with two threads 2.4 s of work, so that its queue outlasts an attempt."""
+    assert goodput_per_s(pages("threads: 2", routers=6), 95, 125) < 0.5 * 9
+    cured = pages(f"threads: 2, {SHED}", routers=6)
+    assert min(goodput_per_s(cured, 95, 125), goodput_per_s(cured)) > 0.85 * 9
 
 
 def test_shedding_in_the_routers_keeps_goodput_near_capacity_during_the_crowd() -> None:
     """Without it, the oldest queued page is sent just before its deadline, and misses it."""
-    goodput_per_s = []
-    for mode in ("passed", "predicted"):
-        cure = f"threads: 2, routing: {{deadline: 2s, admission: {{drop_expired: {mode}}}}}"
-        ended = run(PAGES.replace("CURE", cure).replace("4m", "100s"), "ace.page")
-        goodput_per_s.append(np.sum((ended["time_s"] > 84) & (ended["time_s"] < 92) & (ended["error"] == "")) / 8)
-    assert goodput_per_s[0] < 0.5 * 15
-    assert goodput_per_s[1] > 0.85 * 15
+    text = PAGES.replace("4m", "100s").replace("CURE", "threads: 2, routing: {deadline: 2s, CURE}")
+    assert goodput_per_s(run(text.replace("CURE", "admission: {}"), "ace.page"), 84, 92) < 0.5 * 15
+    assert goodput_per_s(run(text.replace("CURE", SHED), "ace.page"), 84, 92) > 0.85 * 15

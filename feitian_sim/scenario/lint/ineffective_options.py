@@ -121,6 +121,9 @@ RULES: tuple[Rule[Scenario], ...] = (
          "when per_server is set: set only one of them"),
     Rule(KuafuConfig, "retry", lambda _, scenario: "rpc" not in scenario.load_kinds,
          "without a load of kind rpc: the clients of each subsystem have their own keys, such as pangu.client.backoff"),
+    Rule("feitian_sim.fuxi.config.services:ServiceConfig", "client",
+         lambda _, scenario: "fuxi-service" not in scenario.load_kinds,
+         "without a load of kind fuxi-service: the clients of tables are configured in ots.client"),
     # Pangu
     Rule(PanguConfig, "client.hedge", lambda _, scenario: _never_does(scenario, "read", "block-read"),
          "because no load reads: only reads are hedged"),

@@ -104,9 +104,9 @@ class PageSteps:
             elif type(step) is GetObjectStep:
                 if self._objects is None:
                     self._objects = self._backends.objects(self._endpoint, self._name)
-                yield from self._objects.get(step.bucket, object_name(visit.item % step.objects))
+                yield from self._objects.get(step.bucket, object_name(visit.item % step.objects), until_ns=until_ns)
             elif type(step) is TransactionStep:
-                yield from self._transaction(step, visit)
+                yield from self._transaction(step, visit, until_ns)
 
     # OTS
 
@@ -131,7 +131,7 @@ class PageSteps:
 
     # RDS
 
-    def _transaction(self, step: TransactionStep, visit: Visit) -> Steps:
+    def _transaction(self, step: TransactionStep, visit: Visit, until_ns: int) -> Steps:
         client = self._databases.get(step.database)
         if client is None:
             name = f"{self._name}.{step.database}"
@@ -142,7 +142,7 @@ class PageSteps:
             for statement in statements:
                 yield from transaction.do(statement)
 
-        yield from client.transaction(steps, visit.page)
+        yield from client.transaction(steps, visit.page, until_ns)
 
     def _statement(self, kind: Statement, database: str, visit: Visit) -> SqlStatement:
         """Build the SQL statement of the given kind for the record of the requested item."""

@@ -8,7 +8,10 @@ import numpy as np
 import pytest
 
 from feitian_sim.dayu.facts import Installed
+from feitian_sim.kernel import MILLISECOND
+from feitian_sim.kuafu import Endpoint
 from feitian_sim.scenario import build, load_text
+from feitian_sim.services.ace.page_steps import PageSteps
 from feitian_sim.services.ace.wiring import AceCell
 
 TEXT = """\
@@ -112,6 +115,31 @@ def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     # Two instances keep ten rows: at most 20 pages wait for the table.
     took_s = (pages["time_s"] - pages["start_s"])[pages["op"] == "again"]
     assert 5 <= np.count_nonzero(took_s > 1.4 * np.median(took_s)) <= 20
+
+
+@pytest.mark.slow
+def test_the_deadline_of_a_page_reaches_its_tables_objects_and_databases(monkeypatch: pytest.MonkeyPatch):
+    """The clients of all three would wait for seconds by themselves. The shared lookup of a schema is exempt."""
+    longest_ns: Counter[str] = Counter()
+    call, made, instances = Endpoint.call, PageSteps.__init__, []
+
+    def note(self, instance, endpoint, *args):
+        instances.append(endpoint)
+        made(self, instance, endpoint, *args)
+
+    def spy(self, address, message, deadline_ns, *args, **options):
+        name = type(getattr(message, "body", message)).__name__
+        is_lookup = name == "ReadRows" and b"user" not in message.key
+        if self in instances and not is_lookup:
+            longest_ns[name] = max(longest_ns[name], deadline_ns)
+        return call(self, address, message, deadline_ns, *args, **options)
+
+    monkeypatch.setattr(Endpoint, "call", spy)
+    monkeypatch.setattr(PageSteps, "__init__", note)
+    text = SHOP.replace("instances: 2", "instances: 2\n      routing: {deadline: 700ms}").replace("70s", "45s")
+    build(load_text(text.replace("65s", "44s"))).run()
+    for name in ("ReadRows", "WriteRows", "GetObject", "Execute"):
+        assert 600 * MILLISECOND < longest_ns[name] < 700 * MILLISECOND, name
 
 
 @pytest.mark.slow
