@@ -38,27 +38,27 @@ validation:
       class: analytic
       metric: kuafu.rpc_per_s
       given: {"load[0].arrival.rate": 30/s}
-      published: 30/s
+      published: 30
       tolerance: 10%
       source: "threshold 100/s / 3 = 33.3/s; below it, all of the load succeeds again"
     - quantity: goodput after a spike, 3 attempts, 10 % above the threshold
       class: analytic
       metric: kuafu.rpc_per_s
       given: {"load[0].arrival.rate": 36.6/s}
-      published: 0/s
-      tolerance: {absolute: 0.1/s}
+      published: 0
+      tolerance: {absolute: 0.1}
       source: "threshold 100/s / 3 = 33.3/s; above it, the queue grows and every attempt times out"
     - quantity: goodput after a spike, 3 attempts with a budget of 50 %, 10 % below the threshold
       class: analytic
       metric: kuafu.rpc_per_s
       given: {kuafu.retry.retry_budget: 50%, "load[0].arrival.rate": 60/s}
-      published: 60/s
+      published: 60
       tolerance: 10%
       source: "threshold 100/s / 1.5 = 66.7/s; below it, all of the load succeeds again"
     - quantity: goodput after a spike, 3 attempts with a budget of 50 %, 10 % above the threshold
       class: analytic
       metric: kuafu.rpc_per_s
       given: {kuafu.retry.retry_budget: 50%, "load[0].arrival.rate": 73.3/s}
-      published: 0/s
-      tolerance: {absolute: 0.1/s}
+      published: 0
+      tolerance: {absolute: 0.1}
       source: "threshold 100/s / 1.5 = 66.7/s; above it, the queue grows and every attempt times out"

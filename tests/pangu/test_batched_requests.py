@@ -190,3 +190,24 @@ def test_start_stop_and_limit_bound_a_load_and_other_loads_are_named_as_left_out
     ran = run([*load, closed], {"coding": {"delay": "1s"}, "client": {"avoid": "1s"}})
     assert (count(ran, load="a"), count(ran, load="b")) == (999, 70)
     assert [warning.rpartition(": ")[2] for warning in ran.left_out] == ["closed", "pangu.coding.delay"]
+
+
+@pytest.mark.parametrize(
+    ("client", "expected_s"),
+    [
+        ({"deadline": "10ms"}, 0.010),
+        ({"attempt_timeout": "5ms", "attempts": 1}, 0.005),
+        ({"attempt_timeout": "5ms", "attempts": 2}, 0.010),
+    ],
+)
+def test_a_read_of_20_ms_fails_at_its_deadline_or_after_its_attempts(client, expected_s):
+    ran = run([reads(1, arrival="constant")], {"client": client}, duration="30s")
+    bins = ran.tables.settled("pangu.operation_bin", error="timed out")
+    assert bins["count"].sum() == count(ran) > 25
+    assert np.average(bins["latency_s"], weights=bins["count"]) == pytest.approx(expected_s, rel=0.1)
+    assert not [text for text in ran.warnings if "pangu.client" in text]
+
+
+def test_the_other_keys_of_the_client_policy_get_a_warning():
+    ran = run([reads(1)], {"client": {"retry_budget": 0.1, "jitter": "full", "circuit_breaker": {}}}, duration="3s")
+    assert all(f"pangu.client.{key}" in " ".join(ran.warnings) for key in ("retry_budget", "jitter", "circuit_breaker"))

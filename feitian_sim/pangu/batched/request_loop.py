@@ -335,7 +335,7 @@ def _serve(t: Table, s: Traffic, disk: int) -> None:
         if t.disk_states[disk] != a.READABLE:
             _time_out(s, leg, s.machines[server, FAILS_NS], s.machines[server, RESETS] > 0)
             continue
-        if is_late:
+        if is_late or _age_ns(s, s.legs[leg, REQUEST]) > s.counts[DEADLINE_NS]:
             _overdue(s, leg)
             continue
         if not slowdown:
