@@ -29,6 +29,8 @@ Jitter = Literal["none", "full", "equal", "decorrelated", "proportional"]
 
 #: The deadline of an operation that has none.
 NO_DEADLINE = 1 << 62
+#: The time that an operation takes to fail at an open circuit, so that a closed loop of clients cannot stop the clock.
+FAIL_FAST_NS = 1_000_000
 
 # Meaning and unit, and bounds, of the keys whose defaults differ between services.
 _KEYS: dict[str, tuple[str, dict[str, Any]]] = {

@@ -20,10 +20,11 @@ from feitian_sim.kernel import Stream
 from feitian_sim.kuafu.address import NUWA, ServiceName
 from feitian_sim.kuafu.call import CallError, ErrorKind, Once
 from feitian_sim.kuafu.client import CallFuture
-from feitian_sim.kuafu.client_policy import ClientPolicyConfig
+from feitian_sim.kuafu.client_policy import FAIL_FAST_NS, ClientPolicyConfig
 from feitian_sim.kuafu.config import RetryConfig
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.load_balancing import BalanceName, Balancer
+from feitian_sim.kuafu.method_stats import ServiceCounters
 
 Replied = Callable[[Any], object]
 Failed = Callable[[CallError], object]
@@ -80,7 +81,8 @@ class ServiceCall:
     number: int = 0
     attempts: int = 0
     pause_ns: int = 0
-    #: Of the latest attempt.
+    error_in: Callable[[Any], CallError | None] | None = None
+    #: Of the latest attempt that may have run, or else of the latest attempt.
     error: CallError | None = None
     tried: list[str] = field(default_factory=list)
     #: The server that may have executed the call: no other server may get it.
@@ -94,7 +96,8 @@ class ServiceCaller:
     """RPC client of one process, with name resolution, load balancing and retries.
 
     ``prefers_own_zone``: a call's first attempt goes to a server in the caller's zone if there is one, as with
-    ``trafficDistribution: PreferClose`` in Kubernetes. Retries go to any zone.
+    ``trafficDistribution: PreferClose`` in Kubernetes. Retries go to any zone. ``service``: the service in whose
+    metrics its calls and retries count, if any.
     """
 
     def __init__(
@@ -106,7 +109,9 @@ class ServiceCaller:
         balance: BalanceName = "round-robin",
         retry: ClientPolicyConfig | None = None,
         prefers_own_zone: bool = True,
+        service: str = "",
     ) -> None:
+        self._counters = endpoint.counters(service) if service else ServiceCounters()
         self._prefers_own_zone = prefers_own_zone
         self._endpoint = endpoint
         self._resolver = resolver
@@ -126,14 +131,17 @@ class ServiceCaller:
         on_error: Failed,
         *,
         repeatable: bool = False,
+        error_in: Callable[[Any], CallError | None] | None = None,
     ) -> None:
         """Call ``tcp://host:port`` or ``nuwa://cell/service``. One of the callbacks gets the result, by the deadline.
 
-        ``repeatable``: running the call twice does no harm. Any other call runs at most once.
+        ``repeatable``: running the call twice does no harm. Any other call runs at most once. ``error_in(reply)``: the
+        error that a reply stands for, such as ``unavailable`` for a service's own code for overload; None for an answer.
         """
         now_ns = self._endpoint.now_ns
         call = ServiceCall(target, message, self._policy.start(now_ns, now_ns + deadline_ns), on_reply, on_error)
-        call.repeatable = repeatable
+        call.repeatable, call.error_in = repeatable, error_in
+        self._counters.operations += 1
         self._numbers += 1
         call.number = self._numbers
         self._resolve(call)
@@ -176,8 +184,9 @@ class ServiceCaller:
         if not self._policy.allows(now_ns):
             call.over = True
             error = call.error or CallError("unavailable", call.target, "the circuit breaker is open")
-            endpoint.owner.call_later(0, call.failed, error)
+            endpoint.owner.call_later(max(0, min(FAIL_FAST_NS, call.until_ns - now_ns)), call.failed, error)
             return
+        self._counters.retries += call.attempts > 0
         call.attempts += 1
         if call.address:
             address = call.address
@@ -205,6 +214,9 @@ class ServiceCaller:
         )
 
     def _replied(self, call: ServiceCall, address: str, reply: object) -> None:
+        if call.error_in is not None and (error := call.error_in(reply)) is not None:
+            self._failed(call, address, error)
+            return
         self.balancer.call_ended(address)
         self._policy.succeeded(self._endpoint.now_ns)
         call.over = True
@@ -223,6 +235,9 @@ class ServiceCaller:
                 pause_ns = policy.pause_ns(now_ns, call.until_ns, call.attempts, call.pause_ns)
         else:
             policy.succeeded(now_ns)
+        if error.kind in NOT_RUN and call.error is not None and call.error.kind in UNKNOWN:
+            # The caller must not conclude that nothing was done.
+            error = call.error
         if pause_ns is None:
             self._end(call, error)
             return

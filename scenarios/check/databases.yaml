@@ -18,7 +18,7 @@ rds:
       storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}  # a member that was down must copy pages
       transactions: {lock_wait: 2s, idle: 1s}
       replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
-  client: {call: 1s, deadline: 8s}
+  client: {attempt_timeout: 1s, deadline: 8s}
 load:
   - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 60, think: 200ms, transfer: 3, read_replica: 1}
   - {kind: invalid-requests, name: wrong, service: rds, start: 8s, requests: 6, think: 1500ms}

@@ -9,7 +9,7 @@ from cell_bench import CellBench
 from fake_tables import FakePartitions, table_client
 
 from feitian_sim.kernel import SimulatedError
-from feitian_sim.kuafu import Endpoint, ServiceCaller
+from feitian_sim.kuafu import Endpoint
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.index import TABLES

@@ -162,13 +162,13 @@ rds:
     storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 16KiB}
     transactions: {lock_wait: 2s, idle: 1s}
     replication: {standby_timeout: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
-  client: {call: 1s, deadline: 8s}
+  client: {attempt_timeout: 1s, deadline: 8s}
 odps:
   session: 800ms
   split: 12kB
   exchange_split: 60B
   compile: 5ms
-  deadline: 15s
+  client: {request_deadline: 15s}
   costs: {start: 100ms}
   worker: {cpu: 0.5, memory: 512MiB}
   projects:

@@ -100,7 +100,7 @@ rds:
     storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}
     transactions: {lock_wait: 2s, idle: 1s}
     replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
-  client: {call: 1s, deadline: 8s}
+  client: {attempt_timeout: 1s, deadline: 8s}
 faults:
 - kind: network-reorder
   at: 1450049us

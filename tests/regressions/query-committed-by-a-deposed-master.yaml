@@ -59,7 +59,7 @@ odps:
   split: 12kB
   exchange_split: 60B
   compile: 5ms
-  deadline: 15s
+  client: {request_deadline: 15s}
   costs: {start: 100ms}
   worker: {cpu: 1, memory: 1GiB}
   projects:

@@ -106,7 +106,7 @@ rds:
     standby: false
     restore: {database: bank, at: 12s}
     replication: {session: 1500ms, retry: 100ms}
-  client: {call: 1s, deadline: 8s}
+  client: {attempt_timeout: 1s, deadline: 8s}
 oss:
   servers: 2
   session: 1s

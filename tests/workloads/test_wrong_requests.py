@@ -19,10 +19,10 @@ CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
     ("service", "check", "seconds", "others"),
     [
         ("ots", "tables", 3, {"OTSPartitionUnavailable"}),
-        ("oss", "objects", 6, {"InternalError"}),
-        ("ecs", "instances", 4, set()),
-        ("rds", "databases", 8, {"1213", "1290", "2013"}),
-        ("odps", "queries", 6, set()),
+        ("oss", "objects", 6, {"InternalError", "ServiceUnavailable"}),
+        ("ecs", "instances", 4, {"Throttling"}),
+        ("rds", "databases", 8, {"1040", "1213", "1290", "2013"}),
+        ("odps", "queries", 6, {"ServiceUnavailable"}),
         ("ace", "pages", 4, {"502", "503", "504"}),
     ],
 )

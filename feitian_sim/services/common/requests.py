@@ -10,13 +10,10 @@ from pydantic import Field
 from feitian_sim.kernel import Duration, Stream, written
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
-from feitian_sim.kuafu.client_policy import NO_DEADLINE, ClientPolicyConfig, Jitter, client_key
+from feitian_sim.kuafu.client_policy import FAIL_FAST_NS, NO_DEADLINE, ClientPolicyConfig, Jitter, client_key
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.service_error import ServiceError
-
-#: The time that an operation takes to fail at an open circuit, so that a closed loop of clients cannot stop the clock.
-FAIL_FAST_NS = 1_000_000
 
 
 class RequestPolicyConfig(ClientPolicyConfig):

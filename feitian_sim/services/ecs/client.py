@@ -8,12 +8,10 @@ requests that create something carry an idempotency token. Each operation ends w
 from __future__ import annotations
 
 from collections.abc import Generator, Sequence
-from functools import partial
 from typing import Any, Literal
 
 from feitian_sim.kernel import SECOND, Simulation, Steps
-from feitian_sim.kuafu import CallError, Endpoint
-from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.kuafu import Endpoint
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.services.common.requests import MasterCaller, MasterErrors
 from feitian_sim.services.ecs import messages as m

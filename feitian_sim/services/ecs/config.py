@@ -7,13 +7,13 @@ from typing import Any
 
 from pydantic import Field, model_validator
 
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
-from feitian_sim.services.common.requests import MasterClientConfig
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 from feitian_sim.kernel.units import format_size
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
+from feitian_sim.services.common.requests import MasterClientConfig
 
 #: Share of the smallest machine that a host has by default.
 _SHARE = 0.75

@@ -13,8 +13,7 @@ from typing import Any
 import pyarrow as pa
 
 from feitian_sim.kernel import SECOND, Simulation, Steps, record
-from feitian_sim.kuafu import CallError, Endpoint
-from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.runtime.leader_election import LeaderDirectory
@@ -110,9 +109,9 @@ class OdpsClient:
             query = reported.query
         if query.state == "failed":
             raise OdpsError(query.code, query.error)
-        return Answer(query.id, (yield from self._rows(query)))
+        return Answer(query.id, (yield from self._rows(query, until_ns)))
 
-    def _rows(self, query: Query) -> Generator[Any, Any, pa.Table | None]:
+    def _rows(self, query: Query, until_ns: int | None) -> Generator[Any, Any, pa.Table | None]:
         """Read a query's result files from Pangu; return None if there are none or their rows are not modelled."""
         if not query.files:
             return None
@@ -121,7 +120,7 @@ class OdpsClient:
         parts = []
         for path in query.files:
             try:
-                yield from pangu.read_file(path)
+                yield from pangu.read_file(path, until_ns=until_ns)
             except PanguError as error:
                 raise OdpsError(FAILED, f"the query has ended, but its answer cannot be read: {error}") from None
             if path not in self._contents:

@@ -8,12 +8,12 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
-from feitian_sim.services.common.requests import MasterClientConfig
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
+from feitian_sim.services.common.requests import MasterClientConfig
 
 #: The project of tables and loads that name none.
 DEFAULT_PROJECT = "default"

@@ -12,18 +12,18 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from feitian_sim.runtime.admission import admitted
-from feitian_sim.services.odps.errors import UNAVAILABLE
 from feitian_sim.fuxi.client import FuxiClient
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.runtime.admission import admitted
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.common.record_log import RecordLog
 from feitian_sim.services.odps import messages as m
+from feitian_sim.services.odps.errors import UNAVAILABLE
 from feitian_sim.services.odps.permissions import NEEDS
 from feitian_sim.services.odps.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.services.odps.queries import FOLDER, Queries, QueryContext

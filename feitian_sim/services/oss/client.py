@@ -19,11 +19,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import SECOND, Owner, Simulation, Steps, noop
+from feitian_sim.kernel import Steps, noop
 from feitian_sim.kuafu import CallError, Endpoint, ServiceCaller
+from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.kuafu.service_client import NameResolver
-from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.config import OssClientConfig
 from feitian_sim.services.oss.content import Content, content_of, joined, part_of, size_of
@@ -104,7 +104,7 @@ class ObjectClient:
             else:
                 done(OssError(_CODES.get(error.kind, REQUEST_TIMEOUT), str(error)))
 
-        left_ns = self._config.request_ns(self._sim.now, until_ns)
+        left_ns = max(0, self._config.request_ns(self._sim.now, until_ns))
         self._caller.call(_TARGET, message, left_ns, answered, failed, repeatable=repeatable, error_in=error_in)
 
     def query(self, message: object, until_ns: int | None = None) -> Steps:
@@ -190,7 +190,9 @@ class ObjectClient:
                 until_ns,
             )
             named = [(part.number, part.etag) for part in parts]
-            info: m.ObjectInfo = yield from self.query(m.CompleteUpload(bucket, key, upload, tuple(named), conditions), until_ns)
+            info: m.ObjectInfo = yield from self.query(
+                m.CompleteUpload(bucket, key, upload, tuple(named), conditions), until_ns
+            )
             return info
         except OssError:
             # If this abort fails, the service eventually aborts the upload itself.

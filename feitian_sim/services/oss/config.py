@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pydantic import Field, model_validator
 
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
-from feitian_sim.kuafu.client_policy import client_key
-from feitian_sim.services.common.requests import RequestPolicyConfig
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kuafu.client_policy import client_key
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.services.common.requests import RequestPolicyConfig
 
 
 class SpaceConfig(StrictModel):

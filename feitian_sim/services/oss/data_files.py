@@ -90,8 +90,13 @@ class DataFiles:
 
     # Writing
 
-    def write(self, content: Content, key: RowKey, *, upload: str = "") -> Generator[Any, Any, Written]:
-        """Write an object's data to Pangu, or one part of a multipart ``upload``. A part always gets its own file."""
+    def write(
+        self, content: Content, key: RowKey, *, upload: str = "", give_up_ns: int | None = None
+    ) -> Generator[Any, Any, Written]:
+        """Write an object's data to Pangu, or one part of a multipart ``upload``. A part always gets its own file.
+
+        ``give_up_ns``: the caller's deadline. It ends the write of an unshared file, which the collector then deletes.
+        """
         size_bytes = size_of(content)
         if not size_bytes:
             return Written((), self._sim.now + 2 * self._timeout_ns)
@@ -100,7 +105,7 @@ class DataFiles:
         path, until_ns = self._new_path("objects"), self._sim.now + 2 * self._timeout_ns
         yield from self._intents.write(path, key, upload)
         block_bytes = self._config.block
-        yield from self._pangu.write_records(path, to_records(content, block_bytes))
+        yield from self._pangu.write_records(path, to_records(content, block_bytes), until_ns=give_up_ns)
         return self._written((Piece(path, 0, size_bytes, block_bytes, False),), until_ns)
 
     def _written(self, pieces: tuple[Piece, ...], until_ns: int, shared: SharedFile | None = None) -> Written:
@@ -216,7 +221,9 @@ class DataFiles:
 
     # Reading
 
-    def read(self, pieces: Sequence[Piece], start_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
+    def read(
+        self, pieces: Sequence[Piece], start_bytes: int, end_bytes: int, until_ns: int | None = None
+    ) -> Generator[Any, Any, Content]:
         """Read an object's bytes from ``start_bytes`` up to ``end_bytes`` from the replicas in Pangu."""
         found: list[Content] = []
         at = 0
@@ -226,18 +233,22 @@ class DataFiles:
             if start >= end:
                 continue
             first = start - start % piece.block_bytes
-            content = part_of((yield from self._read_blocks(piece, first, end)), start - first, end - first)
+            content = part_of((yield from self._read_blocks(piece, first, end, until_ns)), start - first, end - first)
             if size_of(content) != end - start:
                 raise OssError(INTERNAL_ERROR, f"{piece.file} is missing bytes of an object")
             found.append(content)
         return joined(found)
 
-    def _read_blocks(self, piece: Piece, start_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
+    def _read_blocks(
+        self, piece: Piece, start_bytes: int, end_bytes: int, until_ns: int | None
+    ) -> Generator[Any, Any, Content]:
         """Read the whole blocks that cover a byte range of an object extent. ``start_bytes`` must be block-aligned."""
         offset_bytes = piece.offset_bytes + start_bytes
         if not piece.source:
-            records = yield from self._pangu.read_records(piece.file, offset_bytes, end_bytes - start_bytes)
+            records = yield from self._pangu.read_records(
+                piece.file, offset_bytes, end_bytes - start_bytes, until_ns=until_ns
+            )
             return joined([from_record(record.value)[0] for record in records])
         length_bytes = min(end_bytes + -end_bytes % piece.block_bytes, piece.size_bytes) - start_bytes
-        read_bytes = yield from self._pangu.read_file(piece.file, offset_bytes, length_bytes)
+        read_bytes = yield from self._pangu.read_file(piece.file, offset_bytes, length_bytes, until_ns=until_ns)
         return (Run(piece.source, offset_bytes, min(read_bytes, length_bytes)),)

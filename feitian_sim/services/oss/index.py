@@ -95,7 +95,7 @@ class Index:
 
     # Buckets
 
-    def bucket(self, name: str, *, fresh: bool = False) -> Generator[Any, Any, Bucket]:
+    def bucket(self, name: str, *, fresh: bool = False, until_ns: int | None = None) -> Generator[Any, Any, Bucket]:
         """Look up a bucket; raise :class:`OssError` if it does not exist. ``fresh``: bypass the cache."""
         known = self._buckets.get(name)
         if known is not None and not fresh and self._sim.now - known.read_ns < self._remember_ns:
@@ -103,7 +103,7 @@ class Index:
         check_bucket_name(name)
         self._buckets.pop(name, None)
         read_ns = self._sim.now
-        row = yield from self.tables.get(BUCKETS, (name,))
+        row = yield from self.tables.until(until_ns).get(BUCKETS, (name,))
         if row is None:
             raise OssError(NO_SUCH_BUCKET, f"there is no bucket {name}")
         bucket = self._buckets[name] = bucket_of(name, row, read_ns)
@@ -162,9 +162,9 @@ class Index:
 
     # Objects
 
-    def object(self, key: RowKey) -> Generator[Any, Any, ObjectRow]:
+    def object(self, key: RowKey, until_ns: int | None = None) -> Generator[Any, Any, ObjectRow]:
         """Read an object's index row, which holds all its versions."""
-        return row_of((yield from self.tables.get(OBJECTS, key)))
+        return row_of((yield from self.tables.until(until_ns).get(OBJECTS, key)))
 
     def change(
         self,

@@ -3,6 +3,9 @@
 A write puts the bytes into files of Pangu first, and then references them in the object's row of the index. That write to
 one row is the commit point. It is conditional on the row being unchanged since it was read. A read fetches the row, then
 the bytes. If they were deleted or moved meanwhile, it retries.
+
+``until_ns`` is the time at which the client gives up. It ends reads, and the write of a file of its own. A commit that
+has begun is not cut short, since that would leave its outcome for the collector to find out.
 """
 
 from __future__ import annotations
@@ -53,12 +56,12 @@ class Objects:
 
     # Writes
 
-    def put(self, requested: m.PutObject) -> Generator[Any, Any, m.ObjectInfo]:
+    def put(self, requested: m.PutObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object."""
         check_object_name(requested.key)
         bucket = yield from self._index.bucket_to_write(requested.bucket)
         key = key_in(bucket, requested.key)
-        written = yield from self._files.write(requested.content, key)
+        written = yield from self._files.write(requested.content, key, give_up_ns=until_ns)
         etag, size_bytes = etag_of(requested.content), size_of(requested.content)
         new = self.new_version(bucket, requested.request, etag, size_bytes, written.pieces)
         return info_of(requested.key, (yield from self.publish(bucket, key, written, new, requested.conditions)))
@@ -97,7 +100,7 @@ class Objects:
             yield from self._space.change(key, lambda found: found.without(new.origin))
             raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
 
-    def copy(self, requested: m.CopyObject) -> Generator[Any, Any, m.ObjectInfo]:
+    def copy(self, requested: m.CopyObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object with the content of another one."""
         check_object_name(requested.key)
         bucket = yield from self._index.bucket_to_write(requested.bucket)
@@ -105,7 +108,7 @@ class Objects:
 
         def copied(found: Version) -> Generator[Any, Any, tuple[Written, Version]]:
             if any(piece.shared for piece in found.pieces):
-                content = yield from self._files.read(found.pieces, 0, found.size_bytes)
+                content = yield from self._files.read(found.pieces, 0, found.size_bytes, until_ns)
                 return (yield from self._files.write(content, key)), found
             return (yield from self._files.copy(found.pieces, key)), found
 
@@ -115,7 +118,7 @@ class Objects:
             version=requested.source_version,
             conditions=requested.conditions,
         )
-        written, found = yield from self._use(source, copied)
+        written, found = yield from self._use(source, copied, until_ns)
         new = self.new_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
         return info_of(requested.key, (yield from self.publish(bucket, key, written, new)))
 
@@ -157,27 +160,27 @@ class Objects:
 
     # Reads
 
-    def head(self, requested: m.HeadObject) -> Generator[Any, Any, m.ObjectInfo]:
+    def head(self, requested: m.HeadObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Read the metadata of an object."""
-        bucket = yield from self._index.bucket(requested.bucket)
-        found = yield from self._index.object(key_in(bucket, requested.key))
+        bucket = yield from self._index.bucket(requested.bucket, until_ns=until_ns)
+        found = yield from self._index.object(key_in(bucket, requested.key), until_ns)
         return info_of(requested.key, _chosen(found, requested))
 
-    def get(self, requested: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
+    def get(self, requested: m.GetObject, until_ns: int) -> Generator[Any, Any, m.ObjectGot]:
         """Read an object, or a part of it."""
 
         def read(found: Version) -> Generator[Any, Any, m.ObjectGot]:
-            content = yield from self._files.read(found.pieces, *_range(requested, found.size_bytes))
+            content = yield from self._files.read(found.pieces, *_range(requested, found.size_bytes), until_ns)
             return m.ObjectGot(info_of(requested.key, found), content)
 
-        got: m.ObjectGot = yield from self._use(requested, read)
+        got: m.ObjectGot = yield from self._use(requested, read, until_ns)
         return got
 
-    def _use(self, requested: m.GetObject, use: Callable[[Version], Steps]) -> Steps:
+    def _use(self, requested: m.GetObject, use: Callable[[Version], Steps], until_ns: int) -> Steps:
         """Run ``use`` on the requested version; retry if the object's data was deleted or moved meanwhile."""
-        bucket = yield from self._index.bucket(requested.bucket)
+        bucket = yield from self._index.bucket(requested.bucket, until_ns=until_ns)
         key = key_in(bucket, requested.key)
-        found = yield from self._index.object(key)
+        found = yield from self._index.object(key, until_ns)
         while True:
             version = _chosen(found, requested)
             try:
@@ -188,26 +191,26 @@ class Objects:
             else:
                 self._sim.trace(ObjectRead, requested.bucket, requested.key, True)
                 return used
-            before, found = found, (yield from self._index.object(key))
+            before, found = found, (yield from self._index.object(key, until_ns))
             if found.stamp == before.stamp:
                 self._sim.trace(ObjectRead, requested.bucket, requested.key, False)
                 raise OssError(INTERNAL_ERROR, f"a file of {requested.key} is gone")
 
     # Lists
 
-    def list(self, requested: m.ListObjects) -> Generator[Any, Any, m.ObjectsListed]:
+    def list(self, requested: m.ListObjects, until_ns: int) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects."""
 
         def shown(row: Row) -> Iterable[Version]:
             version = version_in(row[CURRENT])
             return () if version.is_marker else (version,)
 
-        page = yield from self._page(requested, requested.delimiter, (CURRENT,), shown)
+        page = yield from self._page(requested, requested.delimiter, (CURRENT,), shown, until_ns)
         return page
 
-    def list_versions(self, requested: m.ListVersions) -> Generator[Any, Any, m.ObjectsListed]:
+    def list_versions(self, requested: m.ListVersions, until_ns: int) -> Generator[Any, Any, m.ObjectsListed]:
         """List objects with all their versions."""
-        return (yield from self._page(requested, "", (), lambda row: row_of(row).versions))
+        return (yield from self._page(requested, "", (), lambda row: row_of(row).versions, until_ns))
 
     def _page(
         self,
@@ -215,13 +218,14 @@ class Objects:
         delimiter: str,
         columns: tuple[str, ...],
         shown: Callable[[Row], Iterable[Version]],
+        until_ns: int,
     ) -> Generator[Any, Any, m.ObjectsListed]:
         check_page_size(requested.maximum)
-        bucket = yield from self._index.bucket(requested.bucket)
+        bucket = yield from self._index.bucket(requested.bucket, until_ns=until_ns)
         page = Page(partial(path_of, bucket.id), requested.prefix, delimiter, requested.after, requested.maximum)
         while not page.is_full:
             wanted = page.wanted
-            rows: Any = yield from self._index.tables.scan(
+            rows: Any = yield from self._index.tables.until(until_ns).scan(
                 OBJECTS, scan_key(page.low), scan_key(page.high), limit=wanted, columns=columns
             )
             page.add(((key, shown(row)) for key, row in rows), is_last=len(rows) < wanted)

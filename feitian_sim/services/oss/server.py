@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, Protocol
 
-from feitian_sim.runtime.admission import admitted
 from feitian_sim.hardware import Machine, TrafficClass
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.runtime.admission import admitted
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.buckets import Buckets
@@ -99,20 +99,23 @@ class OssServer:
             m.DeleteBucket: buckets.delete,
             m.SetVersioning: buckets.set_versioning,
             m.ListBuckets: buckets.list,
-            m.PutObject: objects.put,
-            m.GetObject: objects.get,
-            m.HeadObject: objects.head,
             m.DeleteObject: objects.delete,
             m.DeleteObjects: objects.delete_many,
-            m.CopyObject: objects.copy,
-            m.ListObjects: objects.list,
-            m.ListVersions: objects.list_versions,
             m.InitiateUpload: uploads.initiate,
-            m.UploadPart: uploads.put_part,
             m.CompleteUpload: uploads.complete,
             m.AbortUpload: uploads.abort,
             m.ListParts: uploads.list_parts,
             m.ListUploads: uploads.list,
+        }
+        # These also get the client's deadline, for their calls to OTS and Pangu.
+        self._timed: dict[type, Callable[[Any, int], Steps]] = {
+            m.PutObject: objects.put,
+            m.GetObject: objects.get,
+            m.HeadObject: objects.head,
+            m.CopyObject: objects.copy,
+            m.ListObjects: objects.list,
+            m.ListVersions: objects.list_versions,
+            m.UploadPart: uploads.put_part,
         }
         # Stagger the servers' garbage collection.
         every_ns = config.space.collect_every
@@ -127,8 +130,9 @@ class OssServer:
         self.process.owner.process(self._answer(call))
 
     def _answer(self, call: IncomingCall) -> Steps:
+        message, timed = call.message, self._timed.get(type(call.message))
         try:
-            reply = yield from self._handlers[type(call.message)](call.message)
+            reply = yield from timed(message, call.deadline_ns) if timed else self._handlers[type(message)](message)
         except OssError as error:
             reply = m.Refused(error.code, error.text)
         except SimulatedError as error:

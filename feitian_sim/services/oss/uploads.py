@@ -103,7 +103,7 @@ class Uploads:
             raise OssError(NO_SUCH_BUCKET, f"bucket {requested.bucket} was deleted")
         return m.UploadInitiated(upload)
 
-    def put_part(self, requested: m.UploadPart) -> Generator[Any, Any, m.PartInfo]:
+    def put_part(self, requested: m.UploadPart, until_ns: int) -> Generator[Any, Any, m.PartInfo]:
         """Upload a part, replacing any existing part with the same number."""
         if not 1 <= requested.number <= m.MAX_PARTS:
             raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {m.MAX_PARTS}, not {requested.number}")
@@ -111,7 +111,7 @@ class Uploads:
         key = key_in(bucket, requested.key)
         # Check the upload before the bytes are written.
         yield from self._open(key, requested.upload)
-        written = yield from self._files.write(requested.content, key, upload=requested.upload)
+        written = yield from self._files.write(requested.content, key, upload=requested.upload, give_up_ns=until_ns)
         etag, size_bytes = etag_of(requested.content), size_of(requested.content)
         part = Version("", self._sim.now, etag, size_bytes, written.pieces)
         yield from self._files.name(written, lambda: self._add(key, requested.upload, requested.number, part))

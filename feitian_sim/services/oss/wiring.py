@@ -9,7 +9,7 @@ from typing import Any
 
 from feitian_sim.hardware import Machine, TrafficClass
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kuafu import Credential, Endpoint, ServiceCaller
+from feitian_sim.kuafu import Credential, Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.wiring import PanguCell

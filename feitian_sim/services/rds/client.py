@@ -20,17 +20,23 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from feitian_sim.kuafu.client_policy import NO_DEADLINE
-from feitian_sim.services.common.requests import FAIL_FAST_NS
-from feitian_sim.services.rds.errors import TOO_MANY_CONNECTIONS
 from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.kuafu.client_policy import FAIL_FAST_NS, NO_DEADLINE
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.config import RdsClientConfig
 from feitian_sim.services.rds.engine.pages import Key, Row
-from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY, RETRIABLE, SERVER_LOST, UNKNOWN_OUTCOME, RdsError
+from feitian_sim.services.rds.errors import (
+    ACCESS_DENIED,
+    READ_ONLY,
+    RETRIABLE,
+    SERVER_LOST,
+    TOO_MANY_CONNECTIONS,
+    UNKNOWN_OUTCOME,
+    RdsError,
+)
 from feitian_sim.services.rds.facts import TransactionEnded, TryFailed
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 

@@ -7,9 +7,9 @@ from typing import Annotated, Literal
 
 from pydantic import Field, field_validator, model_validator
 
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
-from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.config import FlavourConfig
 

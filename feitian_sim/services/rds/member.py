@@ -11,11 +11,10 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, Protocol
 
-from feitian_sim.runtime.admission import admitted
-from feitian_sim.services.rds.errors import TOO_MANY_CONNECTIONS
 from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
+from feitian_sim.runtime.admission import admitted
 from feitian_sim.services.ecs.program import RunningInstance
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.config import DatabaseConfig
@@ -23,7 +22,7 @@ from feitian_sim.services.rds.engine.disk import Disk, DiskClosed
 from feitian_sim.services.rds.engine.storage import Storage
 from feitian_sim.services.rds.engine.tables import Table
 from feitian_sim.services.rds.engine.transactions import COMMITS
-from feitian_sim.services.rds.errors import ACCESS_DENIED, NO_SUCH_TABLE, READ_ONLY, RdsError
+from feitian_sim.services.rds.errors import ACCESS_DENIED, NO_SUCH_TABLE, READ_ONLY, TOO_MANY_CONNECTIONS, RdsError
 from feitian_sim.services.rds.facts import (
     LagSampled,
     MemberRecovered,

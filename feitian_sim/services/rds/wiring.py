@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kuafu import Endpoint, ServiceCaller
+from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.leader_election import LeaderDirectory

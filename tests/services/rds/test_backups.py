@@ -9,7 +9,6 @@ from oss_bench import OssBench
 from rds_bench import RdsBench
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kuafu import ServiceCaller
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.rds.backups import ArchivedLog, BackupStore, FullBackup, restore_plan
 from feitian_sim.services.rds.errors import INVALID_RESTORE_TIME, RdsError
@@ -34,8 +33,7 @@ def benches(**database: Any) -> RdsBench:
 
     def objects_of(instance: Any) -> ObjectClient:
         endpoint = instance.endpoint(3307)
-        caller = ServiceCaller(endpoint, Servers(oss), oss.sim.stream("backups", instance.id, "retry"))
-        return ObjectClient(oss.sim, instance.owner, caller, oss.oss.client, name=f"{instance.id}.{instance.boot}")
+        return ObjectClient(endpoint, Servers(oss), oss.oss.client, name=f"{instance.id}.{instance.boot}")
 
     backup = {"every": "1m", "archive_every": "10s"}
     program = DatabaseProgram({}, BackupStore(objects_of))

@@ -9,18 +9,18 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from feitian_sim.runtime.admission import admitted
-from feitian_sim.services.ecs.errors import THROTTLING
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation, Steps, Stream
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.runtime.admission import admitted
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.common.record_log import Change, RecordLog
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.config import EcsConfig
+from feitian_sim.services.ecs.errors import THROTTLING
 from feitian_sim.services.ecs.facts import InstanceRecorded
 from feitian_sim.services.ecs.master.controller import Controller, Programs
 from feitian_sim.services.ecs.master.disk_requests import DiskRequests
