@@ -24,7 +24,7 @@ from feitian_sim.kuafu.facts import AnsweredAgain
 from feitian_sim.kuafu.fair_queue import FairQueue
 from feitian_sim.kuafu.guard import Credential, Need
 from feitian_sim.kuafu.messages import RESET_BYTES, wire_bytes
-from feitian_sim.kuafu.method_stats import ServiceCounters
+from feitian_sim.kuafu.method_stats import ServiceCounters, method_name
 from feitian_sim.kuafu.reply_table import ReplyTable
 
 if TYPE_CHECKING:
@@ -146,7 +146,8 @@ class Endpoint:
 
     def counters_of(self, call: IncomingCall) -> ServiceCounters:
         """Return the running totals of the service to which an incoming call counts."""
-        return self.counters(self.service or self._kuafu.method_of(type(call.message)).name.partition(".")[0])
+        kind = getattr(call.message, "payload_type", type(call.message))
+        return self.counters(self.service or method_name(kind).partition(".")[0])
 
     # State established before time 0
 
@@ -353,6 +354,10 @@ class Endpoint:
                 self._replies = ReplyTable(self.incarnation, self.answer)
         self._need(message_class, needs)
 
+    def decorate(self, message_class: type, decorator: Callable[[Handler], Handler]) -> None:
+        """Replace the handler of a served message class with ``decorator(handler)``."""
+        self._handlers[message_class] = decorator(self._handlers[message_class])
+
     def subscribe(self, message_class: type, handler: NoteHandler, needs: Need) -> None:
         """Call ``handler(sender_address, message)`` for each authorized one-way message of this class."""
         assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
@@ -472,6 +477,11 @@ class Endpoint:
         self._kuafu.method_of(type(call.message)).expired += 1
         call.shed()
         self.answer(call, None, CallError("deadline", self.address))
+
+    def allow_again(self, call: IncomingCall) -> None:
+        """Let a retry execute an at-most-once call that was answered without being executed."""
+        if call.request.once is not None and self._replies is not None:
+            self._replies.reopen(call.request.once)
 
     def _admit_more(self, backlog: FairQueue) -> None:
         """Handle backlogged requests while the inbox has room. Iterative, since many may expire in a row."""

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Generic, Literal, Self, TypeVar
 
 from pydantic import Field, model_validator
@@ -175,16 +176,24 @@ class AdmissionQueue(Generic[Item]):
         else:
             waiting.append(request)
 
-    def pop(self, now_ns: int) -> Item | None:
-        """Return the request that a free thread serves, after dropping unfit ones; None if none is left."""
+    def pop(self, now_ns: int, fits: Callable[[Item], object] | None = None) -> Item | None:
+        """Return the request that a free thread serves, after dropping unfit ones; None if none is left.
+
+        With ``fits``, only requests for which it is true are considered; the others keep their places.
+        """
         if self._sweeps:
             self._sweep(now_ns)
         while self.waiting:
-            request = self._take(now_ns)
+            among = self.waiting if fits is None else deque(one for one in self.waiting if fits(one.item))
+            if not among:
+                break
+            request = self._take(among, now_ns)
+            if fits is not None:
+                self.waiting.remove(request)
             reason = self._overdue(request, now_ns)
             # The last request is served whatever the prediction: the thread would idle, and a prediction that is
             # too high would never be corrected.
-            if reason is None and self.predicts and self.waiting and self._will_miss(request, now_ns):
+            if reason is None and self.predicts and among and self._will_miss(request, now_ns):
                 reason = "predicted"
             if reason is None and self._policy is not None and not self._policy.keep(request, now_ns):
                 reason = "policy"
@@ -211,8 +220,8 @@ class AdmissionQueue(Generic[Item]):
                 self.waiting.append(request)
         return removed
 
-    def _take(self, now_ns: int) -> Waiting[Item]:
-        config, waiting = self._config, self.waiting
+    def _take(self, waiting: deque[Waiting[Item]], now_ns: int) -> Waiting[Item]:
+        config = self._config
         if self._policy is not None and (index := self._policy.select(waiting, now_ns)) is not None:
             request = waiting[index]
             del waiting[index]
@@ -292,28 +301,53 @@ def queue_for(sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Re
     return AdmissionQueue(config, drop, config.own_policy())
 
 
-def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler) -> Callable[[Handler], Handler]:
-    """Return a decorator that makes RPC handlers share ``config.threads`` threads; without a config it does nothing.
+class HandlerAdmission:
+    """A decorator that makes RPC handlers share ``config.threads`` threads.
 
     A call holds its thread until it is answered, so do not decorate long polls, or calls that other decorated calls wait
     for. ``reject(call)`` must answer with the service's error for overload.
     """
-    if config is None:
-        return lambda handler: handler
-    sim = endpoint.sim
 
-    def start(item: tuple[Handler, IncomingCall]) -> None:
+    def __init__(self, endpoint: Endpoint, config: HandlerAdmissionConfig, reject: Handler) -> None:
+        self._endpoint = endpoint
+        self._reject = reject
+        self._threads = Admission(endpoint.sim, config, config.threads, self._start, self._drop)
+        #: The calls that hold a thread, and since when.
+        self.in_service: dict[IncomingCall, int] = {}
+
+    def __call__(self, handler: Handler) -> Handler:
+        """Return the handler to register in place of ``handler``."""
+        return partial(self.submit, handler)
+
+    def submit(self, handler: Handler, call: IncomingCall) -> None:
+        """Start, queue or reject a call."""
+        self._threads.submit((handler, call), call.deadline_ns, self.kind_of(call))
+
+    def kind_of(self, call: IncomingCall) -> Hashable:
+        """Return a key that calls with similar service times share."""
+        return type(call.message)
+
+    def release(self, call: IncomingCall) -> None:
+        """Free a call's thread in a separate event, so that no handler runs inside another that is answering."""
+        call.on_answer = None
+        self._endpoint.owner.call_later(0, self._threads.done, self.in_service.pop(call), self.kind_of(call))
+
+    def _start(self, item: tuple[Handler, IncomingCall]) -> None:
         handler, call = item
-        started_ns = sim.now
-        # In an event of its own, so that the next handler does not run inside the one that answers.
-        call.on_answer = lambda: endpoint.owner.call_later(0, threads.done, started_ns, type(call.message))
+        self.in_service[call] = self._endpoint.now_ns
+        call.on_answer = partial(self.release, call)
         handler(call)
 
-    def drop(item: tuple[Handler, IncomingCall], reason: Reason) -> None:
+    def _drop(self, item: tuple[Handler, IncomingCall], reason: Reason) -> None:
+        call = item[1]
+        call.shed()
         if reason == "expired":
-            item[1].expire()
+            call.expire()
         else:
-            reject(item[1])
+            self._reject(call)
+        self._endpoint.allow_again(call)
 
-    threads = Admission(sim, config, config.threads, start, drop)
-    return lambda handler: lambda call: threads.submit((handler, call), call.deadline_ns, type(call.message))
+
+def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler) -> Callable[[Handler], Handler]:
+    """Return a :class:`HandlerAdmission`; without a config, a decorator that does nothing."""
+    return (lambda handler: handler) if config is None else HandlerAdmission(endpoint, config, reject)

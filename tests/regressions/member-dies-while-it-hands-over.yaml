@@ -52,7 +52,6 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots: null
 load:
 - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 60, think: 200ms, transfer: 3, read_replica: 1}
@@ -101,7 +100,7 @@ rds:
     storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}
     transactions: {lock_wait: 2s, idle: 1s}
     replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
-  client: {call: 1s, deadline: 8s}
+  client: {attempt_timeout: 1s, deadline: 8s}
 faults:
 - kind: network-reorder
   at: 1450049us

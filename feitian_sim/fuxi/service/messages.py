@@ -147,6 +147,11 @@ class Request:
     wire_bytes: int = 256
     until_ns: int = NEVER
 
+    @property
+    def payload_type(self) -> type:
+        """The class whose package names the service to which the request counts in the overload metrics."""
+        return type(self if self.body is None else self.body)
+
 
 @record
 class ReadRequest:
@@ -163,12 +168,17 @@ class ReadRequest:
         """Always False: a read request cannot write."""
         return False
 
+    @property
+    def payload_type(self) -> type:
+        """The class whose package names the service to which the request counts in the overload metrics."""
+        return type(self if self.body is None else self.body)
+
 
 @record
 class Answered:
     """Worker to client: the result of a request, with the program's response in ``body``.
 
-    If ``ok`` is false, this worker does not currently serve the key.
+    If ``ok`` is false, this worker does not currently serve the key, or it is overloaded (:data:`BUSY`).
     """
 
     ok: bool
@@ -178,3 +188,5 @@ class Answered:
 
 #: The answer of a machine or worker that does not have the key.
 NOT_HERE = Answered(False, None, 64)
+#: The answer of a worker whose admission policy has rejected the request; it has not been executed.
+BUSY = Answered(False, "busy", 64)

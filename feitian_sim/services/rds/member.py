@@ -14,6 +14,7 @@ from typing import Any, Protocol
 from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
+from feitian_sim.runtime.admission import admitted
 from feitian_sim.services.ecs.program import RunningInstance
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.config import DatabaseConfig
@@ -21,7 +22,7 @@ from feitian_sim.services.rds.engine.disk import Disk, DiskClosed
 from feitian_sim.services.rds.engine.storage import Storage
 from feitian_sim.services.rds.engine.tables import Table
 from feitian_sim.services.rds.engine.transactions import COMMITS
-from feitian_sim.services.rds.errors import ACCESS_DENIED, NO_SUCH_TABLE, READ_ONLY, RdsError
+from feitian_sim.services.rds.errors import ACCESS_DENIED, NO_SUCH_TABLE, READ_ONLY, TOO_MANY_CONNECTIONS, RdsError
 from feitian_sim.services.rds.facts import (
     LagSampled,
     MemberRecovered,
@@ -115,14 +116,20 @@ class Member:
         self.run(self._start())
 
     def _handlers(self) -> dict[type, Callable[[IncomingCall], object]]:
+        admit = admitted(
+            self.endpoint, self.database.admission, lambda call: call.reply(m.Refused(TOO_MANY_CONNECTIONS, "overloaded"))
+        )
+        execute = partial(self._as_primary, Primary.execute)
+        begin = admit(execute)
         return {
-            m.Execute: lambda call: self._as_primary(Primary.execute, call),
+            # Later statements bypass the queue: the requests that hold the threads may be waiting for their locks.
+            m.Execute: lambda call: begin(call) if call.message.is_first else execute(call),
             m.RollBack: lambda call: self._as_primary(Primary.roll_back, call),
             m.AskFate: lambda call: self._as_primary(Primary.send_commit_status, call),
             m.Follow: lambda call: self._as_primary(Primary.admit, call),
             m.CopyPages: lambda call: self._as_primary(Primary.copy, call),
             m.AppendRedo: self._append,
-            m.ReadRows: self._read,
+            m.ReadRows: admit(self._read),
         }
 
     def _serve(self, handle: Callable[[IncomingCall], object], call: IncomingCall) -> None:

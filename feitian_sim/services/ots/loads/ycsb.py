@@ -17,12 +17,12 @@ from feitian_sim.kernel.data_files import open_text
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.services.ots.client import TableClient
-from feitian_sim.services.ots.errors import TIMEOUT, OtsError
+from feitian_sim.services.ots.errors import TRANSIENT, OtsError
 from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.loads.config import YcsbLoad, YcsbProperties, misfits, read_properties
 from feitian_sim.services.ots.loads.facts import TableOperation, YcsbBegun
 from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser
-from feitian_sim.services.ots.records import RecordNames, field_names, first_row, name_at, record_bytes, record_name
+from feitian_sim.services.ots.records import RecordNames, field_names, first_row, record_bytes
 from feitian_sim.services.ots.row_requests import Done, RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
 from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN
@@ -57,7 +57,8 @@ class YcsbClients:
         #: Records that can be used: all up to the first that is not inserted yet.
         self._count = self._next_record = self._records
         self._inserted_early: dict[int, None] = {}
-        self._names = RecordNames(self._records)
+        ordered = of.insertorder == "ordered"
+        self._names = RecordNames(self._records, hashed=self._has_records or not ordered, ordered=ordered)
         expected = round(of.operationcount * of.insertproportion / plain_sum(of.proportions.values()))
         self._chooser = RecordChooser(of.requestdistribution, self._records, expected)
         is_sequential = of.requestdistribution == "sequential"
@@ -122,7 +123,7 @@ class YcsbClients:
     def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:
         client.rows.is_internal = True
         for first in firsts:
-            names = [record_name(number) for number in range(first, min(first + self._batch_rows, self._records))]
+            names = [self._names[number] for number in range(first, min(first + self._batch_rows, self._records))]
             of = self._properties
             writes = [RowWrite("put", (name,), first_row(name, of.fieldcount, of.fieldlength)) for name in names]
             while writes:
@@ -130,10 +131,10 @@ class YcsbClients:
                 try:
                     errors = yield from client.write_batch(self.config.table, writes)
                 except OtsError as error:
-                    if error.code != TIMEOUT:
+                    if error.code not in TRANSIENT:
                         raise ScenarioError(f"load {self.name}: its records cannot be written: {error}") from None
                 else:
-                    writes = [write for write, code in zip(writes, errors, strict=True) if code == TIMEOUT]
+                    writes = [write for write, code in zip(writes, errors, strict=True) if code in TRANSIENT]
         client.rows.is_internal = False
 
     # Operations
@@ -154,12 +155,12 @@ class YcsbClients:
         done = partial(self._ended, op, now_ns, unfinished, ended)
         if op == "insert":
             number, self._next_record = self._next_record, self._next_record + 1
-            self._put(worker, record_name(number), partial(self._inserted, number, done))
+            self._put(worker, self._names[number], partial(self._inserted, number, done))
             return
         if self._ranges is None:
             name = self._names[self._chooser.choose(draws, self._count)]
         else:
-            name = name_at(self._ranges.take(worker % self.config.processes), self._records)
+            name = self._names.at(self._ranges.take(worker % self.config.processes))
         if op == "read":
             self._read(worker, name, draws, done)
         elif op == "update":
@@ -237,7 +238,7 @@ class YcsbClients:
     def _returned(self, client: str, number: int, op: str, done: Done, result: Any) -> None:
         error = _error(result)
         if error:
-            outcome = "unknown" if error == TIMEOUT and op in ("update", "put") else "fail"
+            outcome = "unknown" if error in TRANSIENT and op in ("update", "put") else "fail"
             self._sim.emit(Returned(self.name, client, number, outcome, error))
         else:
             self._sim.emit(Returned(self.name, client, number, "ok", _result_text(op, result)))
