@@ -115,8 +115,10 @@ class CheckConfig(StrictModel):
         description="Whether every seed has the scenario's own faults beside the drawn ones; they should end by "
         "faults_until. Default: no.",
     )
-    knobs: dict[str, tuple[Any, ...]] = Field(
-        default={}, description="Dotted keys with values of which each seed draws one: {nuwa.log.window: [1, 4]}."
+    knobs: dict[str, tuple[Any, ...]] | None = Field(
+        default={},
+        description="Dotted keys with values of which each seed draws one: {nuwa.log.window: [1, 4]}. null removes those "
+        "of an extended scenario.",
     )
     sometimes: dict[str, float] = Field(
         default={},
@@ -142,7 +144,7 @@ class CheckConfig(StrictModel):
 
     @model_validator(mode="after")
     def _knobs_have_values(self) -> CheckConfig:
-        for key, values in self.knobs.items():
+        for key, values in (self.knobs or {}).items():
             if not values:
                 raise ValueError(f"the knob {key} has no values")
         return self

@@ -34,7 +34,7 @@ def axes_are_valid(draft: PartialScenario) -> Iterator[Problem]:
             continue
         yield from _axis(draft, ("sweep",), key, values)
     yield from _expected_failures(draft)
-    for key, values in draft.scenario.check.knobs.items() if draft.scenario.check is not None else ():
+    for key, values in (draft.scenario.check.knobs or {}).items() if draft.scenario.check is not None else ():
         if key_path(key) is None:
             yield draft.problem(("check", "knobs", key), f"{key!r} is no key such as nuwa.log.window", at_key=True)
         else:
@@ -47,7 +47,7 @@ def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mappi
     Only the smallest enclosing section is restored. This is needed if the axis names a shorthand key that resolving has
     expanded, or changes the ``kind`` of a section whose resolved defaults suit only the old kind.
     """
-    knobs = scenario.check.knobs if scenario.check is not None else {}
+    knobs = (scenario.check.knobs or {}) if scenario.check is not None else {}
     for key, values in (*scenario.sweep.items(), *knobs.items()):
         path = key_path(key) or ()
         parts = (_with_written(resolved, written, path[:depth]) for depth in range(len(path) - 1, 0, -1))

@@ -52,3 +52,4 @@ check:
   faults_until: 12s
   converge: 8s
   budget: {servers_down: 1, disks_lost: 0}
+  knobs: null

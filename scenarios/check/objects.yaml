@@ -33,4 +33,18 @@ load:
   - {kind: object-history, name: versions, clients: 2, operations: 20, files: 1, think: 100ms, start: 3s, versioning: true, delete_all: true}
   - {kind: invalid-requests, name: wrong, service: oss, start: 1s, requests: 12}
   - {kind: object-history, name: after, clients: 1, operations: 6, files: 2, think: 50ms, start: 26500ms, delete_all: true}
-check: {faults_until: 12s, converge: 14s}
+check:
+  faults_until: 12s
+  converge: 14s
+  # In addition to the policies of OTS that check/tables.yaml draws.
+  knobs:
+    oss.client:
+      - {deadline: 8s, backoff: 50ms}
+      - {deadline: 8s, backoff: 10ms, attempt_timeout: 700ms, jitter: full}
+      - {deadline: 4s, backoff: 50ms, attempt_timeout: 1s, attempts: 8, retry_budget: 50%, jitter: decorrelated}
+      - {deadline: 8s, backoff: 50ms, attempt_timeout: 700ms, circuit_breaker: {window: 6, open_for: 200ms}}
+    oss.admission:
+      - null
+      - {threads: 2, max_queue: 1, drop_expired: predicted}
+      - {threads: 1, order: lifo, drop_expired: never}
+      - {threads: 2, order: adaptive-lifo, codel: {}}

@@ -46,4 +46,20 @@ load:
   - {kind: maintenance, role: ace.router, start: 4s, stop: 14s, think: 3s}
   - {kind: web, name: after, application: app, start: 25s, stop: 29s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, timeout: 4s, processes: 3}
 
-check: {faults_until: 16s, converge: 8s}
+check:
+  faults_until: 16s
+  converge: 8s
+  # Each seed draws a client policy and admission policies. Under all of them a page that writes is executed once.
+  knobs:
+    ace.applications[0].routing.backoff: [0s, 20ms]
+    ace.applications[0].routing.retry_budget: [20%, null]
+    ace.applications[0].routing.circuit_breaker: [null, {window: 10, open_for: 200ms}]
+    ace.applications[0].routing.admission:
+      - {}
+      - {max_queue: 4, drop_expired: predicted}
+      - {order: adaptive-lifo, codel: {target: 50ms, interval: 500ms}}
+    ace.applications[0].admission:
+      - {}
+      - {max_queue: 1, drop_expired: predicted}
+      - {order: lifo, drop_expired: never}
+    ecs.admission: [null, {threads: 1, max_queue: 1, order: lifo}]

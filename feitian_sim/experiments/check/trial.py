@@ -8,12 +8,13 @@ All random choices are made here, before the run.
 from __future__ import annotations
 
 import copy
+import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
-from pydantic import BaseModel, TypeAdapter, ValidationError
+from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import NODE_ROLE
@@ -27,11 +28,13 @@ from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import building_order, every_server
 from feitian_sim.scenario import Loaded, Scenario, load
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import PROXY_ROLE, log_sizes, roles
+from feitian_sim.scenario.source.overrides import key_path
 
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 #: Name of the streams that trials are drawn from, which no draw of the run uses.
@@ -112,7 +115,7 @@ class TrialGenerator:
         #: Members that may be down in every replicated log.
         self._down = min(map(check.budget.down_of, log_sizes(loaded.scenario).values()), default=0)
         self._knobs = {
-            key: [(value, _parsed(loaded, key, value)) for value in values] for key, values in check.knobs.items()
+            key: [(value, _parsed(loaded, key, value)) for value in values] for key, values in (check.knobs or {}).items()
         }
         loads: Any = type(loaded.scenario).model_fields["load"].annotation
         self._load_type: TypeAdapter[Any] = TypeAdapter(loads)
@@ -215,7 +218,7 @@ class TrialGenerator:
         scenario = self.loaded.scenario
         for key, value in knobs:
             parsed = next(known for text, known in self._knobs[key] if text == value)
-            scenario = _with(scenario, key.split("."), parsed)
+            scenario = _with(scenario, key_path(key) or (), parsed)
         return scenario
 
     def scenario(self, trial: Trial) -> Loaded:
@@ -249,7 +252,7 @@ class TrialGenerator:
         for key in ("sweep", "expect", "runs", "question", "description"):
             data.pop(key, None)
         for key, value in trial.knobs:
-            _put(data, key.split("."), value)
+            _put(data, key_path(key) or (), _plain(value))
         check = data.get("check") or {}
         for key in ("knobs", "sometimes", "keep_faults"):
             check.pop(key, None)
@@ -366,19 +369,23 @@ def _plain(value: Any) -> Any:
 
 def _parsed(loaded: Loaded, key: str, value: Any) -> Any:
     """Parse ``value`` as the scenario setting ``key``. Raises ScenarioError if it is invalid."""
-    found: Any = load(loaded.origin, [f"{key}={value}"]).scenario
-    for part in key.split("."):
-        found = getattr(found, part)
+    found: Any = load(loaded.origin, [f"{key}={json.dumps(_plain(value))}"]).scenario
+    for part in key_path(key) or ():
+        found = found[part] if isinstance(part, int) else getattr(found, part)
     return found
 
 
-def _with(model: BaseModel, path: list[str], value: Any) -> Any:
-    if len(path) > 1:
-        value = _with(getattr(model, path[0]), path[1:], value)
-    return model.model_copy(update={path[0]: value})
+def _with(parent: Any, path: KeyPath, value: Any) -> Any:
+    """Return a copy of a model, or of a tuple of them, with ``value`` at ``path``."""
+    if not path:
+        return value
+    part = path[0]
+    if isinstance(part, int):
+        return (*parent[:part], _with(parent[part], path[1:], value), *parent[part + 1 :])
+    return parent.model_copy(update={part: _with(getattr(parent, part), path[1:], value)})
 
 
-def _put(data: dict[str, Any], path: list[str], value: Any) -> None:
+def _put(data: Any, path: KeyPath, value: Any) -> None:
     for part in path[:-1]:
-        data = data.setdefault(part, {})
+        data = data[part] if isinstance(part, int) else data.setdefault(part, {})
     data[path[-1]] = value

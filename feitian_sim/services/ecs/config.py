@@ -198,7 +198,7 @@ class EcsConfig(StrictModel):
     admission: HandlerAdmissionConfig | None = Field(
         default=None,
         description="Admission control of the master for users' requests, except migrations and waits for a state. "
-        "Expired ones are always dropped. Rejected requests get Throttling. Default: none, every request starts on arrival.",
+        "Expired ones are always dropped. Rejected requests get Throttling. Default: none, all start on arrival.",
     )
 
     def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:

@@ -206,7 +206,7 @@ class DatabaseClient:
         return result
 
     def _retried(self, attempt: Callable[[int, int], Steps], until_ns: int | None, op: str | None) -> Steps:
-        """Run ``attempt(number, until_ns)`` under the client policy. ``op``: of a transaction; None for a replica read."""
+        """Run ``attempt(number, until_ns)`` under the client policy. ``op``: None for a replica read."""
         sim, policy, attempts, pause_ns = self.sim, self._policy, 0, 0
         until_ns = policy.start(sim.now, until_ns)
         self._counters.operations += 1

@@ -233,7 +233,7 @@ class DatabaseConfig(StrictModel):
     )
     admission: HandlerAdmissionConfig | None = Field(
         default=None,
-        description="Admission control of each member, for reads from replicas and the first statements of a transaction; "
+        description="Admission control of each member, for reads from replicas and the first request of a transaction; "
         "open transactions never wait, as with the high-priority queue of MySQL's thread pool. "
         "Rejected requests get error 1040. Default: none, every request starts on arrival.",
     )
