@@ -9,7 +9,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
-from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
+from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.units import format_size
 from feitian_sim.runtime.lint import KeyPath
 
@@ -115,6 +115,42 @@ class HostsConfig(StrictModel):
         return self
 
 
+class AutoConvergeConfig(StrictModel):
+    """Throttling of an instance that writes its memory too fast for a live migration to end, as in QEMU."""
+
+    threshold: Ratio = Field(
+        default=written("50%"),
+        gt=0,
+        lt=1,
+        description="Memory written, as a share of that sent, above which a period of at least 1s counts; every second "
+        "such period raises the throttle; default 50%. Source: throttle-trigger-threshold of QEMU.",
+    )
+    initial: Ratio = Field(
+        default=written("20%"),
+        gt=0,
+        lt=1,
+        description="First share of time taken from the vCPUs; default 20%. Source: cpu-throttle-initial of QEMU.",
+    )
+    increment: Ratio = Field(
+        default=written("10%"),
+        ge=0.01,
+        lt=1,
+        description="Share of time that each further step takes; default 10%. Source: cpu-throttle-increment of QEMU.",
+    )
+    max: Ratio = Field(
+        default=written("99%"),
+        gt=0,
+        lt=1,
+        description="Largest share of time taken from the vCPUs; default 99%. Source: max-cpu-throttle of QEMU.",
+    )
+
+    @model_validator(mode="after")
+    def _starts_below_max(self) -> AutoConvergeConfig:
+        if self.initial > self.max:
+            raise ValueError("initial must not be above max")
+        return self
+
+
 class MigrationConfig(StrictModel):
     """Live migration by pre-copy."""
 
@@ -139,6 +175,11 @@ class MigrationConfig(StrictModel):
         default=None,
         gt=0,
         description="Largest rate at which memory is sent, in bytes per time; default: what the network gives.",
+    )
+    auto_converge: AutoConvergeConfig | None = Field(
+        default=None,
+        description="Slow down an instance until its migration converges: {}. Then rounds and max_transfer_ratio count "
+        "from the time at which the throttle reaches its max. Default: off. Source: auto-converge of QEMU.",
     )
 
 

@@ -103,7 +103,8 @@ class InstanceMigrated(Fact):
 class MigrationRound(Fact):
     """One pre-copy round of a live migration has ended.
 
-    ``dirty_bytes``: the memory that was written during the round and must be sent again.
+    ``dirty_bytes``: the memory that was written during the round and must be sent again. ``throttle_ratio``: the
+    share of the time that auto-converge took from the instance.
     """
 
     instance: str
@@ -111,6 +112,7 @@ class MigrationRound(Fact):
     start_ns: int
     sent_bytes: int
     dirty_bytes: int
+    throttle_ratio: float
 
 
 @fact("ecs.snapshot_ready")

@@ -111,3 +111,34 @@ def test_a_host_is_emptied_before_its_process_is_stopped():
     assert emptied
     assert not bench.cell.hosts[host].guests
     assert all(bench.guest(name).boot == 1 for name in names), "none was restarted"
+
+
+def converging(dirty_mb: int, **keys):
+    """An instance of 2,000 MB that is sent at 1,000 MB/s with auto-converge."""
+    flavours = {"of-test": {"cores": 1, "memory": "2000MB"}}
+    cluster = {"machine": {"cores": 16, "memory": "64GiB", "disks": 2, "disk": "ssd-1tb", "nic": "25Gbit/s"}}
+    bench = EcsBench(cluster=cluster, flavours=flavours, migration={"rate": "1000MB/s", "auto_converge": keys})
+    (name,) = bench.do(bench.user().run("of-test"))
+    bench.guest(name).memory.write_steadily(dirty_mb * MB, 2000 * MB)
+    return bench, name
+
+
+def test_auto_converge_trades_computing_time_for_a_short_pause():
+    bench, name = converging(1250, initial="40%", increment="20%")
+    started_ns, ended = bench.sim.now, []
+    bench.guest(name).compute(30 * 10**9, lambda: ended.append(bench.sim.now))
+    bench.do(bench.user().migrate(name))
+    bench.run(60)
+    # Rounds of 2 s and 2 s; at 40 % (r = 0.75) of 2 s and 1.5 s; at 60 % (r = 0.5) of 1.125 s and 0.5625 s.
+    assert [each["throttle_ratio"] for each in bench.facts("ecs.migration_round")] == [0, 0, 0.4, 0.4, 0.6, 0.6]
+    (moved,) = bench.facts("ecs.migrated")
+    assert moved["downtime_s"] == pytest.approx(0.281, abs=0.01)
+    assert (ended[0] - started_ns) / 1e9 == pytest.approx(30 + 0.4 * 3.5 + 0.6 * 1.6875 + 0.281, abs=0.02)
+
+
+def test_the_limits_end_a_migration_that_the_largest_throttle_does_not():
+    bench, name = converging(200_000)
+    bench.do(bench.user().migrate(name))
+    # Two rounds each at 0 % and 20 % to 90 %, then three times the memory at 99 %.
+    (moved,) = bench.facts("ecs.migrated")
+    assert (moved["rounds"], moved["error"]) == (21, "")

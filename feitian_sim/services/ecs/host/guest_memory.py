@@ -13,13 +13,14 @@ from feitian_sim.kernel import SECOND, Simulation
 class GuestMemory:
     """Memory of one instance. Sizes are in bytes."""
 
-    __slots__ = ("_dirty_bytes", "_rate", "_sim", "_since_ns", "_working_set", "size_bytes")
+    __slots__ = ("_dirty_bytes", "_rate", "_running", "_sim", "_since_ns", "_working_set", "size_bytes")
 
     def __init__(self, sim: Simulation, size_bytes: int) -> None:
         self._sim = sim
         self.size_bytes = size_bytes
         self._dirty_bytes = 0
         self._rate = 0
+        self._running = 1.0
         self._working_set = 0
         self._since_ns = sim.now
 
@@ -32,8 +33,13 @@ class GuestMemory:
         self._dirty_bytes += self._steady_bytes()
         self._rate, self._working_set, self._since_ns = bytes_per_s, working_set_bytes, self._sim.now
 
+    def throttle(self, running: float) -> None:
+        """Scale the steady rate from now on: the writer runs only for the fraction ``running`` of the time."""
+        self.write_steadily(self._rate, self._working_set)
+        self._running = running
+
     def _steady_bytes(self) -> int:
-        return min(self._working_set, self._rate * (self._sim.now - self._since_ns) // SECOND)
+        return min(self._working_set, round(self._rate * self._running) * (self._sim.now - self._since_ns) // SECOND)
 
     @property
     def dirty_bytes(self) -> int:

@@ -39,7 +39,7 @@ class _Computation:
 class VirtualCores:
     """The vCPUs of one instance, with their running and queued computations. They migrate with the instance."""
 
-    __slots__ = ("_in_flight", "_steady", "_waiting", "cores", "count", "owner", "share")
+    __slots__ = ("_in_flight", "_steady", "_waiting", "cores", "count", "owner", "running", "share")
 
     def __init__(self, owner: Owner, count: int) -> None:
         self.owner = owner
@@ -48,6 +48,8 @@ class VirtualCores:
         self.cores: SharedCores | None = None
         #: Fraction of its CPU demand that it gets.
         self.share = 1.0
+        #: Fraction of the time in which its vCPUs may run: below 1 while a migration throttles them.
+        self.running = 1.0
         self._steady = 0
         self._in_flight: dict[_Computation, None] = {}
         self._waiting: deque[_Computation] = deque()
@@ -55,7 +57,15 @@ class VirtualCores:
     @property
     def wanted(self) -> int:
         """Its current CPU demand in millicores."""
-        return min(self.count * MILLICORES, len(self._in_flight) * MILLICORES + self._steady)
+        wanted = min(self.count * MILLICORES, len(self._in_flight) * MILLICORES + self._steady)
+        return wanted if self.running == 1.0 else round(wanted * self.running)
+
+    def throttle(self, running: float) -> None:
+        """Let the vCPUs run only for the fraction ``running`` of the time."""
+        before, self.running = self.wanted, running
+        self._changed(before)
+        if self.cores is not None:
+            self.pace_changed()
 
     def keep_busy(self, millicores: int) -> None:
         """Set the steady background load, in millicores."""
@@ -82,7 +92,7 @@ class VirtualCores:
         assert self.cores is not None, "a paused instance does not compute"
         sim = self.cores.sim
         computation.speed, computation.since_ns, computation.parts = (
-            self.share * self.cores.speed,
+            self.share * self.running * self.cores.speed,
             sim.now,
             computation.parts + 1,
         )
