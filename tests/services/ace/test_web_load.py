@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from pathlib import Path
 
 import numpy as np
 import pytest
@@ -12,8 +13,8 @@ from feitian_sim.kernel import HOUR, SECOND, ScenarioError, Simulation
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.scenario.platform.loads import set_up
 from feitian_sim.services.ace.loads.config import WebLoad
-from feitian_sim.workloads.rate_curve import RateCurve, day_points, with_crowds
-from feitian_sim.workloads.shape_config import CrowdConfig, DayConfig
+from feitian_sim.workloads.rate_curve import RateCurve, day_points, rate_curve
+from feitian_sim.workloads.shape_config import DayConfig
 
 
 def arrivals(curve: RateCurve, mean_ns: float, until_ns: int) -> np.ndarray:
@@ -45,9 +46,15 @@ def test_days_repeat_with_a_mean_of_one():
     assert curve.factor(int(2.5 * SECOND)) == 1
 
 
-def test_a_crowd_comes_on_top_of_the_day():
-    crowd = CrowdConfig.model_validate({"at": "10s", "factor": 5, "rise": "2s", "duration": "4s"})
-    curve = RateCurve(with_crowds([(0, 0.5)], [crowd]))
+def test_a_crowd_comes_on_top_of_the_usual_rate():
+    shape = {
+        "stages": [{"at": "0s", "factor": 0.5}],
+        "crowds": [{"at": "10s", "factor": 5, "rise": "2s", "duration": "4s"}],
+    }
+    load = WebLoad.model_validate(
+        {"kind": "web", "application": "app", "arrival": {"kind": "poisson", "rate": "1/s"}, **shape}
+    )
+    curve = rate_curve(load, Path, None)
     assert [curve.factor(time_s * SECOND) for time_s in (9, 11, 12, 16, 17, 18, 30)] == [
         0.5,
         2.5,

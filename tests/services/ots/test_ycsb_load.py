@@ -127,3 +127,22 @@ def test_a_load_that_does_not_fit_its_table_is_rejected(tables: str, load: str, 
     """With what would be right."""
     with pytest.raises(ScenarioError, match=message):
         platform(f"ots: {{tables: [{tables}]}}\nload: [{{kind: ycsb, {load}clients: 1}}]\n")
+
+
+@pytest.mark.parametrize("records", [0, 200])
+def test_ordered_insertions_rise_behind_all_records_and_can_be_read(records: int) -> None:
+    running = platform(
+        f"ots: {{tables: [{{name: usertable, partitions: 3, records: {records}}}]}}\n"
+        "load: [{kind: ycsb, clients: 1, operationcount: 100, recordcount: 200, requestdistribution: latest,\n"
+        "  readproportion: 1, updateproportion: 0, insertproportion: 1, insertorder: ordered}]\n"
+    )
+    invoked: list[Any] = []
+    results: list[str] = []
+    running.sim.facts.subscribe("history.invoked", lambda _, fact: invoked.append(fact))
+    running.sim.facts.subscribe("history.returned", lambda _, fact: results.append(fact.result))
+    running.run()
+    keys = [max(map(record_name, range(200))), *(fact.key for fact in invoked if fact.op == "put")]
+    assert len(keys) > 30
+    assert keys == sorted(set(keys))
+    assert len(results) == 100
+    assert "none" not in results
