@@ -20,7 +20,7 @@ from feitian_sim.hardware import TRUE_RATE_PPB, MachineClock
 from feitian_sim.kernel import Duration, DurationDistribution, Timer
 from feitian_sim.kernel.distributions import Constant
 
-_WHOSE = "Whose clock: machine, rack, power_domain, role or leader."
+_WHOSE = "Whose clock: machine, rack, power_domain, role, leader or follower."
 #: The wall reading, which may be set; the monotonic one, by which durations are measured; or both.
 Which = Literal["wall", "monotonic", "both"]
 _MAX_PPM = 900_000

@@ -58,6 +58,11 @@ class Target(StrictModel):
 
     role: str | None = Field(default=None, description="Those that run this role: pangu.master, pangu.chunkserver.")
     leader: str | None = Field(default=None, description="The leader of this role when the fault is injected.")
+    follower: str | None = Field(
+        default=None,
+        description="A running follower or standby of this role when the fault is injected: one of them, unless mode "
+        "says otherwise. For rds.agent: the machine of the first database's standby.",
+    )
     application: str | None = Field(
         default=None,
         description="Machines that run a worker of this Fuxi service or job when the fault is injected: ots (the "
@@ -81,6 +86,18 @@ class Target(StrictModel):
     value: Annotated[float, BeforeValidator(_read_amount)] | None = Field(
         default=None, description="How many (mode: fixed) or which share in percent, 0 to 100 (mode: percent)."
     )
+
+    @property
+    def named_role(self) -> str | None:
+        """The role that ``role``, ``leader`` or ``follower`` names."""
+        return self.role or self.leader or self.follower
+
+    @model_validator(mode="before")
+    @classmethod
+    def _one_follower(cls, data: Any) -> Any:
+        if isinstance(data, dict) and data.get("follower") and data.get("mode") is None:
+            return {**data, "mode": "one"}
+        return data
 
     @model_validator(mode="after")
     def _value_fits_mode(self) -> Target:

@@ -39,6 +39,8 @@ class FaultContext:
     leaders: Mapping[str, Callable[[], str | None]] = field(default_factory=dict)
     #: Returns the machines that run workers now, by Fuxi application.
     workers: Callable[[], Mapping[str, Collection[str]]] = dict
+    #: For roles whose followers are not simply their other processes: the machines of the followers now.
+    standbys: Mapping[str, Callable[[], Collection[str]]] = field(default_factory=dict)
     holds: Holds = field(default_factory=Holds)
     #: Of machines, disks and processes, by name.
     slow_factors: Stack[float] = field(default_factory=Stack)
@@ -72,6 +74,14 @@ class FaultContext:
         if role in self.leaders:
             return self.leaders[role]()
         return next((daemon.machine.name for daemon in self.daemons if daemon.role == role and daemon.alive), None)
+
+    def followers(self, role: str) -> Collection[str]:
+        """Return the machines of the running followers or standbys of ``role``; none during an election."""
+        if role in self.standbys:
+            return self.standbys[role]()
+        leader = self.leader(role)
+        running = (daemon.machine.name for daemon in self.daemons if daemon.role == role and daemon.alive)
+        return () if leader is None else [machine for machine in running if machine != leader]
 
     def hold(self, what: str, name: str, start: Callable[[], object], end: Callable[[], object]) -> Undo:
         """Reference-count overlapping faults on ``name``: the first calls ``start``, the last undo calls ``end``."""

@@ -18,7 +18,7 @@ from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Owner,
 
 
 class ProcessFault(Fault):
-    """Base class for faults that target the processes of a role, or only its leader."""
+    """Base class for faults that target the processes of a role, its leader or its followers."""
 
     unit: ClassVar[Unit] = "role"
     loses_replicas: ClassVar[bool] = True
@@ -27,13 +27,13 @@ class ProcessFault(Fault):
     def _names_a_process(self) -> Self:
         if self._role is None:
             kind = getattr(self, "kind", type(self).__name__)
-            raise ValueError(f"{kind} needs target.role or target.leader: which process it hits")
+            raise ValueError(f"{kind} needs target.role or target.leader or target.follower: which process it hits")
         return self
 
     @property
     def _role(self) -> str | None:
         target: Target | None = getattr(self, "target", None)
-        return None if target is None else target.role or target.leader
+        return None if target is None else target.named_role
 
     def injection_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
         """Return the target role's processes on the machines that this fault selected."""
@@ -57,7 +57,7 @@ class ProcessKill(ProcessFault):
     """A process dies; its machine stays up, so peers notice at once (connection reset)."""
 
     kind: Literal["process-kill"]
-    target: Target = Field(description="Whose process: needs role or leader.")
+    target: Target = Field(description="Whose process: needs role, leader or follower.")
     restart_after: DurationDistribution | None = Field(
         default=None, description="When it is started again. Default: not before its machine restarts."
     )
@@ -87,7 +87,7 @@ class ProcessPause(ProcessFault):
     """
 
     kind: Literal["process-pause"]
-    target: Target = Field(description="Whose process: needs role or leader.")
+    target: Target = Field(description="Whose process: needs role, leader or follower.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
@@ -110,7 +110,7 @@ class ProcessCrashAt(ProcessFault):
     """
 
     kind: Literal["process-crash-at"]
-    target: Target = Field(description="Whose process: needs role or leader.")
+    target: Target = Field(description="Whose process: needs role, leader or follower.")
     point: Literal["before-sync", "after-sync"] = Field(description="Right before the write is durable, or right after.")
     count: int = Field(
         default=1, ge=1, description="At which sync of the process after the injection (count); default 1."
@@ -172,7 +172,7 @@ class ProcessSlow(ProcessFault):
 
     loses_replicas: ClassVar[bool] = False
     kind: Literal["process-slow"]
-    target: Target = Field(description="Whose process: needs role or leader.")
+    target: Target = Field(description="Whose process: needs role, leader or follower.")
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -193,7 +193,7 @@ class ProcessRunaway(ProcessFault):
 
     loses_replicas: ClassVar[bool] = False
     kind: Literal["process-runaway"]
-    target: Target = Field(description="Whose process: needs role or leader.")
+    target: Target = Field(description="Whose process: needs role, leader or follower.")
     cores: int = Field(
         default=1,
         ge=1,
@@ -231,7 +231,7 @@ class MemoryLeak(ProcessFault):
 
     loses_replicas: ClassVar[bool] = False
     kind: Literal["memory-leak"]
-    target: Target = Field(description="Whose process: needs role or leader.")
+    target: Target = Field(description="Whose process: needs role, leader or follower.")
     leak_rate: Annotated[Bandwidth, Gt(0), DRAWN] = Field(
         description="Memory that it takes for each unit of time: 50MB/s, 300kB/s."
     )
@@ -258,7 +258,7 @@ class ProcessRestartStorm(ProcessFault):
     """
 
     kind: Literal["process-restart-storm"]
-    target: Target = Field(description="Whose process: needs role or leader.")
+    target: Target = Field(description="Whose process: needs role, leader or follower.")
     interval: Duration = Field(
         default=written("500ms"),
         gt=0,

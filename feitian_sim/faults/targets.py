@@ -22,16 +22,28 @@ if TYPE_CHECKING:
 
 #: The conditions that make sense for each unit.
 _KEYS: Mapping[Unit, tuple[str, ...]] = {
-    "machine": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind"),
-    "disk": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind", "disk"),
+    "machine": ("role", "leader", "follower", "zone", "rack", "power_domain", "machine", "machine_kind"),
+    "disk": ("role", "leader", "follower", "zone", "rack", "power_domain", "machine", "machine_kind", "disk"),
     "rack": ("rack", "power_domain", "zone"),
     "zone": ("zone",),
     "switch": ("switch", "rack", "zone"),
-    "link": ("link", "role", "leader", "zone", "rack", "machine", "machine_kind"),
-    "role": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind"),
-    "groups": ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind"),
+    "link": ("link", "role", "leader", "follower", "zone", "rack", "machine", "machine_kind"),
+    "role": ("role", "leader", "follower", "zone", "rack", "power_domain", "machine", "machine_kind"),
+    "groups": ("role", "leader", "follower", "zone", "rack", "power_domain", "machine", "machine_kind"),
 }
-_ALL_KEYS = ("role", "leader", "zone", "rack", "power_domain", "machine", "machine_kind", "disk", "switch", "link")
+_ALL_KEYS = (
+    "role",
+    "leader",
+    "follower",
+    "zone",
+    "rack",
+    "power_domain",
+    "machine",
+    "machine_kind",
+    "disk",
+    "switch",
+    "link",
+)
 _LISTED = 8
 
 
@@ -128,6 +140,9 @@ def _machine_fits(target: Target, machine: str, where: Places, leader: str | Non
         return False
     if target.leader is not None and not _holds_lease(machine, target.leader, where, leader):
         return False
+    # Before the run, any member may turn out to be a follower.
+    if target.follower is not None and not where.runs(machine, target.follower):
+        return False
     if target.machine_kind is not None and not _any(target.machine_kind, where.kind_of.get(machine, "")):
         return False
     if not _in_zone(target, machine, where):
@@ -147,7 +162,7 @@ def _switch_fits(target: Target, switch: str, where: Places) -> bool:
 def _links(target: Target, where: Places, leader: str | None) -> tuple[str, ...]:
     if target.link is not None:
         return tuple(name for name in where.links if _called(target.link, name, where))
-    if all(getattr(target, key) is None for key in ("machine", "machine_kind", "role", "leader")):
+    if all(getattr(target, key) is None for key in ("machine", "machine_kind", "role", "leader", "follower")):
         if target.rack is None:
             return tuple(f"{zone}/uplink" for zone in candidates(target, "zone", where))
         return tuple(
@@ -169,6 +184,10 @@ def _key_problems(fault: Fault, target: Target) -> list[str]:
         given.append("application")
         if fault.unit not in ("machine", "disk", "role") or not hasattr(fault, "inject"):
             wrong.append(f"target.application does not go with {kind}: say {' or '.join(allowed)}")
+    if target.follower is not None and not hasattr(fault, "inject"):
+        wrong.append(f"target.follower does not go with {kind}, whose machines are chosen before the run: say machine")
+    if target.follower is not None and target.follower == target.leader:
+        wrong.append("target.follower and target.leader name the same role, and no server is both: leave one out")
     if wrong:
         return wrong
     return (
@@ -180,10 +199,17 @@ def _key_problems(fault: Fault, target: Target) -> list[str]:
 
 def _name_problems(target: Target, where: Places) -> list[str]:
     problems = []
-    for key in ("role", "leader"):
+    for key in ("role", "leader", "follower"):
         role = getattr(target, key)
         if role is not None and role not in where.roles:
             problems.append(unknown("role", role, tuple(where.roles)))
+    if target.follower is not None and target.follower in where.roles:
+        members, wanted = len(where.roles[target.follower]), int(target.value or 1) if target.mode == "fixed" else 1
+        if members <= wanted:
+            problems.append(
+                f"target.follower needs {wanted + 1} servers of {target.follower}, the leader included, but there "
+                f"are {members}: add servers, or say leader"
+            )
     if target.application is not None and "fuxi.worker" not in where.roles:
         problems.append("target.application names an application of Fuxi, and the scenario has no fuxi section")
     known = (

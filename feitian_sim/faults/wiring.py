@@ -32,6 +32,7 @@ def install(
     explicit_until_ns: float = math.inf,
     margin_ns: int | None = None,
     workers: Callable[[], Mapping[str, Collection[str]]] = dict,
+    standbys: Mapping[str, Callable[[], Collection[str]]] | None = None,
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
@@ -41,7 +42,7 @@ def install(
     ``explicit_until_ns``, elision resumes then; with ``margin_ns``, it is off only during each fault and that margin
     around it.
     """
-    context = FaultContext(sim, datacenter, daemons, leaders or {}, workers)
+    context = FaultContext(sim, datacenter, daemons, leaders or {}, workers, standbys or {})
     if any(fault.affects_messages for fault in faults):
         context.injector = injector = FaultyMessages(sim)
         datacenter.network.install_injector(injector, -1)
@@ -179,6 +180,13 @@ class InstalledFault:
             # Without a leader at this moment there is no target.
             return ()
         names = where.servers if target is None else candidates(target, fault.unit, where, leader)
+        if target is not None and target.follower is not None:
+            followers = context.followers(target.follower)
+            names = tuple(name for name in names if name in followers or name.rpartition("/")[0] in followers)
+            if not names:
+                reason = "no matching machine runs a follower of it, or it has no leader now"
+                self._sim.emit(FaultAbsorbed(self.id, self._kind, target.follower, reason))
+                return ()
         if target is not None and target.application is not None:
             running = context.workers()
             hosts = running.get(target.application, ())

@@ -55,6 +55,8 @@ class CellContext:
         self.on_installed: list[Callable[[Daemon], object]] = []
         #: For each role that elects a leader: the name of the leader's machine, or None while there is no leader.
         self.leaders: dict[str, Callable[[], str | None]] = {}
+        #: For roles whose followers are not simply their other processes: the names of the followers' machines.
+        self.standbys: dict[str, Callable[[], Sequence[str]]] = {}
         #: Returns the names of the machines that run workers now, by Fuxi application.
         self.workers: Callable[[], Mapping[str, Sequence[str]]] = dict
         #: Roles of which a majority must run.

@@ -112,9 +112,7 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
         kind = str(getattr(fault, "kind", type(fault).__name__))
         name = fault.name or f"f{position}-{kind}"
         target = getattr(fault, "target", None)
-        of_other_role = (
-            fault.unit == "role" and target is not None and (target.role or target.leader) not in (None, _CHUNK_SERVER)
-        )
+        of_other_role = fault.unit == "role" and target is not None and target.named_role not in (None, _CHUNK_SERVER)
         if of_other_role or getattr(fault, "of", None) == "journal":
             continue
         if kind not in (*_DESTROYING, *_DAMAGING, *_STOPPING):

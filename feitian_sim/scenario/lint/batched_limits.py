@@ -125,7 +125,7 @@ def left_out(scenario: Scenario) -> tuple[str, ...]:
     assert scenario.pangu is not None, "only Pangu has a batched model"
     kinds = [fault.kind for fault in scenario.faults if fault.kind not in _SIMULATED]
     targets = [getattr(fault, "target", None) for fault in scenario.faults]
-    named = [getattr(target, key, None) for target in targets for key in ("role", "leader")]
+    named = [getattr(target, key, None) for target in targets for key in ("role", "leader", "follower")]
     others = [
         subsystem.name
         for subsystem in scenario.subsystems

@@ -73,7 +73,7 @@ def _lost_share(fault: Any, scenario: Any, where: Places, stream: Stream) -> flo
     duration = getattr(fault, "duration", None)
     if not fault.loses_replicas or (duration is not None and duration.expected() <= scenario.pangu.heartbeat.timeout):
         return 0.0
-    if fault.unit == "role" and _CHUNK_SERVER not in (fault.target.role, fault.target.leader):
+    if fault.unit == "role" and _CHUNK_SERVER not in (fault.target.role, fault.target.leader, fault.target.follower):
         return 0.0
     names = select(fault.target, candidates(fault.target or Target(), fault.unit, where), stream)
     share = float(bytes_of(names, fault.unit, scenario.cluster) / max(scenario.cluster.capacity_bytes, 1))

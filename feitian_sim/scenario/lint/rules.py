@@ -294,7 +294,7 @@ def worker_faults_hit_workers(draft: PartialScenario) -> Iterator[Problem]:
 def _target_depends_on(fault: Fault) -> tuple[KeyPath, ...]:
     """Return the sections, besides rack and machine counts, that determine whether a fault's target exists."""
     target = getattr(fault, "target", None)
-    if getattr(fault, "among", None) or getattr(target, "role", None) or getattr(target, "leader", None):
+    if getattr(fault, "among", None) or getattr(target, "named_role", None):
         return *_MADE_OF, ("pangu",)
     return _MADE_OF if fault.unit == "disk" or getattr(target, "machine_kind", None) else ()
 
@@ -674,7 +674,7 @@ def _apply(draft: PartialScenario, general: Sequence[Check], references: Sequenc
 def _target_path(draft: PartialScenario, path: KeyPath, message: str) -> KeyPath:
     """Return the path of the key under ``target`` that an error ``message`` refers to."""
     target = (*path, "target")
-    for key in ("role", "leader", "rack", "power_domain", "machine", "disk", "switch", "link", "value"):
+    for key in ("role", "leader", "follower", "rack", "power_domain", "machine", "disk", "switch", "link", "value"):
         about = message.startswith((f"there is no {key.replace('_', ' ')} ", f"target.{key} "))
         if about and (*target, key) in draft.source.values:
             return (*target, key)

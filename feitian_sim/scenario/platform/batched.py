@@ -276,7 +276,7 @@ class BatchedRuns:
                 "use more runs of a shorter time, or state durability.repair.time"
             )
         targets = [getattr(fault, "target", None) for fault in injecting]
-        named = [getattr(target, key, None) for target in targets for key in ("role", "leader")]
+        named = [getattr(target, key, None) for target in targets for key in ("role", "leader", "follower")]
         idle = [
             Daemon(datacenter.machine(name), f"{role}@{name}", role, lambda _: None)
             for role, names in self._roles.items()

@@ -235,6 +235,7 @@ class Platform:
             duration_ns=scenario.duration,
             leaders=self.context.leaders,
             workers=self.context.workers,
+            standbys=self.context.standbys,
             explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
             margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
         )

@@ -228,6 +228,11 @@ class Member:
         return self._primary is not None and self.lease.holds
 
     @property
+    def is_standby(self) -> bool:
+        """Whether this member follows the primary and may take over from it."""
+        return self._primary is None and self._follower is not None and not self.is_replica
+
+    @property
     def epoch(self) -> int:
         """The epoch of this member's term as primary; 0 if it is not the primary."""
         return 0 if self._primary is None else self._primary.epoch

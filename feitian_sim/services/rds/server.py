@@ -51,6 +51,10 @@ class DatabaseProgram:
         members = self._members.values()
         return next((member for member in members if member.database.name == database and member.is_primary), None)
 
+    def standbys_of(self, database: str) -> list[Member]:
+        """The running standbys of a database."""
+        return [member for member in self._members.values() if member.database.name == database and member.is_standby]
+
     def on(self, machine: Machine) -> list[Member]:
         """Return the database servers that run on a machine."""
         return [member for member in self._members.values() if member.instance.machine is machine]

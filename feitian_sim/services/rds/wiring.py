@@ -58,6 +58,11 @@ class RdsCell:
         found = (self.program.primary_of(database.name) for database in self.config.databases)
         return next((member.instance.machine.name for member in found if member is not None), None)
 
+    def standby_machines(self) -> list[str]:
+        """Return the machines of the first database's standbys, skipping databases that currently have none."""
+        found = (self.program.standbys_of(database.name) for database in self.config.databases)
+        return [member.instance.machine.name for member in next(filter(None, found), [])]
+
     def _objects_of(self, oss: OssCell, instance: RunningInstance) -> ObjectClient:
         """Create the OSS client that a database VM uses for backups and restores."""
         endpoint, name = instance.endpoint(_OBJECTS_PORT), f"rds.{instance.id}.{instance.boot}"
@@ -103,5 +108,6 @@ def build(context: CellContext, config: RdsConfig) -> RdsCell:
 
     context.servers(AGENT_ROLE, agent)
     context.leaders[AGENT_ROLE] = cell.primary_machine
+    context.standbys[AGENT_ROLE] = cell.standby_machines
     context.vacating[AGENT_ROLE] = vacate
     return cell
