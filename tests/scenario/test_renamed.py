@@ -51,7 +51,6 @@ def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
     ("line", "new"),
     [
         ("twin: true", "baseline"),
-        ("ots: {client: {timeout: 1s}}", "deadline"),
         ("dayu: {patience: 1s}", "node_timeout"),
         ("fuxi: {tubo: {patience: 1s}}", "allocation_timeout"),
         ("shennong: {rules: [{kind: absence, name: lost, figure: process.up, above: 1m}]}", "metric"),
@@ -86,3 +85,8 @@ def test_an_option_with_an_old_name_gets_an_error(
     file.write_text(BASE, encoding="utf-8")
     assert invoke([command, str(file), *options, f"--output={tmp_path}"])
     assert f"was renamed to {new!r}" in " ".join(capsys.readouterr().err.split())
+
+
+def test_a_key_that_two_sections_renamed_differently_gets_the_name_of_its_section() -> None:
+    with pytest.raises(ScenarioProblems, match="renamed to 'deadline'"):
+        load_text(BASE + "fuxi: {}\nots: {client: {timeout: 1s}}\n")
