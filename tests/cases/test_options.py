@@ -67,6 +67,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("cluster.network.oversubscription", "cluster.network={kind: tree, uplink: 1Gbit/s, oversubscription: 4}"),
     ("cluster.clients.machines", "cluster.clients={machines: 3, per_server: 1}"),
     ("kuafu.retry.attempts", "kuafu.retry.attempts=9", READ),
+    ("fuxi.services.client.backoff", "fuxi={services: {client: {backoff: 5ms}}}"),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "load=[{kind: write, clients: 1, file_size: 1MB}]"),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "pangu.replicas=1", READ),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "pangu.redundancy=rs-6-3", READ),

@@ -7,9 +7,9 @@ from typing import Annotated, Literal
 
 from pydantic import Field, field_validator, model_validator
 
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
-from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.config import FlavourConfig
 
@@ -233,7 +233,7 @@ class DatabaseConfig(StrictModel):
     )
     admission: HandlerAdmissionConfig | None = Field(
         default=None,
-        description="Admission control of each member, for reads from replicas and the first statements of a transaction; "
+        description="Admission control of each member, for reads from replicas and the first request of a transaction; "
         "open transactions never wait, as with the high-priority queue of MySQL's thread pool. "
         "Rejected requests get error 1040. Default: none, every request starts on arrival.",
     )
