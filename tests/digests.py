@@ -48,6 +48,7 @@ OVERRIDES = {
     "pangu/burst": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB",
     "pangu/coding": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB duration=40m load[0].arrival.rate=50/s "
     "pangu.survey.bursts=[4] cluster.clients.machines=8",
+    "overload/hedged-and-tied-reads": "duration=35s load[0].arrival.rate=20/s",
     "pangu/corruption": "faults[0].rate=200/h",
     "pangu/disk-year": "duration=2d sample_every=1h pangu.dataset.bytes=200GB "
     "faults[0].trace.start=2019-01-09T12:11:20-0500",
@@ -96,6 +97,7 @@ OVERRIDES = {
     "duration=1m",
     "validation/gfs-recovery": "cluster.racks=20 pangu.dataset.bytes=20GB pangu.heartbeat.timeout=5s",
     "validation/hadoop-graysort": "duration=3m pangu.dataset.bytes=10GB load[0].jobs[0].reduces=5",
+    "validation/hedged-reads": "duration=25s",
     "validation/live-migration": "duration=40s",
     "validation/mapreduce-sort": "pangu.dataset.bytes=6400MiB",
     "validation/openb-packing": "load[0].policy=best-fit",

@@ -32,7 +32,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from feitian_sim.hardware.disk_faults import DiskFaults
 from feitian_sim.hardware.disk_models import DiskConfig
-from feitian_sim.hardware.disk_queue import Access, DiskQueue, Place
+from feitian_sim.hardware.disk_queue import Access, DiskQueue, DiskTicket, Place
 from feitian_sim.hardware.facts import DiskAccessed, DiskDamaged, DiskFailed, DiskReplaced, IoFailed
 from feitian_sim.hardware.journal import Journal
 from feitian_sim.hardware.power_draw import PowerDraw
@@ -216,20 +216,26 @@ class Disk:
         *args: Any,
         place: Place | None = None,
         send_bps: int = 0,
+        ticket: DiskTicket | None = None,
     ) -> None:
         """Read ``size_bytes`` in one request, then call ``callback(*args)``.
 
         ``place``: the start position; a sequential read needs no seek. ``send_bps``: the rate at which the caller
         forwards the data, in bits per second. Forwarding overlaps with reading, so the callback runs earlier.
+        ``ticket``: the handle by which the read can be withdrawn.
         """
         if self.works:
-            if self.account is not None:
+            if self.account is not None and ticket is not None:
+                ticket.on_start.append(partial(self.account.moved, owner, size_bytes))
+            elif self.account is not None:
                 self.account.moved(owner, size_bytes)
             transfer_ns = _transfer_ns(size_bytes, self.config.read_bandwidth)
             overlap_ns = min(transfer_ns, _transfer_ns(size_bytes, send_bps)) if send_bps else 0
             access = Access(size_bytes, transfer_ns, place, 0, overlap_ns)
             ended = (access, self._sim.now, owner, callback, args)
-            self._queue.request(self.read_links[-1], "online", transfer_ns, lambda: access, owner, self._end_read, *ended)
+            self._queue.request(
+                self.read_links[-1], "online", transfer_ns, lambda: access, owner, self._end_read, *ended, ticket=ticket
+            )
 
     def _end_read(
         self, access: Access, start_ns: int, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]
@@ -297,7 +303,7 @@ class Disk:
         """The present bandwidth of one of its links."""
         return self._link_rates[link] / self.slow_factor
 
-    def serve(self, flow: Flow, link: int) -> None:
+    def serve(self, flow: Flow, link: int, ticket: DiskTicket | None = None) -> None:
         """Queue the seek for a transfer, and let its flow start once the disk has reached the data.
 
         ``link`` is ``read_link`` for a read and ``write_link`` for a write.
@@ -307,6 +313,8 @@ class Disk:
         is_bulk = size_bytes < flow.size_bytes
         if is_bulk and not config.half_duplex:
             network.release(flow, int(config.seek * self.slow_factor))
+            if ticket is not None:
+                ticket.start()
             return
         fits = self.unsynced_bytes + size_bytes <= config.cache
         is_cached = self._cache_syncs is not None and fits and not is_read and not is_bulk
@@ -341,8 +349,12 @@ class Disk:
             network.release(flow, 0)
         else:
             self._held[flow, link] = None
+            if ticket is not None:
+                ticket.on_withdraw.append(partial(self._held.pop, (flow, link), None))
         traffic_class = "background" if is_cached else flow.traffic_class
-        self._queue.request(self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, ended)
+        self._queue.request(
+            self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, ended, ticket=ticket
+        )
 
     def _release_held(self) -> None:
         """Move the transfers waiting in the queue of a hung or stopped disk onto its links, where they stall."""

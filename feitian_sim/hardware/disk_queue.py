@@ -10,6 +10,8 @@
   They pay positioning again after a small request has interrupted them (:mod:`.sharing`). Interleaved bulk transfers
   pay nothing more: read-ahead is assumed to hide it. On a solid-state disk they only start ``seek`` later.
 - **Classes** of traffic share the queue by their weights (self-clocked fair queueing: Golestani, INFOCOM 1994).
+- **Cancellation.** A read with a :class:`DiskTicket` can be withdrawn at no cost until the disk starts to position for
+  it, also while it waits for the piece of a bulk transfer.
 
 A bulk transfer that starts on a solid-state disk, or that has waited for another disk, can overlap with the one small
 request then in service. There is no read cache, in the disk or the operating system: services have their own.
@@ -18,7 +20,9 @@ request then in service. There is no read cache, in the disk or the operating sy
 from __future__ import annotations
 
 from bisect import insort
+from collections import deque
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -55,6 +59,46 @@ class Access(NamedTuple):
     on_turn: Callable[[int], object] | None = None
 
 
+class DiskTicket:
+    """A handle to a read that can be withdrawn until its service starts."""
+
+    __slots__ = ("has_started", "on_start", "on_withdraw")
+
+    def __init__(self) -> None:
+        self.has_started = False
+        #: Callbacks for the start of the service, and those that release what a withdrawn read holds.
+        self.on_start: list[Callable[[], object]] = []
+        self.on_withdraw: list[Callable[[], object]] = []
+
+    def start(self) -> None:
+        """Record that the service has started."""
+        self.has_started = True
+        self.on_withdraw.clear()
+        while self.on_start:
+            self.on_start.pop()()
+
+    def withdraw(self) -> bool:
+        """Remove the read without calling back, and return True; return False if its service has started."""
+        while self.on_withdraw:
+            self.on_withdraw.pop()()
+        return not self.has_started
+
+
+@dataclass(slots=True)
+class _TicketedService:
+    """The service of a request with a ticket, and the arguments that give its wait for bulk transfers."""
+
+    service_ns: Callable[[], int]
+    ticket: DiskTicket
+    link: int
+    bulk_ns: int | None
+
+    def __call__(self) -> int:
+        service_ns = self.service_ns()
+        self.ticket.start()
+        return service_ns
+
+
 class DiskQueue(ServiceQueue):
     """The requests of one disk."""
 
@@ -66,6 +110,8 @@ class DiskQueue(ServiceQueue):
     _free_ns = 0
     # The rank of the request that started last: the virtual time of fair queueing.
     _virtual_ns = 0.0
+    # The request with a ticket that waits at the head of the queue for a piece of a bulk transfer.
+    _parked: Job | None = None
 
     def __init__(self, network: Network, config: DiskConfig) -> None:
         super().__init__(network.sim, 1)
@@ -82,6 +128,7 @@ class DiskQueue(ServiceQueue):
         owner: Owner,
         callback: Callable[..., object],
         *args: Any,
+        ticket: DiskTicket | None = None,
     ) -> Job | None:
         """Queue a request that shares ``link`` with bulk transfers; ``callback(*args)`` is called at its end.
 
@@ -97,12 +144,49 @@ class DiskQueue(ServiceQueue):
         shared = self._network.shared.get(link)
         bulk_ns = shared.bulk_ns(self._sim.now) if shared is not None and shared.flows else None
         depth = len(self._served) + len(self._waiting) + 1
-        job = self.submit(partial(self._service_ns, link, weight, rank, depth, bulk_ns, access), owner, callback, *args)
+        service: Callable[[], int] = partial(self._service_ns, link, weight, rank, depth, bulk_ns, access)
+        if ticket is not None:
+            service = _TicketedService(service, ticket, link, bulk_ns)
+        job = self.submit(service, owner, callback, *args)
         if job is not None and not job.has_started:
+            if ticket is not None:
+                ticket.on_withdraw.append(partial(self._withdraw, job))
             job.rank = rank
             if len(self._waiting) > 1 and self._waiting[-2].rank > rank:
                 insort(self._waiting, self._waiting.pop(), key=_RANK)
         return job
+
+    def _start(self, job: Job) -> None:
+        service = job.service
+        if isinstance(service, _TicketedService) and (wait_ns := self._bulk_wait_ns(service)):
+            # The disk takes no request until the piece ends. Nothing is charged yet, so withdrawal needs no refund.
+            self._parked, self.servers = job, 0
+            if job.since_ns < 0:
+                job.since_ns = self._sim.now
+            self._waiting = self._waiting or deque()
+            self._waiting.appendleft(job)
+            self._sim.call_later(wait_ns, self._unpark, job)
+        else:
+            ServiceQueue._start(self, job)
+
+    def _bulk_wait_ns(self, service: _TicketedService) -> int:
+        shared = self._network.shared.get(service.link)
+        if shared is None or not shared.flows:
+            return 0
+        arrival_ns = shared.first_piece_ns if service.bulk_ns is None else service.bulk_ns
+        ready_ns = max(self._free_ns, self._sim.now)
+        wait_ns = shared.wait_ns(arrival_ns, ready_ns, 0, end_ns=shared.end_ns(), dry_run=True)
+        return wait_ns and ready_ns + wait_ns - self._sim.now
+
+    def _unpark(self, job: Job | None) -> None:
+        if self._parked is job:
+            self._parked, self.servers = None, 1
+            self._fill()
+
+    def _withdraw(self, job: Job) -> None:
+        if job in self._waiting:
+            self._waiting.remove(job)
+            self._unpark(job)
 
     def has(self, job: Job) -> bool:
         """Whether a request waits or is being served."""
@@ -113,6 +197,7 @@ class DiskQueue(ServiceQueue):
         super().clear()
         self._head, self._free_ns = None, 0
         self._last_rank.clear()
+        self._unpark(self._parked)
 
     def _free(self, owner: Owner) -> None:
         if any(job.owner is owner for job in self._served):

@@ -27,7 +27,7 @@ from feitian_sim.kernel.units import bytes_per_s
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.disk import Disk
-    from feitian_sim.hardware.disk_queue import Place
+    from feitian_sim.hardware.disk_queue import DiskTicket, Place
 
 #: The link classes whose traffic is counted: bytes that crossed a link of the class, each direction by itself.
 #: A cluster with zones also has the class ``zone``, which includes messages.
@@ -133,6 +133,7 @@ class Network:
         disks_read: Sequence[int] = (),
         disks_write: Sequence[int] = (),
         place: Place | None = None,
+        ticket: DiskTicket | None = None,
         cap_bps: int | None = None,
         weight: float = 1.0,
         traffic_class: TrafficClass = "normal",
@@ -145,7 +146,8 @@ class Network:
         The whole path runs at one rate. The first byte arrives after the path's latency, without jitter; within a machine
         there is no latency. Meanwhile each disk seeks (:mod:`.disk_queue`); ``place`` is the read's start position, so a
         sequential read needs no seek. ``weight``: its share relative to other transfers of its traffic class. It ends
-        with ``on_done(flow)`` or ``on_fail(flow, reason)``; neither is called if the owner dies.
+        with ``on_done(flow)`` or ``on_fail(flow, reason)``; neither is called if the owner dies. ``ticket``: the
+        handle by which a read from one disk can be withdrawn.
         """
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
@@ -172,9 +174,11 @@ class Network:
             blocked=blocked, traffic_class=traffic_class, holds=len(served),
         )  # fmt: skip
         flow.place = place
+        if ticket is not None:
+            ticket.on_withdraw.append(flow.cancel)
         if served and flow.active:
             for disk, link in served:
-                disk.serve(flow, link)
+                disk.serve(flow, link, ticket)
         return flow
 
     def transfer_over(

@@ -211,18 +211,27 @@ class SharedLink:
         return self._engine.last_finish_ns(self._link, self.flows)
 
     def wait_ns(
-        self, bulk_ns: int, start_ns: int, service_ns: int, resume_ns: int = 0, weight: float = 1.0, end_ns: int = NEVER
+        self,
+        bulk_ns: int,
+        start_ns: int,
+        service_ns: int,
+        resume_ns: int = 0,
+        weight: float = 1.0,
+        end_ns: int = NEVER,
+        *,
+        dry_run: bool = False,
     ) -> int:
         """Record a small request that is ready at ``start_ns``, and return how long it waits for bulk transfers.
 
         ``bulk_ns``: the value of :meth:`bulk_ns` at its arrival. ``service_ns``: its service time. ``resume_ns``: the
         time that bulk transfers need to resume if it interrupts them. ``weight``: the weight of its class relative to
-        ``online``. ``end_ns``: the value of :meth:`end_ns`, beyond which it does not wait.
+        ``online``. ``end_ns``: the value of :meth:`end_ns`, beyond which it does not wait. ``dry_run``: record nothing.
         """
         if self._solves != self._engine.solves:
             self._check()
         use, piece_ns, left_ns = self._use, self._piece_ns, self._left_ns
-        self.resumed_ns = 0
+        if not dry_run:
+            self.resumed_ns = 0
         if not use:
             return 0
         period_ns = piece_ns if use >= FULL else int(piece_ns / use)
@@ -244,7 +253,10 @@ class SharedLink:
                     turn_ns = return_ns + int((deficit_ns - return_ns) / piece_ns) * piece_ns
                     wait_ns += turn_ns
                     deficit_ns -= turn_ns
-            self._deficit_ns = deficit_ns + service_ns * self._deficit_ratio / weight
+            if not dry_run:
+                self._deficit_ns = deficit_ns + service_ns * self._deficit_ratio / weight
+        if dry_run:
+            return max(0, min(wait_ns, end_ns - start_ns))
         if start_ns + wait_ns >= end_ns:
             self._deficit_ns = 0.0
             return max(0, end_ns - start_ns)

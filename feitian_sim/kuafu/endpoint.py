@@ -132,6 +132,13 @@ class Endpoint:
         """The machine of an address."""
         return self._kuafu.proxy_at(address).machine
 
+    def round_trip_ns(self, address: str) -> int:
+        """The mean time of an empty call to ``address`` on an idle network and an open connection."""
+        kuafu, network = self._kuafu, self._kuafu.network
+        way_ns = network.message_latency_ns(self.machine, self.machine_at(address), 0)
+        hosts_ns = 2 * kuafu.socket_ns + kuafu.config.send_cpu + kuafu.config.cpu_per_message
+        return 2 * (way_ns + hosts_ns) + network.latency.jitter
+
     def in_own_zone(self, addresses: Sequence[str]) -> Sequence[str]:
         """Return the addresses in this process's zone; all of them if it has none."""
         return self._kuafu.in_zone_of(self.machine, addresses)

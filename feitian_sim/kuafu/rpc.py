@@ -68,6 +68,7 @@ class Kuafu:
         self.idle_ns = config.idle
         self.inline_ns = config.guard_inline
         self.inbox_bytes = config.inbox
+        self.network = datacenter.network
         self.messenger = datacenter.network.messenger
         self.carry = self.messenger.carry
         #: Classes of endpoints and connection ends: traced ones only if their facts have a subscriber.

@@ -10,6 +10,7 @@ from typing import Literal
 
 from feitian_sim.kernel import record
 from feitian_sim.pangu.blocks import NOT_PRELOADED, Block, Placed, Preloaded
+from feitian_sim.pangu.chunk_messages import RaceEntry
 from feitian_sim.pangu.content import rotten
 
 _HEADER_BYTES = 256
@@ -176,6 +177,7 @@ class ReadBlocks:
     count: int
     #: Bytes of ``count`` blocks.
     length_bytes: int
+    entry: RaceEntry | None = None
 
 
 @record

@@ -155,6 +155,36 @@ class AppendRefused:
 
 
 @record
+class RaceEntry:
+    """Part of a hedged or tied read request: its place among the requests that race to serve one read."""
+
+    #: Number of the race, unique in the run, and of this request in it.
+    race: int
+    member: int
+    #: The number of requests that the read takes without hedging or tying, and whether this is a further one.
+    needed: int
+    is_backup: bool
+    #: Address and member number of each request that is notified when this one starts service.
+    peers: tuple[tuple[str, int], ...] = ()
+    #: The number of such notices that cancel this request; 0 if only its client can.
+    cancel_after: int = 0
+
+
+@record
+class CancelRead:
+    """One-way, to a replica: a tied request has started service, or (``is_final``) the client has its data."""
+
+    race: int
+    member: int
+    is_final: bool = False
+
+
+@record
+class ReadCancelled:
+    """Replica to client: the request was cancelled before it reached the disk."""
+
+
+@record
 class PullChunk:
     """Client or repairing server to a replica: send this part of the chunk."""
 
@@ -172,6 +202,7 @@ class PullChunk:
     traffic_class: TrafficClass = "normal"
     #: Whether to send the extents that start in this part, each whole, and to check no others.
     records: bool = False
+    entry: RaceEntry | None = None
 
 
 @record

@@ -294,8 +294,15 @@ class ClientConfig(StrictModel):
         gt=0,
         lt=1,
         description="A read that takes longer than this share of the client's earlier reads of such a size is also sent "
-        "to a second replica, and the first answer counts; default: one replica is read at a time. Source: Dean and "
+        "to a second replica (or decoded from its stripe), and the first answer counts; "
+        "default: one replica is read at a time. Source: Dean and "
         "Barroso, The Tail at Scale, CACM 2013, who propose 95%.",
+    )
+    tie: bool = Field(
+        default=False,
+        description="Whether each read is also sent to a second replica after two network round trips; the request "
+        "that a disk starts first cancels the other. An erasure-coded chunk is tied to the reads that decode it, which "
+        "costs several disk reads whenever it waits (no unit); default false. Source: as hedge.",
     )
     backoff: Duration = Field(
         default=written("100ms"), gt=0, description="First pause before a retry; default 100ms. Source: gRPC's order."
@@ -326,10 +333,11 @@ class RequestConfig(StrictModel):
 class LogFileConfig(StrictModel):
     """Settings for log files, whose client writes directly to all replicas."""
 
-    acknowledged_by: Literal["all", "majority"] = Field(
+    acknowledged_by: Literal["all", "majority", "first"] = Field(
         default="all",
-        description="How many replicas must have an append on their disks before it is acknowledged: all, or more than "
-        "half; default all. Source: Pangu returns after two of three where latency matters (Li et al., FAST 2023).",
+        description="How many replicas must have an append on their disks before it is acknowledged: all, more than "
+        "half, or the first to answer, which loses the append if that replica and the writer fail before another has it; "
+        "default all. Source: Pangu returns after two of three where latency matters (Li et al., FAST 2023).",
     )
     slow_after: Duration = Field(
         default=written("300ms"),
@@ -340,7 +348,7 @@ class LogFileConfig(StrictModel):
 
     def needed(self, replicas: int) -> int:
         """The number of replicas that must have an append before it is acknowledged."""
-        return replicas if self.acknowledged_by == "all" else replicas // 2 + 1
+        return {"all": replicas, "majority": replicas // 2 + 1, "first": 1}[self.acknowledged_by]
 
 
 class BlockFileConfig(StrictModel):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.pangu import bottleneck_metrics, metrics, move_metrics, stripe_metrics
+from feitian_sim.pangu import backup_read_metrics, bottleneck_metrics, metrics, move_metrics, stripe_metrics
 from feitian_sim.pangu.batched import metrics as batched_metrics
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
@@ -47,6 +47,7 @@ PANGU = Subsystem(
         *metrics.METRICS,
         *move_metrics.METRICS,
         *stripe_metrics.METRICS,
+        *backup_read_metrics.METRICS,
         *survey_metrics.METRICS,
         *batched_metrics.METRICS,
         *bottleneck_metrics.METRICS,

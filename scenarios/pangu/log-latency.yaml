@@ -7,7 +7,7 @@ description: >-
   A small append takes one round trip to a log, and four to a file. A large one leaves the client's NIC three times for
   a log, and once for a file. The jitter is that of a loaded network. So an append of 4 KiB to a log takes as long as the
   slowest of three replies (`feitian compare` has the exact computation beside it). With
-  `--set pangu.log_file.acknowledged_by=majority` it takes as long as the second.
+  `--set pangu.log_file.acknowledged_by=majority` it takes as long as the second, and with `first` as the fastest.
 seed: 42
 duration: 1m
 warmup: 15s

@@ -1,37 +1,51 @@
-"""Hedged reads: against the closed form for replicas that answer after exponential times, and in a cell."""
+"""Hedged and tied reads: against closed forms, and on every read path of a cell."""
 
 from __future__ import annotations
 
 from math import log
 from types import SimpleNamespace
 
+import numpy as np
 import pytest
 from cell_bench import MIB, CellBench
 
-from feitian_sim.kernel import SECOND, Simulation
+import feitian_sim
+from feitian_sim.hardware.disk_models import DISKS
+from feitian_sim.hardware.disk_queue import DiskTicket
+from feitian_sim.kernel import MILLISECOND, SECOND, Simulation
+from feitian_sim.kernel.units import parse_value
 from feitian_sim.pangu.chunk_messages import PullChunk
-from feitian_sim.pangu.client.hedged_calls import HedgedCalls
+from feitian_sim.pangu.client.backup_reads import BackupReads
+from feitian_sim.scenario import load
 
 
 def _times(sim: Simulation, share: float, reads: int) -> tuple[list[int], int]:
     """How long reads take when each answer takes an exponential time with mean 1 s; and how many were hedged."""
-    stream = sim.stream("test")
+    stream, sent, took = sim.stream("test"), [], []
 
-    def call(address, request, deadline_ns, on_reply, on_error):
-        sim.call_later(int(-log(1 - stream.uniform()) * SECOND), on_reply, address)
+    class Endpoint:
+        incarnation, owner = 1, sim.owner("client")
+        now_ns = property(lambda _: sim.now)
 
-    endpoint = SimpleNamespace(sim=sim, call=call, owner=sim.owner("client"))
-    calls, took = HedgedCalls(endpoint, share), []
+        def call(self, address, request, deadline_ns, on_reply, on_error):
+            sent.append(address)
+            sim.call_later(int(-log(1 - stream.uniform()) * SECOND), on_reply, address)
+
+        def notify(self, address, message):
+            pass
+
+    Endpoint.sim = sim
+    backups, request = BackupReads(Endpoint(), share, tie=False), PullChunk(1, 1, 0, MIB)
 
     def reader():
         for _ in range(reads):
             started_ns = sim.now
-            yield calls.query("a", "b", PullChunk(1, 1, 0, MIB), SECOND)
+            yield backups.race({0: ("a", request)}, {}, lambda *_: {1: ("b", request)}, bool, 100 * SECOND)
             took.append(sim.now - started_ns)
 
     sim.process(reader())
     sim.run()
-    return sorted(took), calls.hedged
+    return sorted(took), sent.count("b")
 
 
 def test_a_hedge_cuts_the_tail_as_the_closed_form_says():
@@ -104,3 +118,147 @@ def test_a_read_from_two_replicas_does_not_count_the_winner_of_a_hedge_twice():
     path._suspects = SimpleNamespace(avoided=lambda _: (), answered=answered.append)
     bench.do(path.pull(place, 0, MIB, replicas=2))
     assert len(set(answered)) == 2
+
+
+def _order_statistic_s(scenario, share: float, *, is_hedged: bool = True) -> float:
+    """A quantile of the latency of reads of 4 KiB from idle SSDs in other racks."""
+    kuafu, latency, disk = scenario.kuafu, scenario.cluster.network.latency, DISKS["ssd-1tb"]
+    way_ns = 2 * kuafu.socket + kuafu.send_cpu + 2 * latency.nic + 2 * latency.rack + kuafu.cpu_per_message
+    fixed_ns = 2 * way_ns + disk.seek + 8 * 4096 * SECOND / disk.read_bandwidth
+    first, second = fixed_ns + np.random.default_rng(1).uniform(0, latency.jitter, (2, 2, 400_000)).sum(axis=0)
+    hedged = np.minimum(first, np.quantile(first, scenario.pangu.client.hedge) + second)
+    return float(np.quantile(hedged if is_hedged else first, share)) / SECOND
+
+
+def test_the_validation_of_hedged_reads_names_the_order_statistic(scenarios):
+    scenario = load(scenarios / "validation" / "hedged-reads.yaml").scenario
+    for quantity, share in zip(scenario.validation.quantities, (0.5, 0.99), strict=False):
+        published_s = parse_value(quantity.published, "s", quantity.quantity)
+        assert published_s == pytest.approx(_order_statistic_s(scenario, share), rel=0.005)
+        assert _order_statistic_s(scenario, share, is_hedged=False) > 1.06 * published_s
+
+
+# Tied reads
+
+
+def _occupy(bench: CellBench, server: int) -> None:
+    """Give every disk of a server more than a second of work."""
+    for disk in bench.machine(server).disks:
+        disk.read(200 * MIB, bench.sim.owner("neighbour"), lambda: None)
+
+
+def _timed(bench: CellBench, steps) -> tuple[float, list[dict]]:
+    """The seconds that a read takes, and the facts about its requests."""
+    before, start_ns = len(bench.table("pangu.raced_read")), bench.sim.now
+
+    def timed():
+        yield from steps
+        return (bench.sim.now - start_ns) / SECOND
+
+    (latency_s,) = bench.do(timed())
+    bench.run(bench.sim.now / SECOND + 5)
+    assert not bench.table("pangu.wrong_bytes")
+    return latency_s, bench.table("pangu.raced_read")[before:]
+
+
+@pytest.mark.parametrize("path", ["small", "bulk", "log", "blocks"])
+def test_of_two_tied_requests_one_is_served_and_the_other_cancelled(path):
+    bench = CellBench(client={"tie": True})
+    client = bench.client("r4/m1")
+    if path == "blocks":
+        (file,) = bench.do(client.create_blocks("/f", MIB))
+        bench.do(file.write(0, 4096, [b"value"]))
+        bench.do(file.flush())
+    elif path == "log":
+        (file,) = bench.do(client.create_log("/f"))
+        bench.do(file.append(100))
+    else:
+        bench.do(client.write_file("/f", 4 * MIB if path == "bulk" else 4096))
+
+    def read():
+        if path == "blocks":
+            return file.read(0, 4096)
+        return client.read_records("/f") if path == "log" else client.read_file("/f")
+
+    client._reading._path.nearest_first = sorted
+    first, second, _ = sorted(bench.holders(bench.chunks("/f")[0]))
+    bench.do(read())
+    idle_s, facts = _timed(bench, read())
+    served = [fact["server"] for fact in facts if not fact["cancelled"]]
+    assert (served, len(facts)) == ([bench.machine(first).name], 2)
+    _occupy(bench, first)
+    busy_s, facts = _timed(bench, read())
+    served = [fact["server"] for fact in facts if not fact["cancelled"]]
+    assert (served, len(facts)) == ([bench.machine(second).name], 2)
+    assert busy_s < idle_s + 0.015
+
+
+@pytest.mark.parametrize("is_withdrawn", [False, True])
+def test_a_read_can_be_withdrawn_while_it_waits_for_the_piece_of_a_transfer(is_withdrawn):
+    """A piece takes 8.7 ms. A read that stays is as fast as one without a ticket; one that leaves costs nothing."""
+
+    def ends_ns(ticket, reads=True):
+        bench, ended = CellBench(), {}
+        sim, source = bench.sim, bench.machine(9)
+        owner, disk = sim.owner("test"), source.disks[0]
+
+        def end(name):
+            ended[name] = sim.now
+
+        bench.machines.network.transfer(
+            source, bench.machine(7), 64 * MIB, disks_read=disk.read_links, owner=owner,
+            on_done=lambda _: end("transfer"), on_fail=print,
+        )  # fmt: skip
+        if reads:
+            sim.call_at(102 * MILLISECOND, lambda: disk.read(4096, owner, end, "read", ticket=ticket))
+        if ticket is not None and is_withdrawn:
+            sim.call_at(103 * MILLISECOND, ticket.withdraw)
+        bench.run(2)
+        return ended
+
+    assert ends_ns(DiskTicket()) == ends_ns(None, reads=not is_withdrawn)
+
+
+@pytest.mark.parametrize("code", ["rs-4-2", "lrc-4-2-1"])
+@pytest.mark.parametrize("option", [{"tie": True}, {"hedge": 0.5}])
+def test_a_coded_chunk_on_a_busy_disk_is_decoded(code, option):
+    bench = CellBench(racks=8, redundancy=code, dataset={"bytes": "4MiB", "file_size": "1MiB"}, client=option)
+    client, path = bench.client("r7/m1"), bench.cell.dataset_path(0)
+    for _ in range(5):
+        bench.do(client.read_file(path))
+    if "tie" in option:
+        assert sum(not fact["cancelled"] for fact in _timed(bench, client.read_file(path))[1]) == 1
+    (server,) = bench.holders(bench.chunks(path)[0])
+    _occupy(bench, server)
+    latency_s, facts = _timed(bench, client.read_file(path))
+    assert latency_s < 0.1
+    assert [fact["server"] for fact in facts if fact["cancelled"]] == [bench.machine(server).name]
+
+
+@pytest.mark.parametrize("option", [{"tie": True}, {"hedge": 0.5}])
+def test_a_degraded_read_replaces_a_piece_on_a_busy_disk(option):
+    bench = CellBench(racks=8, redundancy="rs-4-2", dataset={"bytes": "4MiB", "file_size": "1MiB"}, client=option)
+    client, path = bench.client("r7/m1"), bench.cell.dataset_path(0)
+    client._reading._path.nearest_first = sorted
+    lost, *others = (bench.holders(chunk)[0] for chunk in bench.core.context.stripes.table.members(0))
+    path = next(one for one in map(bench.cell.dataset_path, range(4)) if bench.holders(bench.chunks(one)[0]) == [lost])
+    client._suspects.failed((lost,), bench.sim.now)
+    for _ in range(5):
+        bench.do(client.read_file(path))
+    _occupy(bench, min(others))
+    latency_s, facts = _timed(bench, client.read_file(path))
+    assert latency_s < 0.1
+    assert [fact["server"] for fact in facts if fact["cancelled"]] == [bench.machine(min(others)).name]
+    assert sum(fact["disk_bytes"] > 0 for fact in facts) == 4
+
+
+@pytest.mark.slow
+def test_tied_reads_lower_the_tail_beside_a_repair_with_few_extra_disk_reads(scenarios, tmp_path):
+    def metrics(tie):
+        overrides = {"runs": "1", "sweep": "{}", "pangu.client.tie": tie}
+        path = scenarios / "overload" / "hedged-and-tied-reads.yaml"
+        return feitian_sim.run(path, overrides=overrides, output=tmp_path / tie).metrics
+
+    plain, tied = metrics("false"), metrics("true")
+    assert tied["pangu.block_read_latency_s.p99"] < 0.8 * plain["pangu.block_read_latency_s.p99"]
+    assert tied["pangu.extra_disk_reads_ratio"] < 0.05

@@ -359,6 +359,46 @@ def test_p12_what_one_replica_alone_has_is_copied_before_the_log_continues():
     assert values(bench, path, new) == list(range(11))
 
 
+def test_p12_an_append_acknowledged_by_the_first_replica_waits_for_no_other():
+    """Two disks hang for a moment. The log is then closed with all three replicas, although two were behind."""
+    bench = bench_of(log_file={"acknowledged_by": "first", "slow_after": "10s"})
+    (log,) = bench.do(bench.client().create_log("/log"))
+    servers = replicas(bench, "/log")
+    _hang(bench, servers[1:], True)
+    bench.do(appended(log, 10), within_s=1)
+    bench.sim.call_later(SECOND // 2, _hang, bench, servers[1:], False)
+    bench.do(log.close())
+    assert replicas(bench, "/log") == servers
+    assert not bench.table("pangu.repair")
+    assert values(bench, "/log") == list(range(10))
+
+
+@pytest.mark.parametrize(("acknowledged_by", "acknowledged", "lost"), [("majority", 10, 0), ("first", 15, 1)])
+def test_p12_what_only_the_first_replica_has_is_lost_with_it(acknowledged_by, acknowledged, lost):
+    """Five appends reach one disk. All three servers and the writer lose power, and only the other two return."""
+    bench = bench_of(masters=1, log_file={"acknowledged_by": acknowledged_by, "slow_after": "2s"})
+    old, path, servers = bench.client("r0/m1", "old"), "/log", (0,)
+    while {0, 1} & {*servers}:
+        path += "-"
+        (log,) = bench.do(old.create_log(path))
+        servers = replicas(bench, path)
+    bench.do(appended(log, 10))
+    _hang(bench, servers[1:], True)
+    bench.sim.process(appended(log, 5, first=10)).defused = True
+    bench.run(bench.sim.now / SECOND + 0.1)
+    assert sum(row["op"] == "append" and row["ok"] for row in bench.table("pangu.operation")) == acknowledged
+    for server in (1, *servers):
+        bench.machine(server).crash("a test")
+    _hang(bench, servers[1:], False)
+    for server in servers[1:]:
+        bench.machine(server).restart()
+    new = bench.client("r0/m0", "new")
+    bench.do(new.recover_log(path))
+    assert values(bench, path, new) == list(range(10))
+    promises = bench.cell.truth.promises()
+    assert promises.lost_metadata + promises.lost_bytes == lost
+
+
 def _hang(bench, servers, hung):
     """Have the disks of these servers hang, or go on."""
     for server in servers:

@@ -56,7 +56,7 @@ def appended_s(scenario: Scenario, needed: int) -> Floats:
     return taken_ns / SECOND
 
 
-@pytest.mark.parametrize(("acknowledged_by", "needed"), [("all", 3), ("majority", 2)])
+@pytest.mark.parametrize(("acknowledged_by", "needed"), [("all", 3), ("majority", 2), ("first", 1)])
 def test_an_append_takes_as_long_as_the_order_statistic_of_three_replicas(
     acknowledged_by: str, needed: int, scenarios: Path, tmp_path: Path
 ) -> None:

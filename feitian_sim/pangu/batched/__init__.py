@@ -33,5 +33,5 @@ The models differ as follows:
 - Messages take the time that they need between idle machines. CPUs and the master are never a bottleneck.
 - A server is silent for all clients or for none. Writes never choose a silent server.
 - A write is coded at once: it goes to its own piece, and pays its share of each parity.
-- A read knows of latent damage, and does not report it. Reads are not hedged, and never sequential.
+- A read knows of latent damage, and does not report it. Reads are not hedged or tied, and never sequential.
 """

@@ -37,6 +37,7 @@ from feitian_sim.pangu.block_messages import (
 from feitian_sim.pangu.blocks import Block, BlockTable, Placed
 from feitian_sim.pangu.chunkserver.group_commit import GroupCommit
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
+from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
 from feitian_sim.pangu.chunkserver.replica_reads import reply_bps
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import checksum
@@ -96,6 +97,7 @@ class BlockReplicas:
         fence: Fence,
         commits: GroupCommit,
         on_damage: Callable[[int], object],
+        cancellation: ReadCancellation,
     ) -> None:
         self._endpoint = endpoint
         self._owner = endpoint.owner
@@ -106,6 +108,7 @@ class BlockReplicas:
         self._fence = fence
         self._commits = commits
         self._on_damage = on_damage
+        self._cancellation = cancellation
         self._open: dict[int, _OpenReplica] = {}  # by chunk
         # Disks whose journal this process has read.
         self._recovered: dict[Disk, None] = {}
@@ -272,6 +275,9 @@ class BlockReplicas:
         # What is in the journal's tail is in memory, too. A block that was never written need not be read.
         size_bytes = sum([block.extent.length_bytes for place, block in blocks if place not in found.recent])
         size_bytes += found.table.preloaded.unwritten_bytes(places, blocks)
+        ticket = None if request.entry is None else self._cancellation.ticket(call, size_bytes)
+        if call.answered:
+            return
         reply = BlocksRead(blocks, request.length_bytes)
         self._emit_served(call, blocks)
         sim = self._endpoint.sim
@@ -280,7 +286,7 @@ class BlockReplicas:
         if size_bytes:
             start = (request.chunk, request.first * request.length_bytes // request.count)
             rate_bps = reply_bps(self._endpoint, call)
-            found.disk.read(size_bytes, self._owner, call.reply, reply, place=start, send_bps=rate_bps)
+            found.disk.read(size_bytes, self._owner, call.reply, reply, place=start, send_bps=rate_bps, ticket=ticket)
         else:
             call.reply(reply)
 

@@ -18,6 +18,7 @@ from feitian_sim.hardware import DataCenter, Disk
 from feitian_sim.kernel import record
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk, PullRefused
+from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
 from feitian_sim.pangu.content import Extent, checksum, total_bytes
 from feitian_sim.pangu.permissions import READ_CHUNK
 from feitian_sim.pangu.stored_extents import StoredExtents
@@ -89,6 +90,7 @@ class ReplicaReads:
         replicas: ReadableReplicas,
         datacenter: DataCenter,
         on_damage: Callable[[int], object],
+        cancellation: ReadCancellation,
         request_ns: int,
         counter: ReadCounter | None = None,
     ) -> None:
@@ -96,6 +98,7 @@ class ReplicaReads:
         self._replicas = replicas
         self._datacenter = datacenter
         self._on_damage = on_damage
+        self._cancellation = cancellation
         # Time spent on each request before the first byte.
         self._request_ns = request_ns
         self._counter = counter
@@ -104,13 +107,11 @@ class ReplicaReads:
         # For checkers only: when the replica was read for each request that waits for the CPU.
         self._read_ns: dict[IncomingCall, int] = {}
         self._is_traced = endpoint.sim.facts.wants(ReplicaServed)
-        #: Transfers in progress: the load by which a reader may choose.
-        self.running = 0
         endpoint.serve(PullChunk, self._serve, READ_CHUNK)
 
     def _serve(self, call: IncomingCall) -> None:
         request: PullChunk = call.message
-        if self._counter is not None:
+        if self._counter is not None and (request.entry is None or not request.entry.is_backup):
             self._counter.read(request.chunk)
         stored = self._replicas.stored(request.chunk)
         if stored is not None and request.records:
@@ -137,6 +138,10 @@ class ReplicaReads:
         size_bytes = left if request.length_bytes < 0 else min(left, request.length_bytes)
         if request.records:
             size_bytes = total_bytes(stored.extents)
+        ticket = None if request.entry is None else self._cancellation.ticket(call, size_bytes)
+        if call.answered:
+            self._read_ns.pop(call, None)
+            return
         hot = self._counter is not None and self._counter.is_hot(request.chunk)
         is_small = request.traffic_class == "online" and size_bytes <= _INLINE_BYTES
         inline_bytes = size_bytes if is_small else 0
@@ -152,11 +157,12 @@ class ReplicaReads:
         place = (request.chunk, stored.offset_bytes if request.records else request.offset_bytes)
         if inline_bytes:
             self._small[call] = stored.disk
+            if ticket is not None:
+                ticket.on_withdraw.append(partial(self._small.pop, call, None))
             owner, rate_bps = self._endpoint.owner, reply_bps(self._endpoint, call)
-            stored.disk.read(size_bytes, owner, self._read, call, pulled, place=place, send_bps=rate_bps)
+            stored.disk.read(size_bytes, owner, self._read, call, pulled, place=place, send_bps=rate_bps, ticket=ticket)
             return
         into = self._datacenter.disk(request.into_disk).write_links if request.into_disk else ()
-        self.running += 1
         flow = self._datacenter.network.transfer(
             self._endpoint.machine,
             call.machine,
@@ -164,6 +170,7 @@ class ReplicaReads:
             disks_read=stored.disk.read_links,
             disks_write=into,
             place=place,
+            ticket=ticket,
             cap_bps=request.cap_bps or None,
             weight=request.weight,
             traffic_class=request.traffic_class,
@@ -191,9 +198,7 @@ class ReplicaReads:
             call.fail(f"{disk.name} has failed")
 
     def _sent(self, call: IncomingCall, pulled: ChunkPulled, _: object) -> None:
-        self.running -= 1
         call.reply(pulled)
 
     def _stalled(self, call: IncomingCall, _: object, reason: str) -> None:
-        self.running -= 1
         call.fail(f"the transfer failed: {reason}")

@@ -30,6 +30,7 @@ from feitian_sim.pangu.chunkserver.hot_copies import HotCopies
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.log_appends import LogAppends
 from feitian_sim.pangu.chunkserver.primary import Primary
+from feitian_sim.pangu.chunkserver.read_cancellation import ReadCancellation
 from feitian_sim.pangu.chunkserver.replica_reads import ReadableReplicas, ReplicaReads
 from feitian_sim.pangu.chunkserver.replica_writes import ReplicaWrites
 from feitian_sim.pangu.chunkserver.scrub import Scrubber
@@ -143,6 +144,7 @@ class ChunkServer:
             holds_lease=self._holds_lease,
             request_ns=config.request.write_cost,
         )
+        cancellation = ReadCancellation(endpoint, config.client.call_deadline)
         self._blocks = BlockReplicas(
             endpoint,
             self._datacenter,
@@ -152,6 +154,7 @@ class ChunkServer:
             self._fence,
             self._commits,
             self._found_damaged,
+            cancellation,
         )
         self._cloning = Cloning(endpoint, replicas, config, self._address_of, self._fence, self._blocks, self._cloned)
         self._coding: StripeCoding | None = None
@@ -166,7 +169,7 @@ class ChunkServer:
             )
             readable = self._hot
         self._reads = ReplicaReads(
-            endpoint, readable, self._datacenter, self._found_damaged, config.request.read_cost, self._hot
+            endpoint, readable, self._datacenter, self._found_damaged, cancellation, config.request.read_cost, self._hot
         )
         replicas.on_disk_lost = self._disk_lost
         replicas.on_change = self._changed

@@ -3,21 +3,21 @@
 Replicas on the same machine come first, then in the rack, the zone, and the rest. Ties are broken randomly per client
 to spread the load; servers that recently failed to answer this client come last. The server verifies the checksum before
 it sends, and the client again when the bytes arrive. A replica that fails either check is reported to the master, which
-has it replaced, and the client reads from the next. An unusually slow read may be hedged to a second replica
-(:mod:`.hedged_calls`).
+has it replaced, and the client reads from the next. A read may be hedged or tied to a second replica
+(:mod:`.backup_reads`).
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Sequence
 from typing import Any
 
 from feitian_sim.hardware import DataCenter, TrafficClass
 from feitian_sim.kernel import Simulation, Stream, record
-from feitian_sim.kuafu import CallFailed, Endpoint
-from feitian_sim.pangu.block_messages import ReadBlocks
+from feitian_sim.kuafu import CallError, CallFailed, Endpoint
+from feitian_sim.pangu.block_messages import BlocksRead, ReadBlocks
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk, PullRefused
-from feitian_sim.pangu.client.hedged_calls import HedgedCalls
+from feitian_sim.pangu.client.backup_reads import BackupReads, Reads, Replies
 from feitian_sim.pangu.content import checksum
 from feitian_sim.pangu.messages import ChunkPlace
 from feitian_sim.pangu.suspects import SuspectList
@@ -46,7 +46,7 @@ class ReadPath:
         stream: Stream,
         suspects: SuspectList,
         on_damage: Callable[[int, int], object],
-        hedged: HedgedCalls | None = None,
+        backups: BackupReads | None = None,
     ) -> None:
         self._sim = sim
         self._endpoint = endpoint
@@ -58,7 +58,7 @@ class ReadPath:
         self._suspects = suspects
         # Called with (chunk, server) when a replica is bad.
         self._on_damage = on_damage
-        self._hedged = hedged
+        self.backups = backups
 
     def nearest_first(self, servers: Sequence[int]) -> list[int]:
         """Sort the servers by distance, with random tie-breaking and recently failed servers last."""
@@ -70,18 +70,50 @@ class ReadPath:
     def request_read(
         self, servers: list[int], position: int, request: PullChunk | ReadBlocks, deadline_ns: int
     ) -> Generator[Any, Any, tuple[int, Any]]:
-        """Send a read to ``servers[position]``, and with hedging to the next server too if the first is slow.
+        """Send a read to ``servers[position]``, and with hedging or tying to the following servers too.
 
-        Returns the server that replied first, and its reply. Raises CallFailed if none replied. If the second server
-        wins, the two swap places in ``servers``, so that a caller that continues does not read from it twice.
+        Returns the server whose reply counts, and that reply. Raises CallFailed if it is an error. That server moves to
+        ``servers[position]``, so that a caller that continues does not read from it twice.
         """
-        first = self._address_of(servers[position])
-        if self._hedged is None or position + 1 == len(servers):
-            return servers[position], (yield self._endpoint.query(first, request, deadline_ns))
-        address, reply = yield self._hedged.query(first, self._address_of(servers[position + 1]), request, deadline_ns)
-        if address != first:
-            servers[position], servers[position + 1] = servers[position + 1], servers[position]
-        return servers[position], reply
+        first = servers[position]
+        if self.backups is None:
+            return first, (yield self._endpoint.query(self._address_of(first), request, deadline_ns))
+        others = servers[position + 1 :]
+
+        def read(candidates: list[int]) -> Reads:
+            return {server: (self._address_of(server), request) for server in candidates[:1]}
+
+        def hedged(replies: Replies, pending: Collection[int]) -> Reads:
+            return read([server for server in others if server not in replies and server not in pending])
+
+        def winner(replies: Replies) -> int | None:
+            # Only the first server's rejection ends the race: the others' say nothing about the read in progress.
+            for server, reply in replies.items():
+                if isinstance(reply, ChunkPulled | BlocksRead) or (server == first and not isinstance(reply, CallError)):
+                    return server
+            return None
+
+        replies = yield self.backups.race(
+            read([first]), read(others), hedged, lambda replies: winner(replies) is not None, deadline_ns
+        )
+        server = winner(replies)
+        if server is None:
+            # All have failed or were cancelled. A server cancels its peer only if it answers itself.
+            server = first if first in replies else next(iter(replies))
+        servers.insert(position, servers.pop(servers.index(server, position)))
+        if isinstance(replies[server], CallError):
+            raise CallFailed(replies[server])
+        return server, replies[server]
+
+    def fault_in(self, chunk: int, server: int, reply: ChunkPulled | PullRefused) -> str:
+        """Return why a server's reply is unusable, or "" if it is sound. Damaged data is reported to the master."""
+        self._suspects.answered(server)
+        if isinstance(reply, PullRefused):
+            return f"{self._address_of(server)}: {reply.reason}"
+        if checksum(reply.extents) == reply.crc:
+            return ""
+        self._on_damage(chunk, server)
+        return f"the bytes from {self._address_of(server)} do not match their checksum"
 
     def pull(
         self, source: ChunkPlace, offset_bytes: int, length_bytes: int, *, records: bool = False, replicas: int = 1
@@ -94,7 +126,7 @@ class ReadPath:
         reason = "no replica is known"
         longest: ChunkPulled | None = None
         servers = self.nearest_first(source.servers)
-        for failed, first in enumerate(servers):
+        for failed in range(len(servers)):
             request = PullChunk(
                 source.chunk,
                 source.version,
@@ -107,21 +139,14 @@ class ReadPath:
                 server, reply = yield from self.request_read(servers, failed, request, self._deadline_ns)
             except CallFailed as error:
                 reason = str(error)
-                self._suspects.failed((first,), self._sim.now)
+                self._suspects.failed((servers[failed],), self._sim.now)
                 continue
-            self._suspects.answered(server)
-            address = self._address_of(server)
-            if isinstance(reply, ChunkPulled):
-                if checksum(reply.extents) == reply.crc:
-                    replicas -= 1
-                    if longest is None or reply.length_bytes > longest.length_bytes:
-                        longest = reply
-                    if not replicas:
-                        return Pull(longest, failed)
-                    continue
-                reason = f"the bytes from {address} do not match their checksum"
-                self._on_damage(source.chunk, server)
-            else:
-                rejected: PullRefused = reply
-                reason = f"{address}: {rejected.reason}"
+            if fault := self.fault_in(source.chunk, server, reply):
+                reason = fault
+                continue
+            replicas -= 1
+            if longest is None or reply.length_bytes > longest.length_bytes:
+                longest = reply
+            if not replicas:
+                return Pull(longest, failed)
         return Pull(None, len(source.servers), reason)

@@ -24,12 +24,12 @@ from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.block_messages import CreateBlocks, OpenBlocks
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
+from feitian_sim.pangu.client.backup_reads import BackupReads
 from feitian_sim.pangu.client.block_chunk import BlockCalls
 from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.client.chunk_reader import ReadPath
 from feitian_sim.pangu.client.chunk_writer import WritePath
 from feitian_sim.pangu.client.degraded_reads import CodedReads
-from feitian_sim.pangu.client.hedged_calls import HedgedCalls
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.read_operations import ReadOperations
@@ -102,6 +102,7 @@ class PanguClient:
             suspects,
         )
         choice = sim.stream("pangu.client", name, "replica")
+        hedge, tie = config.client.hedge, config.client.tie
         read_path = ReadPath(
             sim,
             endpoint,
@@ -112,7 +113,7 @@ class PanguClient:
             choice,
             suspects,
             self._report_damage,
-            HedgedCalls(endpoint, config.client.hedge) if config.client.hedge is not None else None,
+            BackupReads(endpoint, hedge, tie=tie) if hedge is not None or tie else None,
         )
         self._blocks = BlockCalls(
             sim,

@@ -4,21 +4,28 @@ The client reads the same byte range from other fragments of the stripe in paral
 code has one and it is intact, otherwise from the k nearest fragments. If a fragment cannot be read, others are used
 instead; data already received is not read again. Servers that recently failed to answer, including the chunk's own, are
 skipped if the others suffice. Nothing is written back: repair is the master's job.
+
+With hedged or tied reads (:mod:`.backup_reads`), the backup of a direct read is the whole set of reads that decode it. A
+tied set is cancelled if the direct read starts first, and cancels it once all its own reads have started; whenever the
+direct read waits, this costs up to k disk reads. A degraded read is hedged to the fragments that replace the slow ones,
+and tied to one spare fragment if that can replace any other.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Collection, Generator, Sequence
+from functools import partial
 from typing import Any
 
 from feitian_sim.hardware import TrafficClass
-from feitian_sim.kuafu import Endpoint
+from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk
+from feitian_sim.pangu.client.backup_reads import BackupReads, Reads, Replies
 from feitian_sim.pangu.client.chunk_reader import Pull, ReadPath
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum, total_bytes
 from feitian_sim.pangu.messages import ChunkPlace
-from feitian_sim.pangu.piece_reads import PieceReads
+from feitian_sim.pangu.piece_reads import PieceReads, Pieces
 from feitian_sim.pangu.redundancy import mask_of
 from feitian_sim.pangu.stored_extents import StoredExtents
 from feitian_sim.pangu.stripe_content import decoded
@@ -57,15 +64,41 @@ class CodedReads:
 
         ``start_ns``: when the client first tried to read it.
         """
+        stripe = place.stripe
+        assert stripe is not None, f"chunk {place.chunk} is not coded"
+        piece = stripe.chunks.index(place.chunk)
+        left_bytes = max(0, stripe.lengths[piece] - offset_bytes)
+        size_bytes = left_bytes if length_bytes < 0 else min(left_bytes, length_bytes)
+        traffic_class = "online" if records and self._traffic_class == "normal" else self._traffic_class
+
+        def request(source: int) -> PullChunk:
+            chunk, version = stripe.chunks[source], stripe.versions[source]
+            return PullChunk(chunk, version, offset_bytes, size_bytes, traffic_class=traffic_class)
+
         avoided = self._suspects.avoided(self._sim.now)
         is_tried_first = any(server not in avoided for server in place.servers)
-        if is_tried_first:
+        replies: Replies = {}
+        if is_tried_first and self._path.backups is not None and len(place.servers) == 1:
+            (server,) = place.servers
+            own = PullChunk(
+                place.chunk, place.version, offset_bytes, length_bytes, traffic_class=traffic_class, records=records
+            )
+            first = {piece: (self._address_of(server), own)}
+            replies = yield from self._race(self._path.backups, stripe, piece, stripe.missing, [], first, request)
+            reply = replies.pop(piece, None)
+            if isinstance(reply, CallError):
+                self._suspects.failed((server,), self._sim.now)
+            elif reply is not None and not self._path.fault_in(place.chunk, server, reply):
+                return Pull(reply, 0)
+            # A direct read that was cancelled or overtaken has not failed.
+            is_tried_first = reply is not None
+        elif is_tried_first:
             direct = yield from self._path.pull(place, offset_bytes, length_bytes, records=records)
             if direct.got is not None:
                 return direct
         number = self._sim.unfinished.start(start_ns, DegradedRead.kind, "")
         try:
-            outcome = yield from self._decode(place, offset_bytes, length_bytes, start_ns, records)
+            outcome = yield from self._decode(place, stripe, request, replies, start_ns, records)
         finally:
             self._sim.unfinished.end(number)
         if outcome.got is None and place.servers and not is_tried_first:
@@ -73,17 +106,29 @@ class CodedReads:
         return Pull(outcome.got, outcome.failed + is_tried_first, outcome.reason)
 
     def _decode(
-        self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, records: bool
+        self,
+        place: ChunkPlace,
+        stripe: StripePlace,
+        request: Callable[[int], PullChunk],
+        replies: Replies,
+        start_ns: int,
+        records: bool,
     ) -> Generator[Any, Any, Pull]:
-        stripe = place.stripe
-        assert stripe is not None, f"chunk {place.chunk} is not coded"
-        piece, missing = stripe.chunks.index(place.chunk), stripe.missing
-        left_bytes = max(0, stripe.lengths[piece] - offset_bytes)
-        size_bytes = left_bytes if length_bytes < 0 else min(left_bytes, length_bytes)
-        traffic_class = "online" if records and self._traffic_class == "normal" else self._traffic_class
+        """Decode the range that ``request(piece)`` reads; ``replies`` has the fragments that were read already."""
+        piece, missing, backups = stripe.chunks.index(place.chunk), stripe.missing, self._path.backups
+        offset_bytes, size_bytes = request(piece).offset_bytes, request(piece).length_bytes
         got: dict[int, Sequence[Extent]] = {}
         read_bytes = failed = 0
-        while (wanted := self._still_wanted(stripe, piece, missing, list(got))) is not None:
+        reads, ended = Pieces(stripe, replies), list(replies)
+        while True:
+            self._suspects.failed(reads.silent, self._sim.now)
+            got.update(reads.got)
+            missing |= mask_of(source for source in ended if source not in got)
+            read_bytes, failed = read_bytes + reads.moved_bytes, failed + len(reads.failed)
+            is_enough = backups is not None and self._suffice(stripe, piece, got)
+            wanted = [] if is_enough else self._still_wanted(stripe, piece, missing, list(got))
+            if wanted is None:
+                return Pull(None, failed, f"too few pieces of the stripe of chunk {place.chunk} can be read")
             if not wanted:
                 self._sim.emit(DegradedRead(self._name, place.chunk, size_bytes, len(got), read_bytes, start_ns))
                 extents, start_bytes = decoded(self._code, stripe, piece, got), 0
@@ -94,20 +139,61 @@ class CodedReads:
                     place.version, stripe.lengths[piece], extents, checksum(extents), size_bytes, offset_bytes=start_bytes
                 )
                 return Pull(pulled, failed)
-            requests = {
-                source: PullChunk(
-                    stripe.chunks[source], stripe.versions[source], offset_bytes, size_bytes, traffic_class=traffic_class
-                )
-                for source in wanted
-            }
-            ended = self._sim.event()
-            PieceReads(self._endpoint, self._address_of, stripe, requests, self._deadline_ns, ended.succeed)
-            reads: PieceReads = yield ended
-            self._suspects.failed(reads.silent, self._sim.now)
-            got.update(reads.got)
-            missing |= mask_of(source for source in wanted if source not in got)
-            read_bytes, failed = read_bytes + reads.moved_bytes, failed + len(reads.failed)
-        return Pull(None, failed, f"too few pieces of the stripe of chunk {place.chunk} can be read")
+            if backups is None:
+                requests, done = {source: request(source) for source in wanted}, self._sim.event()
+                PieceReads(self._endpoint, self._address_of, stripe, requests, self._deadline_ns, done.succeed)
+                reads, ended = (yield done), wanted
+            else:
+                first = self._addressed(stripe, request, wanted)
+                replies = yield from self._race(backups, stripe, piece, missing, list(got), first, request)
+                reads, ended = Pieces(stripe, replies), list(replies)
+
+    def _race(
+        self,
+        backups: BackupReads,
+        stripe: StripePlace,
+        piece: int,
+        missing: int,
+        got: list[int],
+        first: Reads,
+        request: Callable[[int], PullChunk],
+    ) -> Generator[Any, Any, Replies]:
+        """Read ``piece`` itself, or the fragments that decode it with those in ``got``; others are the backups."""
+        addressed = partial(self._addressed, stripe, request)
+
+        def sound(replies: Replies) -> list[int]:
+            return [*got, *Pieces(stripe, {source: replies[source] for source in replies if source != piece}).got]
+
+        def instead(replies: Replies, slow: Collection[int]) -> list[int]:
+            have = sound(replies)
+            avoided = missing | mask_of(source for source in (piece, *replies, *slow) if source not in have)
+            unused = [source for source, server in enumerate(stripe.servers) if server != NONE and source not in have]
+            return self._still_wanted(stripe, piece, avoided, have) or [one for one in unused if not avoided >> one & 1]
+
+        tied: list[int] = []
+        if backups.ties and piece in first:
+            tied = self._still_wanted(stripe, piece, missing, got) or []
+        elif backups.ties:
+            tied = instead({}, first)[:1]
+            group = {*got, *first, *tied}
+            if not all(self._suffice(stripe, piece, group - {source}) for source in first):
+                tied = []
+        replies: Replies = yield backups.race(
+            first,
+            addressed(tied),
+            lambda replies, pending: addressed(instead(replies, pending)),
+            lambda replies: piece in replies or self._suffice(stripe, piece, sound(replies)),
+            self._deadline_ns,
+        )
+        return replies
+
+    def _addressed(self, stripe: StripePlace, request: Callable[[int], PullChunk], sources: list[int]) -> Reads:
+        return {source: (self._address_of(stripe.servers[source]), request(source)) for source in sources}
+
+    def _suffice(self, stripe: StripePlace, piece: int, sources: Collection[int]) -> bool:
+        """Whether ``piece`` can be decoded from these fragments."""
+        absent = mask_of(index for index, chunk in enumerate(stripe.chunks) if chunk != NONE and index not in sources)
+        return stripe.reads(self._code, piece, absent) is not None
 
     def _still_wanted(self, stripe: StripePlace, piece: int, missing: int, got: list[int]) -> list[int] | None:
         """Return the stripe fragments still to be read besides ``got``, or None if too few are available."""

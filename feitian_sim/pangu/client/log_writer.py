@@ -1,8 +1,9 @@
 """The writer of a log file (P12): it sends each append to all replicas at once, without involving the master.
 
 A log has a single writer, which therefore chooses the offset of each append in the chunk and tracks how many bytes each
-replica has on disk. An append is acknowledged when all replicas have it, or a majority
-(``pangu.log_file.acknowledged_by``).
+replica has on disk. An append is acknowledged when all replicas have it, a majority, or the first
+(``pangu.log_file.acknowledged_by``). In the last case the writer lets the other working replicas catch up before it has a
+chunk sealed, since sealing drops those that are behind.
 
 When the chunk is full, or a replica fails or does not answer for ``slow_after``, new appends wait. The writer has the
 master seal the chunk at the acknowledged length, and resends the unacknowledged appends to a new chunk. The master's
@@ -174,7 +175,7 @@ class LogWriter:
         if self._over is None:
             self._over = PanguRejected(f"{self.path} is sealed", "sealed")
         try:
-            if self._waiting or self._sent:
+            if self._waiting or self._sent or self._is_catching_up():
                 self._all_ended = self._all_ended or self._sim.event()
                 yield self._all_ended
             if self._change is not None:
@@ -256,6 +257,17 @@ class LogWriter:
                 self._acknowledge(length_bytes)
                 if self._leaving:
                     self._move_on()
+        if self._needed == 1:
+            if self._leaving:
+                self._move_on()
+            if self._all_ended is not None:
+                self._notify_all_ended(self._all_ended)
+
+    def _is_catching_up(self) -> bool:
+        """Whether a working replica still lacks appends that were acknowledged by one replica alone."""
+        if self._needed > 1 or self._change is not None:
+            return False
+        return any(server not in self._at_fault for server in self._incomplete())
 
     def _unanswered(self, chunk: int, error: CallError) -> None:
         if chunk == self._chunk.chunk and self._change is None:
@@ -310,7 +322,7 @@ class LogWriter:
             self._notify_all_ended(self._all_ended)
 
     def _notify_all_ended(self, event: Event) -> None:
-        if not (self._sent or self._waiting):
+        if not (self._sent or self._waiting or self._is_catching_up()):
             event.succeed()
             self._all_ended = None
 
@@ -319,8 +331,10 @@ class LogWriter:
     def _move_on(self) -> None:
         """Switch to a new chunk once no pending append can still be acknowledged in the current one."""
         is_over = not self._sent or len(self._held) - len(self._at_fault) < self._needed
-        if is_over and self._change is None:
+        if is_over and self._change is None and not self._is_catching_up():
             self._change = self._endpoint.owner.process(self._next_chunk())
+            if self._all_ended is not None:
+                self._notify_all_ended(self._all_ended)
 
     def _next_chunk(self) -> Steps:
         try:

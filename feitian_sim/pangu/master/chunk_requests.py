@@ -25,7 +25,8 @@ The client of a log file writes to all replicas at once, without a primary (:mod
 when every server has created its replica. A server that has taken a higher version, or has restarted since, rejects the
 client. An acknowledged byte is on ``needed`` of ``n`` replicas, so on at least ``needed - (n - k)`` of any ``k`` of them.
 The chunk is sealed at the length that this many have. For ordinary chunks ``needed`` is ``n``, which gives the minimum
-length.
+length. If ``needed`` is 1, only all replicas together are sure to have every acknowledged byte. The master does not wait
+for a silent one: it seals the chunk at the longest length that it learns, and what only the silent one has is lost.
 
 Some requests need a file without a write in progress: a snapshot, a truncation, a change of its name or of its writer.
 The master first seals the open chunk in the same way, which ends every lease on it (GFS, section 3.4), and then handles
@@ -327,6 +328,8 @@ class ChunkRequests:
         Return None if too few replicas accepted the version to determine the length.
         """
         surely = self._needed(chunk) - (self._context.replicas - len(grant.taken))
+        if self._needed(chunk) == 1 and grant.taken:
+            return max(grant.taken.values())
         return sorted(grant.taken.values(), reverse=True)[surely - 1] if surely > 0 else None
 
     def _needed(self, chunk: int) -> int:

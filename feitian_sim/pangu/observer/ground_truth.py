@@ -20,7 +20,7 @@ from feitian_sim.hardware.facts import (
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedFile, AcknowledgedWrites
-from feitian_sim.pangu.content import Extent
+from feitian_sim.pangu.content import Extent, total_bytes
 from feitian_sim.pangu.facts import (
     ChunkTold,
     Promises,
@@ -370,7 +370,13 @@ def _is_in(state: MasterState, file: AcknowledgedFile) -> bool:
         chunks = dict.fromkeys(state.namespace.chunks(file.path))
     except NamespaceError:
         return False
-    return all(chunk in chunks for chunk in file.chunks)
+    if not all(chunk in chunks for chunk in file.chunks):
+        return False
+    # A log chunk that was sealed too short has lost its last records, even if a disk still holds them.
+    table = state.chunks
+    return state.namespace.kind(file.path) != "log" or all(
+        not table.sealed[chunk] or total_bytes(extents) <= table.lengths[chunk] for chunk, extents in file.chunks.items()
+    )
 
 
 def _alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:

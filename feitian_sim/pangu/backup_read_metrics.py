@@ -1,0 +1,71 @@
+"""The extra load of hedged and tied reads: the fact that chunk servers emit, and its metrics."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.kernel import Fact, fact
+from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
+
+
+@fact("pangu.raced_read", canonical=False)
+class RacedRead(Fact):
+    """A request of a client that hedges or ties its reads started service at a chunk server, or was cancelled there.
+
+    The requests of one read share ``race``; without hedging or tying it would take ``needed`` requests.
+    ``disk_bytes`` is 0 if the request was cancelled or served from memory.
+    """
+
+    server: str
+    race: int
+    needed: int
+    is_backup: bool
+    cancelled: bool
+    disk_bytes: int
+
+
+def _extra_disk_reads(tables: Tables) -> Measured:
+    found = tables.settled(RacedRead.kind)
+    if not found:
+        return None
+    _, first, race = np.unique(found["race"], return_index=True, return_inverse=True)
+    reads = np.bincount(race, weights=found["disk_bytes"] > 0)
+    useful = float(np.minimum(reads, found["needed"][first]).sum())
+    return ratio(float(reads.sum()) - useful, useful)
+
+
+def _per_first_request(tables: Tables, column: str) -> Measured:
+    found = tables.settled(RacedRead.kind)
+    return ratio(float(found[column].sum()), float(np.sum(found["is_backup"] == 0))) if found else None
+
+
+_WHERE = "After the warm-up (pangu.raced_read); measured where pangu.client.hedge or pangu.client.tie is set."
+METRICS: tuple[Metric, ...] = (
+    Metric(
+        "pangu.extra_disk_reads_ratio",
+        "ratio",
+        f"Disk reads beyond those that the clients' reads needed, over those that they needed. {_WHERE}",
+        _extra_disk_reads,
+        label="extra disk reads",
+        category="level",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "pangu.extra_read_requests_ratio",
+        "ratio",
+        f"Hedged and tied requests that servers started or cancelled, over the first requests. {_WHERE}",
+        lambda tables: _per_first_request(tables, "is_backup"),
+        label="extra read requests",
+        category="level",
+        better="lower",
+    ),
+    Metric(
+        "pangu.cancelled_reads_ratio",
+        "ratio",
+        f"Read requests that were cancelled before they reached a disk, over the first requests. {_WHERE}",
+        lambda tables: _per_first_request(tables, "cancelled"),
+        label="cancelled read requests",
+        category="level",
+    ),
+)
