@@ -26,4 +26,4 @@ validation:
   quantities:
     - {quantity: median of hedged reads, class: analytic, metric: pangu.block_read_latency_s.p50, published: 2.020ms, tolerance: 3%, source: see above}
     - {quantity: 99th percentile of hedged reads, class: analytic, metric: pangu.block_read_latency_s.p99, published: 3.595ms, tolerance: 3%, source: see above}
-    - {quantity: extra disk reads, class: analytic, metric: pangu.extra_disk_reads_ratio, published: 0.95, tolerance: 3%, source: "S(h) = 1 - 5 %"}
+    - {quantity: extra requests, class: analytic, metric: pangu.extra_read_requests_ratio, published: 0.95, tolerance: 3%, source: "S(h) = 1 - 5 %"}

@@ -9,7 +9,7 @@ from cell_bench import CellBench
 from fake_tables import FakePartitions, table_client
 
 from feitian_sim.kernel import SimulatedError
-from feitian_sim.kuafu import Endpoint, ServiceCaller
+from feitian_sim.kuafu import Endpoint
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.index import TABLES
@@ -42,7 +42,7 @@ class OssBench(CellBench):
 
     # Where the servers get their clients
 
-    table_timeout_ns = OtsClientConfig().timeout
+    table_timeout_ns = OtsClientConfig().deadline
 
     def table_client(self, endpoint: Endpoint) -> Any:
         return table_client(self.sim, self.partitions, endpoint.identity)
@@ -56,8 +56,7 @@ class OssBench(CellBench):
         name = name or f"client-{self._clients}"
         owner, at = self.sim.owner(name), self.machines.machine(machine)
         endpoint = self.kuafu.endpoint(owner, at, 50_000 + self._clients, self.guard.user(name))
-        caller = ServiceCaller(endpoint, Servers(self), self.sim.stream("client", name, "retry"))
-        return ObjectClient(self.sim, owner, caller, self.oss.client, name=name)
+        return ObjectClient(endpoint, Servers(self), self.oss.client, name=name, balance="round-robin")
 
     # What is there
 

@@ -40,7 +40,7 @@ def _times(sim: Simulation, share: float, reads: int) -> tuple[list[int], int]:
     def reader():
         for _ in range(reads):
             started_ns = sim.now
-            yield backups.race({0: ("a", request)}, {}, lambda *_: {1: ("b", request)}, bool, 100 * SECOND)
+            yield backups.race({0: ("a", request)}, {}, lambda *_: {1: ("b", request)}, bool, print, 100 * SECOND)
             took.append(sim.now - started_ns)
 
     sim.process(reader())
@@ -116,7 +116,7 @@ def test_a_read_from_two_replicas_does_not_count_the_winner_of_a_hedge_twice():
     _pause_server(bench, path.nearest_first(place.servers)[0])
     answered: list[int] = []
     path._suspects = SimpleNamespace(avoided=lambda _: (), answered=answered.append)
-    bench.do(path.pull(place, 0, MIB, replicas=2))
+    bench.do(path.pull(place, 0, MIB, client._retry_policy(), replicas=2))
     assert len(set(answered)) == 2
 
 
@@ -136,6 +136,19 @@ def test_the_validation_of_hedged_reads_names_the_order_statistic(scenarios):
         published_s = parse_value(quantity.published, "s", quantity.quantity)
         assert published_s == pytest.approx(_order_statistic_s(scenario, share), rel=0.005)
         assert _order_statistic_s(scenario, share, is_hedged=False) > 1.06 * published_s
+
+
+def test_a_server_that_lost_a_race_by_never_answering_is_avoided():
+    bench = CellBench(client={"hedge": 0.5})
+    client = bench.client("r4/m1")
+    (file,) = bench.do(client.create_blocks("/v", MIB))
+    for _ in range(5):
+        bench.do(file.read(0, 4096))
+    client._reading._path.nearest_first = sorted
+    silent = min(bench.holders(bench.chunks("/v")[0]))
+    _pause_server(bench, silent)
+    assert _timed(bench, file.read(0, 4096))[0] < 0.1
+    assert silent in client._suspects.avoided(bench.sim.now)
 
 
 # Tied reads

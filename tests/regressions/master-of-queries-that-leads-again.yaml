@@ -34,7 +34,7 @@ pangu:
   election: {session: 800ms, retry: 100ms}
   heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
 fuxi:
   masters: 2
   session: 800ms
@@ -59,7 +59,7 @@ odps:
   split: 12kB
   exchange_split: 60B
   compile: 5ms
-  deadline: 15s
+  client: {request_deadline: 15s}
   costs: {start: 100ms}
   worker: {cpu: 1, memory: 1GiB}
   projects:

@@ -28,7 +28,7 @@ pangu:
   election: {session: 800ms, retry: 100ms}
   heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
 fuxi:
   masters: 2
   session: 1500ms
@@ -45,12 +45,11 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 300ms, backoff: 20ms}
 ots:
   workers: 3
   resources: {cpu: 1, memory: 1GiB}
   hot: {split_above: 8/s, move_above: 10/s, imbalance: 1.1, merge_below: 2/s}
-  client: {timeout: 4s, catalogue: 8s}
+  client: {deadline: 4s, catalogue: 8s, attempt_timeout: 300ms, backoff: 20ms}
   storage:
     memtable: 4kB
     block: 2kB

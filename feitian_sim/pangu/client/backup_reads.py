@@ -20,7 +20,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Timer
-from feitian_sim.kuafu import Endpoint
+from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.block_messages import ReadBlocks
 from feitian_sim.pangu.chunk_messages import CancelRead, PullChunk, RaceEntry, ReadCancelled
@@ -62,6 +62,7 @@ class _Race:
     started_ns: int
     timeout_ns: int
     is_done: Callable[[Replies], bool]
+    on_silent: Callable[[int], object]
     ended: CallEvent
     usual: RecentLatencies | None = None
     replies: Replies = field(default_factory=dict)
@@ -87,6 +88,7 @@ class BackupReads:
         tied: Reads,
         hedged: Callable[[Replies, Collection[int]], Reads],
         is_done: Callable[[Replies], bool],
+        on_silent: Callable[[int], object],
         timeout_ns: int,
     ) -> CallEvent:
         """Send ``first`` and, later, their backups. Return an event for the :data:`Replies`.
@@ -94,10 +96,14 @@ class BackupReads:
         ``tied``: either one request that can replace any of ``first``, or several that together replace the only one.
         ``hedged(replies, pending)`` returns the requests to add if the read is slow. The event fires when
         ``is_done(replies)``, or when no request is in flight. ``timeout_ns`` counts from now for all requests.
+        ``on_silent(number)`` is called for each call that fails, even after the race. Otherwise the client would keep
+        trying a dead server first, and those reads would drive the hedging percentile up without bound.
         """
         endpoint = self._endpoint
         self._last_race += 1
-        race = _Race(self._last_race, len(first), endpoint.now_ns, timeout_ns, is_done, CallEvent(endpoint.sim))
+        race = _Race(
+            self._last_race, len(first), endpoint.now_ns, timeout_ns, is_done, on_silent, CallEvent(endpoint.sim)
+        )
         group = {**first, **tied} if tied and self.ties else {}
         if group:
             delay_ns = 2 * max(endpoint.round_trip_ns(address) for address, _ in group.values())
@@ -127,6 +133,8 @@ class BackupReads:
                 self._endpoint.call(address, replace(request, entry=entry), left_ns, ended, ended)
 
     def _ended(self, race: _Race, member: int, reply: object) -> None:
+        if isinstance(reply, CallError):
+            race.on_silent(member)
         if race.ended.triggered:
             return
         del race.pending[member]

@@ -18,6 +18,7 @@ from feitian_sim.kuafu import CallError, CallFailed, Endpoint
 from feitian_sim.pangu.block_messages import BlocksRead, ReadBlocks
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.client.backup_reads import BackupReads, Reads, Replies
+from feitian_sim.pangu.client.retry import RetryPolicy
 from feitian_sim.pangu.content import checksum
 from feitian_sim.pangu.messages import ChunkPlace
 from feitian_sim.pangu.suspects import SuspectList
@@ -68,16 +69,18 @@ class ReadPath:
         return [key[-1] for key in sorted(keyed)]
 
     def request_read(
-        self, servers: list[int], position: int, request: PullChunk | ReadBlocks, deadline_ns: int
+        self, servers: list[int], position: int, request: PullChunk | ReadBlocks, max_ns: int, retry: RetryPolicy
     ) -> Generator[Any, Any, tuple[int, Any]]:
         """Send a read to ``servers[position]``, and with hedging or tying to the following servers too.
 
         Returns the server whose reply counts, and that reply. Raises CallFailed if it is an error. That server moves to
         ``servers[position]``, so that a caller that continues does not read from it twice.
         """
-        first = servers[position]
+        first, deadline_ns = servers[position], retry.left_ns(max_ns)
         if self.backups is None:
-            return first, (yield self._endpoint.query(self._address_of(first), request, deadline_ns))
+            return first, (
+                yield retry.bounded(self._endpoint.query(self._address_of(first), request, deadline_ns), max_ns)
+            )
         others = servers[position + 1 :]
 
         def read(candidates: list[int]) -> Reads:
@@ -93,9 +96,15 @@ class ReadPath:
                     return server
             return None
 
-        replies = yield self.backups.race(
-            read([first]), read(others), hedged, lambda replies: winner(replies) is not None, deadline_ns
+        race = self.backups.race(
+            read([first]),
+            read(others),
+            hedged,
+            lambda replies: winner(replies) is not None,
+            lambda server: self._suspects.failed((server,), self._sim.now),
+            deadline_ns,
         )
+        replies = yield retry.bounded(race, max_ns)
         server = winner(replies)
         if server is None:
             # All have failed or were cancelled. A server cancels its peer only if it answers itself.
@@ -116,7 +125,14 @@ class ReadPath:
         return f"the bytes from {self._address_of(server)} do not match their checksum"
 
     def pull(
-        self, source: ChunkPlace, offset_bytes: int, length_bytes: int, *, records: bool = False, replicas: int = 1
+        self,
+        source: ChunkPlace,
+        offset_bytes: int,
+        length_bytes: int,
+        retry: RetryPolicy,
+        *,
+        records: bool = False,
+        replicas: int = 1,
     ) -> Generator[Any, Any, Pull]:
         """Read a byte range of a chunk, or the records that start in it, from the nearest working replica.
 
@@ -136,10 +152,12 @@ class ReadPath:
                 records=records,
             )
             try:
-                server, reply = yield from self.request_read(servers, failed, request, self._deadline_ns)
+                server, reply = yield from self.request_read(servers, failed, request, self._deadline_ns, retry)
             except CallFailed as error:
                 reason = str(error)
                 self._suspects.failed((servers[failed],), self._sim.now)
+                if failed + 1 < len(servers):
+                    retry.fail_over(reason)
                 continue
             if fault := self.fault_in(source.chunk, server, reply):
                 reason = fault

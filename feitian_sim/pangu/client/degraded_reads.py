@@ -18,10 +18,12 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.hardware import TrafficClass
-from feitian_sim.kuafu import CallError, Endpoint
+from feitian_sim.kuafu import CallError, CallFailed, Endpoint
+from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk
 from feitian_sim.pangu.client.backup_reads import BackupReads, Reads, Replies
 from feitian_sim.pangu.client.chunk_reader import Pull, ReadPath
+from feitian_sim.pangu.client.retry import RetryPolicy
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum, total_bytes
 from feitian_sim.pangu.messages import ChunkPlace
@@ -58,7 +60,7 @@ class CodedReads:
         self._suspects = suspects
 
     def pull(
-        self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, *, records: bool
+        self, place: ChunkPlace, offset_bytes: int, length_bytes: int, start_ns: int, retry: RetryPolicy, *, records: bool
     ) -> Generator[Any, Any, Pull]:
         """Read an erasure-coded chunk like :meth:`.ReadPath.pull`, decoding it from other fragments if necessary.
 
@@ -84,25 +86,30 @@ class CodedReads:
                 place.chunk, place.version, offset_bytes, length_bytes, traffic_class=traffic_class, records=records
             )
             first = {piece: (self._address_of(server), own)}
-            replies = yield from self._race(self._path.backups, stripe, piece, stripe.missing, [], first, request)
+            try:
+                replies = yield self._race(self._path.backups, stripe, piece, stripe.missing, [], first, request, retry)
+            except CallFailed as error:
+                return Pull(None, 1, str(error))
             reply = replies.pop(piece, None)
-            if isinstance(reply, CallError):
-                self._suspects.failed((server,), self._sim.now)
-            elif reply is not None and not self._path.fault_in(place.chunk, server, reply):
-                return Pull(reply, 0)
+            if reply is not None:
+                fault = str(reply) if isinstance(reply, CallError) else self._path.fault_in(place.chunk, server, reply)
+                if not fault:
+                    return Pull(reply, 0)
+                retry.fail_over(fault)
             # A direct read that was cancelled or overtaken has not failed.
             is_tried_first = reply is not None
         elif is_tried_first:
-            direct = yield from self._path.pull(place, offset_bytes, length_bytes, records=records)
+            direct = yield from self._path.pull(place, offset_bytes, length_bytes, retry, records=records)
             if direct.got is not None:
                 return direct
+            retry.fail_over(direct.reason)
         number = self._sim.unfinished.start(start_ns, DegradedRead.kind, "")
         try:
-            outcome = yield from self._decode(place, stripe, request, replies, start_ns, records)
+            outcome = yield from self._decode(place, stripe, request, replies, start_ns, retry, records)
         finally:
             self._sim.unfinished.end(number)
         if outcome.got is None and place.servers and not is_tried_first:
-            return (yield from self._path.pull(place, offset_bytes, length_bytes, records=records))
+            return (yield from self._path.pull(place, offset_bytes, length_bytes, retry, records=records))
         return Pull(outcome.got, outcome.failed + is_tried_first, outcome.reason)
 
     def _decode(
@@ -112,6 +119,7 @@ class CodedReads:
         request: Callable[[int], PullChunk],
         replies: Replies,
         start_ns: int,
+        retry: RetryPolicy,
         records: bool,
     ) -> Generator[Any, Any, Pull]:
         """Decode the range that ``request(piece)`` reads; ``replies`` has the fragments that were read already."""
@@ -139,14 +147,20 @@ class CodedReads:
                     place.version, stripe.lengths[piece], extents, checksum(extents), size_bytes, offset_bytes=start_bytes
                 )
                 return Pull(pulled, failed)
-            if backups is None:
-                requests, done = {source: request(source) for source in wanted}, self._sim.event()
-                PieceReads(self._endpoint, self._address_of, stripe, requests, self._deadline_ns, done.succeed)
-                reads, ended = (yield done), wanted
-            else:
-                first = self._addressed(stripe, request, wanted)
-                replies = yield from self._race(backups, stripe, piece, missing, list(got), first, request)
-                reads, ended = Pieces(stripe, replies), list(replies)
+            if reads.silent:
+                retry.fail_over(f"a piece of the stripe of chunk {place.chunk} was not read in time")
+            try:
+                if backups is None:
+                    requests, done = {source: request(source) for source in wanted}, CallEvent(self._sim)
+                    timeout_ns = retry.left_ns(self._deadline_ns)
+                    PieceReads(self._endpoint, self._address_of, stripe, requests, timeout_ns, done.arrived)
+                    reads, ended = (yield retry.bounded(done, self._deadline_ns)), wanted
+                else:
+                    first = self._addressed(stripe, request, wanted)
+                    replies = yield self._race(backups, stripe, piece, missing, list(got), first, request, retry)
+                    reads, ended = Pieces(stripe, replies), list(replies)
+            except CallFailed as error:
+                return Pull(None, failed + 1, str(error))
 
     def _race(
         self,
@@ -157,7 +171,8 @@ class CodedReads:
         got: list[int],
         first: Reads,
         request: Callable[[int], PullChunk],
-    ) -> Generator[Any, Any, Replies]:
+        retry: RetryPolicy,
+    ) -> CallEvent:
         """Read ``piece`` itself, or the fragments that decode it with those in ``got``; others are the backups."""
         addressed = partial(self._addressed, stripe, request)
 
@@ -178,14 +193,15 @@ class CodedReads:
             group = {*got, *first, *tied}
             if not all(self._suffice(stripe, piece, group - {source}) for source in first):
                 tied = []
-        replies: Replies = yield backups.race(
+        race = backups.race(
             first,
             addressed(tied),
             lambda replies, pending: addressed(instead(replies, pending)),
             lambda replies: piece in replies or self._suffice(stripe, piece, sound(replies)),
-            self._deadline_ns,
+            lambda source: self._suspects.failed((stripe.servers[source],), self._sim.now),
+            retry.left_ns(self._deadline_ns),
         )
-        return replies
+        return retry.bounded(race, self._deadline_ns)
 
     def _addressed(self, stripe: StripePlace, request: Callable[[int], PullChunk], sources: list[int]) -> Reads:
         return {source: (self._address_of(stripe.servers[source]), request(source)) for source in sources}

@@ -35,15 +35,16 @@ _SIMULATED = (
 #: The keys that the batched model reads only if it has loads.
 LOAD_KEYS = (
     "pangu.repair.weight", "pangu.request", "pangu.request_budget", "pangu.client.data_deadline",
-    "pangu.client.operation_deadline", "pangu.client.avoid", "pangu.client.location_cache_ttl", "pangu.client.backoff",
+    "pangu.client.deadline", "pangu.client.avoid", "pangu.client.location_cache_ttl", "pangu.client.backoff",
     "pangu.client.backoff_max", "cluster.sharing.classes", "cluster.sharing.online", "cluster.sharing.normal",
     "cluster.sharing.background", "cluster.sharing.disk_quantum", "cluster.network.latency.nic",
     "cluster.network.latency.rack", "cluster.network.stall_timeout", "kuafu.keepalive", "kuafu.cpu_per_message",
+    "pangu.client.attempts", "pangu.client.attempt_timeout",
 )  # fmt: skip
 #: The keys that the batched model does not read, but for :data:`LOAD_KEYS`: it has no messages or master processes.
 IGNORED_KEYS = (
     "pangu.log", "pangu.election", "pangu.coding", "pangu.lease", "pangu.writer_lease", "pangu.reclaim_after",
-    "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.hot",
+    "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.hot", "pangu.admission",
     "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.request_budget", "pangu.client",
     "pangu.snapshot_bytes_per_chunk", "cluster.sharing", "cluster.network.latency", "cluster.network.rate_delay",
     "cluster.network.stall_timeout", "cluster.sample_machines", "kuafu", "zhongkui",
