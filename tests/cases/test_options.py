@@ -67,6 +67,8 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("cluster.network.oversubscription", "cluster.network={kind: tree, uplink: 1Gbit/s, oversubscription: 4}"),
     ("cluster.clients.machines", "cluster.clients={machines: 3, per_server: 1}"),
     ("kuafu.retry.attempts", "kuafu.retry.attempts=9", READ),
+    ("pangu.client.retry_reserve", "pangu.client.retry_reserve=3", READ),
+    ("pangu.client.backoff_multiplier", "pangu.client={backoff_multiplier: 3, jitter: decorrelated}", READ),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "load=[{kind: write, clients: 1, file_size: 1MB}]"),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "pangu.replicas=1", READ),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "pangu.redundancy=rs-6-3", READ),

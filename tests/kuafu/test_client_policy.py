@@ -106,6 +106,11 @@ def test_a_contract_names_the_broken_rule(base, method, body, message):
 OWN = """
 from dataclasses import dataclass
 from feitian_sim.kuafu import ClientPolicy
+from feitian_sim.runtime.admission import AdmissionPolicy
+
+class NoQueue(AdmissionPolicy):
+    def admit(self, request, waiting, now_ns):
+        return False
 
 @dataclass
 class Quota(ClientPolicy):
@@ -135,6 +140,12 @@ def test_each_run_gets_a_new_object_of_the_users_class(tmp_path):
     loaded = calls(tmp_path, {"policy": {"kind": "own.py:Quota", "calls": 3}})
     for _ in range(2):
         assert list(build(loaded).run().tables.settled("kuafu.call")["error"]).count("") == 3
+
+
+def test_a_users_admission_policy_is_found_inside_a_list_of_loads(tmp_path):
+    """Without a queue, a server that needs 1.5 s takes every other call."""
+    loaded = calls(tmp_path, {"attempts": 1}, service="1500ms", admission={"policy": "own.py:NoQueue"})
+    assert [error == "" for error in build(loaded).run().tables.settled("kuafu.call")["error"]][:6] == [False, True] * 3
 
 
 @pytest.mark.parametrize(

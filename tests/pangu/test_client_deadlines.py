@@ -6,6 +6,7 @@ import pytest
 from cell_bench import MIB, CellBench
 
 from feitian_sim.kernel import MILLISECOND
+from feitian_sim.kuafu.client_policy import FAIL_FAST_NS
 from feitian_sim.pangu.client.retry import PanguError
 from tests.pangu.test_hedged_reads import _pause_server
 
@@ -46,6 +47,8 @@ def test_going_to_another_replica_is_an_attempt(keys, expected_ms):
 def test_an_open_circuit_fails_operations_at_once_until_a_probe_succeeds():
     bench, user = with_file(circuit_breaker={"window": 1, "open_for": "1m"})
     bench.do(failing(bench, user.read_file("/f", until_ns=bench.sim.now + 200 * MILLISECOND)))
-    assert bench.do(failing(bench, user.read_file("/f", 0, 1))) == [(0, "the circuit breaker is open")]
+    assert bench.do(failing(bench, user.read_file("/f", 0, 1))) == [
+        (FAIL_FAST_NS / MILLISECOND, "the circuit breaker is open")
+    ]
     bench.settle(2)
     assert bench.do(user.read_file("/f", 0, 1)) == bench.do(user.read_file("/f", 0, 1)) == [1]

@@ -343,7 +343,8 @@ class PanguClient:
     def _request(self, message: object) -> Steps:
         """Query the master without emitting a ``pangu.operation`` fact."""
         with self._retry_policy() as retry:
-            retry.check_circuit()
+            if not self._policy.allows(self._sim.now):
+                yield from retry.refuse()
             return (yield from self._master.query(message, retry))
 
     def _operation(
@@ -356,7 +357,8 @@ class PanguClient:
         number = unfinished.start(start_ns, Operation.kind, op, self.load or SERVICES)
         try:
             with retry:
-                retry.check_circuit()
+                if not self._policy.allows(start_ns):
+                    yield from retry.refuse()
                 result = yield from steps(retry)
         except PanguError as failure:
             self._ended(op, path, size_bytes, start_ns, str(failure), retry)

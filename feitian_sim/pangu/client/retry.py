@@ -8,8 +8,11 @@ from typing import Any, Self
 from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import CallError, ClientPolicy
 from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.kuafu.client_policy import FAIL_FAST_NS
 from feitian_sim.kuafu.method_stats import ServiceCounters
 from feitian_sim.pangu.facts import ClientPaused
+
+_OPEN = "the circuit breaker is open"
 
 
 class PanguError(SimulatedError):
@@ -77,10 +80,14 @@ class RetryPolicy:
         """The current simulated time."""
         return self._sim.now
 
-    def check_circuit(self) -> None:
-        """Raise :class:`PanguError` if the policy allows no attempt now."""
+    def refuse(self) -> Steps:
+        """Fail an operation that the policy does not allow. This takes time, so that a loop cannot stop the clock."""
+        yield self._sim.timeout(self.left_ns(FAIL_FAST_NS))
+        raise PanguError(_OPEN)
+
+    def _check_circuit(self) -> None:
         if not self._policy.allows(self._sim.now):
-            raise PanguError("the circuit breaker is open")
+            raise PanguError(_OPEN)
 
     def left_ns(self, max_ns: int) -> int:
         """Timeout of one call: ``max_ns``, or less if the policy or the deadline says so."""
@@ -116,12 +123,12 @@ class RetryPolicy:
         pause = self._sim.timeout(self._pause_ns)
         yield pause if sooner is None else pause | sooner
         if since_ns is not None:
-            self.check_circuit()
+            self._check_circuit()
 
     def fail_over(self, reason: str) -> None:
         """Count an immediate attempt at other servers. Raises :class:`PanguError` if the policy allows none."""
         self._next_attempt(reason, 0)
-        self.check_circuit()
+        self._check_circuit()
 
     def _next_attempt(self, reason: str, streak: int) -> int:
         self._failures += 1

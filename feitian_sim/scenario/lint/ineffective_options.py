@@ -14,7 +14,7 @@ from feitian_sim.hardware.config import ClientMachines
 from feitian_sim.hardware.network_config import TreeNetwork
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.kernel import SECOND
-from feitian_sim.kuafu.config import KuafuConfig
+from feitian_sim.kuafu import ClientPolicyConfig, KuafuConfig
 from feitian_sim.pangu.config import PanguConfig, RepairConfig
 from feitian_sim.pangu.loads.config import AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
@@ -121,6 +121,9 @@ RULES: tuple[Rule[Scenario], ...] = (
          "when per_server is set: set only one of them"),
     Rule(KuafuConfig, "retry", lambda _, scenario: "rpc" not in scenario.load_kinds,
          "without a load of kind rpc: the clients of each subsystem have their own keys, such as pangu.client.backoff"),
+    Rule(ClientPolicyConfig, "retry_reserve", lambda client, _: client.retry_budget is None, "without a retry_budget"),
+    Rule(ClientPolicyConfig, "backoff_multiplier", lambda client, _: client.jitter == "decorrelated",
+         "with jitter: decorrelated, whose bound is three times the last pause"),
     # Pangu
     Rule(PanguConfig, "client.hedge", lambda _, scenario: _never_does(scenario, "read", "block-read"),
          "because no load reads: only reads are hedged"),
