@@ -68,6 +68,8 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("cluster.clients.machines", "cluster.clients={machines: 3, per_server: 1}"),
     ("kuafu.retry.attempts", "kuafu.retry.attempts=9", READ),
     ("fuxi.services.client.backoff", "fuxi={services: {client: {backoff: 5ms}}}"),
+    ("pangu.client.retry_reserve", "pangu.client.retry_reserve=3", READ),
+    ("pangu.client.backoff_multiplier", "pangu.client={backoff_multiplier: 3, jitter: decorrelated}", READ),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "load=[{kind: write, clients: 1, file_size: 1MB}]"),
     ("pangu.client.tie", "pangu.client.tie=true", "pangu.replicas=1", READ),
     ("pangu.hot", "pangu.hot={}", f"load=[{{{ONLINE}, mix: {{read: 1}}}}]"),
