@@ -45,9 +45,12 @@ OVERRIDES = {
     "nuwa/majority-loss": "duration=8s faults[0].at=3s faults[0].restart_after=2s",
     "nuwa/partition": "duration=8s faults[0].at=3s",
     "nuwa/read-write-mix": "duration=40ms sample_every=20ms",
+    "overload/retry-storm": "duration=40s",
+    "overload/stability-map": "duration=40s",
     "pangu/burst": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB",
     "pangu/coding": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB duration=40m load[0].arrival.rate=50/s "
     "pangu.survey.bursts=[4] cluster.clients.machines=8",
+    "overload/across-layers": "duration=40s faults[0].at=35s",
     "overload/hedged-and-tied-reads": "duration=35s load[0].arrival.rate=20/s",
     "pangu/corruption": "faults[0].rate=200/h",
     "pangu/disk-year": "duration=2d sample_every=1h pangu.dataset.bytes=200GB "

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import numpy as np
 import pytest
 
+from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import AtLeast, Tables, measure
 from feitian_sim.runtime.overload_metrics import overload_metrics
-from feitian_sim.scenario import load_text
+from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.platform.trigger import trigger_facts
 
+STORM = Path(__file__).parents[2] / "scenarios" / "overload" / "retry-storm.yaml"
 RECOVERY = "x.goodput_recovery_s"
 #: Ten arrivals a second for 100 s.
 STEADY = np.arange(0.05, 99.9, 0.1)
@@ -128,3 +131,26 @@ load:
     found = trigger_facts(scenario.load, tables_of(faults))
     spans = [(fact.is_closed, fact.from_ns / SECOND, fact.until_ns / SECOND) for fact in found]
     assert spans == ([(True, *expected_s), (False, *expected_s)] if expected_s else [])
+
+
+@pytest.mark.slow
+def test_each_page_that_outlasts_two_attempts_is_executed_twice_in_vain() -> None:
+    application = "ace.applications[0]"
+    settings = [f"{application}.routing={{attempt_timeout: 50ms, attempts: 2, retry_budget: null}}"]
+    settings += ["load[0].crowds=[]", "load[0].arrival.rate=1/s", "load[0].stages=[{at: 55s, factor: 0}]"]
+    found = build(load(STORM, [*settings, "duration=60s", "warmup=0s"])).run().metrics
+    assert found["ace.errors_count"] > 10
+    assert (found["ace.goodput_per_s"], found["ace.attempts_ratio"]) == (0, 2)
+    assert found["ace.abandoned_per_s"] * 60 == pytest.approx(2 * found["ace.errors_count"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("budget", "recovers"), [("null", False), ("10%", True)])
+def test_the_summary_starts_with_a_missing_recovery(
+    budget: str, recovers: bool, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    settings = ["--set", f"ace.applications[0].routing.retry_budget={budget}"]
+    invoke(["run", str(STORM), *settings, "--no-figures", "-q", "-o", str(tmp_path)])
+    lines = capsys.readouterr().out.splitlines()
+    assert ("goodput of readers never recovered" in lines[2]) != recovers
+    assert any("goodput_recovery_s" in line and (">" in line) != recovers for line in lines)

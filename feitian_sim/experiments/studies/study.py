@@ -395,6 +395,8 @@ def _position(points: Sequence[Point], label: str | None) -> int:
 
 def format_value(value: Any) -> str:
     """Format a swept value in the syntax of ``--set``."""
+    if value is None:
+        return "null"
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, dict):
