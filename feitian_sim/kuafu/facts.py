@@ -49,7 +49,11 @@ class MethodTotals(Fact):
 
 @fact("kuafu.service_totals", canonical=False)
 class ServiceTotals(Fact):
-    """A sample of the running totals of a service: see :class:`~feitian_sim.kuafu.method_stats.ServiceCounters`."""
+    """A sample of the running totals of a service.
+
+    ``operations``, ``retries``: of all its clients. ``shed``: calls that servers turned away without executing them.
+    ``abandoned``: calls that servers executed and answered after their caller had stopped waiting.
+    """
 
     service: str
     operations: int
