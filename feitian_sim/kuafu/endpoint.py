@@ -24,6 +24,7 @@ from feitian_sim.kuafu.facts import AnsweredAgain
 from feitian_sim.kuafu.fair_queue import FairQueue
 from feitian_sim.kuafu.guard import Credential, Need
 from feitian_sim.kuafu.messages import RESET_BYTES, wire_bytes
+from feitian_sim.kuafu.method_stats import ServiceCounters, method_name
 from feitian_sim.kuafu.reply_table import ReplyTable
 
 if TYPE_CHECKING:
@@ -67,6 +68,7 @@ class Endpoint:
         "owner",
         "proxy",
         "release",
+        "service",
     )
 
     def __init__(self, kuafu: Kuafu, owner: Owner, proxy: Proxy, address: str, credential: Credential) -> None:
@@ -106,6 +108,8 @@ class Endpoint:
         self.account: ProcessAccount
         #: The release that its process runs.
         self.release: Release
+        #: The service to which its work counts; empty for the subsystem that defines each message.
+        self.service = ""
         kuafu.guard.hold(self)
 
     @property
@@ -132,9 +136,25 @@ class Endpoint:
         """The machine of an address."""
         return self._kuafu.proxy_at(address).machine
 
+    def round_trip_ns(self, address: str) -> int:
+        """The mean time of an empty call to ``address`` on an idle network and an open connection."""
+        kuafu, network = self._kuafu, self._kuafu.network
+        way_ns = network.message_latency_ns(self.machine, self.machine_at(address), 0)
+        hosts_ns = 2 * kuafu.socket_ns + kuafu.config.send_cpu + kuafu.config.cpu_per_message
+        return 2 * (way_ns + hosts_ns) + network.latency.jitter
+
     def in_own_zone(self, addresses: Sequence[str]) -> Sequence[str]:
         """Return the addresses in this process's zone; all of them if it has none."""
         return self._kuafu.in_zone_of(self.machine, addresses)
+
+    def counters(self, service: str) -> ServiceCounters:
+        """Return the running totals of a service, such as ``ots``, which all its clients and servers share."""
+        return self._kuafu.counters(service)
+
+    def counters_of(self, call: IncomingCall) -> ServiceCounters:
+        """Return the running totals of the service to which an incoming call counts."""
+        kind = getattr(call.message, "payload_type", type(call.message))
+        return self.counters(self.service or method_name(kind).partition(".")[0])
 
     # State established before time 0
 
@@ -341,6 +361,10 @@ class Endpoint:
                 self._replies = ReplyTable(self.incarnation, self.answer)
         self._need(message_class, needs)
 
+    def decorate(self, message_class: type, decorator: Callable[[Handler], Handler]) -> None:
+        """Replace the handler of a served message class with ``decorator(handler)``."""
+        self._handlers[message_class] = decorator(self._handlers[message_class])
+
     def subscribe(self, message_class: type, handler: NoteHandler, needs: Need) -> None:
         """Call ``handler(sender_address, message)`` for each authorized one-way message of this class."""
         assert message_class not in self._subscribers, f"{message_class.__name__} has two note handlers at {self.address}"
@@ -445,16 +469,26 @@ class Endpoint:
         if self._held.pop(request.number, None) is None:
             return
         self._held_bytes -= request.size_bytes
+        if request.number not in request.caller.calls and not call.is_shed:
+            self.counters_of(call).abandoned += 1
         self._respond(request, message, error)
         if request.once is not None and self._replies is not None:
             self._replies.ended(request.once, message, error)
+        if call.on_answer is not None:
+            call.on_answer()
         if self._backlog is not None and not self._admits:
             self._admit_more(self._backlog)
 
     def expire(self, call: IncomingCall) -> None:
         """End a call whose caller has given up and would discard the answer."""
         self._kuafu.method_of(type(call.message)).expired += 1
+        call.shed()
         self.answer(call, None, CallError("deadline", self.address))
+
+    def allow_again(self, call: IncomingCall) -> None:
+        """Let a retry execute an at-most-once call that was answered without being executed."""
+        if call.request.once is not None and self._replies is not None:
+            self._replies.reopen(call.request.once)
 
     def _admit_more(self, backlog: FairQueue) -> None:
         """Handle backlogged requests while the inbox has room. Iterative, since many may expire in a row."""

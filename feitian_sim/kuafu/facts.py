@@ -47,6 +47,21 @@ class MethodTotals(Fact):
     latency_ns: int
 
 
+@fact("kuafu.service_totals", canonical=False)
+class ServiceTotals(Fact):
+    """A sample of the running totals of a service.
+
+    ``operations``, ``retries``: of all its clients. ``shed``: calls that servers turned away without executing them.
+    ``abandoned``: calls that servers executed and answered after their caller had stopped waiting.
+    """
+
+    service: str
+    operations: int
+    retries: int
+    shed: int
+    abandoned: int
+
+
 @fact("kuafu.release", canonical=False)
 class ReleaseTotals(Fact):
     """Error totals of the processes that run one faulty software release, over the whole run.

@@ -10,8 +10,10 @@ import numpy.typing as npt
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.replog import ReplogConfig
+from feitian_sim.runtime.admission import HandlerAdmissionConfig
 
 #: Default clones per two-disk server in the cluster, and the default drain bandwidth per disk in bits per second.
 _GFS_SHARE, _DRAIN_BPS_PER_DISK = 0.4, 400_000_000
@@ -262,9 +264,22 @@ class ScrubConfig(StrictModel):
     )
 
 
-class ClientConfig(StrictModel):
+class ClientConfig(ClientPolicyConfig):
     """Clients: their deadlines and retries."""
 
+    deadline: Duration = client_key(
+        "deadline",
+        "10m",
+        "above every restart simulated",
+        note="Writes to logs and blocks notice it only when they change replicas, after their slow_after.",
+    )
+    attempt_timeout: Duration | None = client_key(
+        "attempt_timeout",
+        None,
+        "call_deadline and data_deadline apply",
+        note="It shortens both of those; a read that then goes to another replica is a further attempt.",
+    )
+    backoff_max: Duration = client_key("backoff_max", "10s", "gRPC's order")
     call_deadline: Duration = Field(
         default=written("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."
     )
@@ -273,11 +288,6 @@ class ClientConfig(StrictModel):
         gt=0,
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
         "slow but does not restart; default 60s. Source: a chunk at 1 MB/s; dfs.client.socket-timeout of HDFS.",
-    )
-    operation_deadline: Duration = Field(
-        default=written("10m"),
-        gt=0,
-        description="For a whole operation with all its retries; default 10m. Source: above every restart simulated.",
     )
     avoid: Duration = Field(
         default=written("60s"),
@@ -294,14 +304,14 @@ class ClientConfig(StrictModel):
         gt=0,
         lt=1,
         description="A read that takes longer than this share of the client's earlier reads of such a size is also sent "
-        "to a second replica, and the first answer counts; default: one replica is read at a time. Source: Dean and "
-        "Barroso, The Tail at Scale, CACM 2013, who propose 95%.",
+        "to a second replica (or decoded from its stripe), and the first answer counts; default: one replica is read at "
+        "a time. Source: Dean and Barroso, The Tail at Scale, CACM 2013, who propose 95%.",
     )
-    backoff: Duration = Field(
-        default=written("100ms"), gt=0, description="First pause before a retry; default 100ms. Source: gRPC's order."
-    )
-    backoff_max: Duration = Field(
-        default=written("10s"), gt=0, description="Longest pause before a retry; default 10s. Source: gRPC's order."
+    tie: bool = Field(
+        default=False,
+        description="Whether each read is also sent to a second replica after two network round trips; the request "
+        "that a disk starts first cancels the other. An erasure-coded chunk is tied to the reads that decode it, which "
+        "costs several disk reads whenever it waits (no unit); default false. Source: as hedge.",
     )
 
 
@@ -326,10 +336,11 @@ class RequestConfig(StrictModel):
 class LogFileConfig(StrictModel):
     """Settings for log files, whose client writes directly to all replicas."""
 
-    acknowledged_by: Literal["all", "majority"] = Field(
+    acknowledged_by: Literal["all", "majority", "first"] = Field(
         default="all",
-        description="How many replicas must have an append on their disks before it is acknowledged: all, or more than "
-        "half; default all. Source: Pangu returns after two of three where latency matters (Li et al., FAST 2023).",
+        description="How many replicas must have an append on their disks before it is acknowledged: all, more than "
+        "half, or the first to answer, which loses the append if that replica and the writer fail before another has it; "
+        "default all. Source: Pangu returns after two of three where latency matters (Li et al., FAST 2023).",
     )
     slow_after: Duration = Field(
         default=written("300ms"),
@@ -340,7 +351,7 @@ class LogFileConfig(StrictModel):
 
     def needed(self, replicas: int) -> int:
         """The number of replicas that must have an append before it is acknowledged."""
-        return replicas if self.acknowledged_by == "all" else replicas // 2 + 1
+        return {"all": replicas, "majority": replicas // 2 + 1, "first": 1}[self.acknowledged_by]
 
 
 class BlockFileConfig(StrictModel):
@@ -567,6 +578,11 @@ class PanguConfig(StrictModel):
         default_factory=BlockFileConfig, description="Random access files: blocks that can be overwritten."
     )
     request: RequestConfig = Field(default_factory=RequestConfig, description="Fixed cost of a read and a write.")
+    admission: HandlerAdmissionConfig | None = Field(
+        default=None,
+        description="Admission control of each chunk server's reads; a rejected reader tries the next replica. Writes "
+        "and background reads are exempt. Default: none, every read goes to its disk on arrival.",
+    )
     survey: SurveyConfig | None = Field(
         default=None, description="Count what the layout of the dataset would survive and cost; default: not."
     )

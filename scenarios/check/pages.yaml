@@ -29,21 +29,37 @@ ace:
         - {at: 25500ms, version: '1.1'}
       rollout: {soak: 300ms, drain: 250ms, healthy_within: 5s}
       routing:
-        timeout: 600ms
+        attempt_timeout: 600ms
         queue_timeout: 2s
         reload: 300ms  # later than an instance stops, so that some requests reach a stopped instance
-        retries: 4  # as many as may leave at once, so that such a request still gets its page
+        attempts: 5  # as many as may leave at once, so that such a request still gets its page
         health: {every: 300ms, timeout: 200ms, fall: 2}
     - name: broken  # for invalid requests
       flavour: small
       instances: 1
       pages: {read: {steps: [{kind: compute, time: 1ms}]}}
       versions: [{version: '1.0', start: 100ms, errors: 100%}, {version: '1.1', start: 100ms}]
-      routing: {timeout: 600ms, queue_timeout: 1s, reload: 300ms, health: {every: 1s, timeout: 200ms, fall: 2}}
+      routing: {attempt_timeout: 600ms, queue_timeout: 1s, reload: 300ms, health: {every: 1s, timeout: 200ms, fall: 2}}
 load:
   - {kind: web, name: users, application: app, start: 3s, stop: 18s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, timeout: 4s, processes: 3}
   - {kind: invalid-requests, name: wrong, service: ace, think: 2s}
   - {kind: maintenance, role: ace.router, start: 4s, stop: 14s, think: 3s}
   - {kind: web, name: after, application: app, start: 25s, stop: 29s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, timeout: 4s, processes: 3}
 
-check: {faults_until: 16s, converge: 8s}
+check:
+  faults_until: 16s
+  converge: 8s
+  # Each seed draws a client policy and admission policies. Under all of them a page that writes is executed once.
+  knobs:
+    ace.applications[0].routing.backoff: [0s, 20ms]
+    ace.applications[0].routing.retry_budget: [20%, null]
+    ace.applications[0].routing.circuit_breaker: [null, {window: 10, open_for: 200ms}]
+    ace.applications[0].routing.admission:
+      - {}
+      - {max_queue: 4, drop_expired: predicted}
+      - {order: adaptive-lifo, codel: {target: 50ms, interval: 500ms}}
+    ace.applications[0].admission:
+      - {}
+      - {max_queue: 1, drop_expired: predicted}
+      - {order: lifo, drop_expired: never}
+    ecs.admission: [null, {threads: 1, max_queue: 1, order: lifo}]

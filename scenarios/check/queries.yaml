@@ -44,7 +44,7 @@ pangu:
   client:
     call_deadline: 300ms
     data_deadline: 500ms
-    operation_deadline: 5s
+    deadline: 5s
     avoid: 400ms
     backoff: 20ms
     backoff_max: 200ms
@@ -73,7 +73,7 @@ odps:
   split: 12kB
   exchange_split: 60B
   compile: 5ms
-  deadline: 15s
+  client: {request_deadline: 15s}
   costs: {start: 100ms}
   worker: {cpu: 1, memory: 1GiB}
   projects: {default: {queries: 2, storage: 200kB}}

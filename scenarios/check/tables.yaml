@@ -44,7 +44,7 @@ pangu:
   client:
     call_deadline: 300ms
     data_deadline: 500ms
-    operation_deadline: 5s
+    deadline: 5s
     avoid: 400ms
     backoff: 20ms
     backoff_max: 200ms
@@ -64,12 +64,11 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}  # most requests that a fault blocks are retried
 ots:
   workers: 3
   resources: {cpu: 1, memory: 1GiB}
   hot: {split_above: 8/s, move_above: 10/s, imbalance: 1.1, merge_below: 2/s}
-  client: {timeout: 8s, catalogue: 8s}
+  client: {deadline: 8s, catalogue: 8s, attempt_timeout: 40ms, backoff: 20ms}  # most requests that a fault blocks are retried
   storage: {memtable: 4kB, block: 2kB, file: 2kB, cache: 4kB, compaction: {kind: levelled, level0_files: 2, level1: 2kB, factor: 2}}
 
 load:
@@ -90,3 +89,14 @@ check:
   faults_until: 16s
   converge: 8s
   budget: {servers_down: 1, disks_lost: 0}
+  # Each seed draws a client policy and an admission policy. Under all of them a retried write is applied once.
+  knobs:
+    ots.client.attempts: [null, 12]
+    ots.client.jitter: [proportional, full, decorrelated]
+    ots.client.retry_budget: [null, 50%]
+    ots.client.circuit_breaker: [null, {window: 6, open_for: 200ms}]
+    ots.admission:
+      - {}
+      - {max_queue: 1, drop_expired: predicted}
+      - {order: lifo, drop_expired: never}
+      - {order: adaptive-lifo, lifo_after: 5ms, codel: {target: 2ms, interval: 20ms}}

@@ -121,7 +121,7 @@ def test_reads_of_missing_pieces_decode_from_k_others():
 
 @pytest.mark.parametrize("budget", [10**7, 5000])
 def test_reads_of_unavailable_data_fail_at_their_deadline(budget):
-    pangu = {"replicas": 1, "client": {"operation_deadline": "30s"}, "dataset": {"bytes": "600GiB"}}
+    pangu = {"replicas": 1, "client": {"deadline": "30s"}, "dataset": {"bytes": "600GiB"}}
     ran = run([reads(60)], {**pangu, "request_budget": budget}, faults=[LOSS], duration="1100s")
     assert count(ran, ok=False) == pytest.approx(60 * 975 / 12, rel=0.15)
     assert count(ran, above_s=15, ok=False) == count(ran, ok=False)
@@ -146,7 +146,7 @@ def test_a_load_that_the_windows_barely_sample_gets_a_warning(budget, warned):
 
 
 def test_requests_time_out_in_a_queue_that_outgrows_their_deadline():
-    client = {"data_deadline": "2s", "operation_deadline": "5s"}
+    client = {"data_deadline": "2s", "deadline": "5s"}
     ran = run([reads(100)], {**ONE_CHUNK, "client": client}, cluster=ONE_DISK)
     assert count(ran, error="timed out") == pytest.approx((100 - 1 / (SEEK_S + MIB_S)) * 300, rel=0.05)
 
@@ -190,3 +190,24 @@ def test_start_stop_and_limit_bound_a_load_and_other_loads_are_named_as_left_out
     ran = run([*load, closed], {"coding": {"delay": "1s"}, "client": {"avoid": "1s"}})
     assert (count(ran, load="a"), count(ran, load="b")) == (999, 70)
     assert [warning.rpartition(": ")[2] for warning in ran.left_out] == ["closed", "pangu.coding.delay"]
+
+
+@pytest.mark.parametrize(
+    ("client", "expected_s"),
+    [
+        ({"deadline": "10ms"}, 0.010),
+        ({"attempt_timeout": "5ms", "attempts": 1}, 0.005),
+        ({"attempt_timeout": "5ms", "attempts": 2}, 0.010),
+    ],
+)
+def test_a_read_of_20_ms_fails_at_its_deadline_or_after_its_attempts(client, expected_s):
+    ran = run([reads(1, arrival="constant")], {"client": client}, duration="30s")
+    bins = ran.tables.settled("pangu.operation_bin", error="timed out")
+    assert bins["count"].sum() == count(ran) > 25
+    assert np.average(bins["latency_s"], weights=bins["count"]) == pytest.approx(expected_s, rel=0.1)
+    assert not [text for text in ran.warnings if "pangu.client" in text]
+
+
+def test_the_other_keys_of_the_client_policy_get_a_warning():
+    ran = run([reads(1)], {"client": {"retry_budget": 0.1, "jitter": "full", "circuit_breaker": {}}}, duration="3s")
+    assert all(f"pangu.client.{key}" in " ".join(ran.warnings) for key in ("retry_budget", "jitter", "circuit_breaker"))

@@ -33,7 +33,7 @@ pangu:
   election: {session: 800ms, retry: 100ms}
   heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   writer_lease: 400ms
   block_file: {slow_after: 150ms}
 fuxi:
@@ -52,10 +52,9 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots:
   workers: 2
-  client: {timeout: 6s, catalogue: 8s}
+  client: {deadline: 6s, catalogue: 8s, attempt_timeout: 40ms, backoff: 20ms}
 load:
 - kind: web
   name: users
@@ -142,10 +141,10 @@ ace:
     - {at: 12s, version: '1.1'}
     rollout: {soak: 300ms, drain: 600ms, healthy_within: 5s}
     routing:
-      timeout: 2s
+      attempt_timeout: 2s
       queue_timeout: 2s
       reload: 200ms
-      retries: 2
+      attempts: 3
       health: {every: 300ms, timeout: 200ms, fall: 2}
 oss:
   servers: 2
@@ -163,13 +162,13 @@ rds:
     storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 16KiB}
     transactions: {lock_wait: 2s, idle: 1s}
     replication: {standby_timeout: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
-  client: {call: 1s, deadline: 8s}
+  client: {attempt_timeout: 1s, deadline: 8s}
 odps:
   session: 800ms
   split: 12kB
   exchange_split: 60B
   compile: 5ms
-  deadline: 15s
+  client: {request_deadline: 15s}
   costs: {start: 100ms}
   worker: {cpu: 0.5, memory: 512MiB}
   projects:

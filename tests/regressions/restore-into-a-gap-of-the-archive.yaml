@@ -33,7 +33,7 @@ pangu:
   election: {session: 800ms, retry: 100ms}
   heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   writer_lease: 400ms
   block_file: {slow_after: 150ms}
 fuxi:
@@ -52,11 +52,10 @@ fuxi:
     startup_timeout: 3s
     check_every: 500ms
     settle: 1s
-    client: {call: 40ms, backoff: 20ms}
 ots:
   workers: 2
   resources: {cpu: 1, memory: 1GiB}
-  client: {timeout: 4s}
+  client: {deadline: 4s, attempt_timeout: 40ms, backoff: 20ms}
 load:
 - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 100, think: 60ms, transfer: 3}
 - {kind: rds-bank, name: before, database: before, clients: 1, operations: 5, think: 50ms, transfer: 0}
@@ -107,7 +106,7 @@ rds:
     standby: false
     restore: {database: bank, at: 12s}
     replication: {session: 1500ms, retry: 100ms}
-  client: {call: 1s, deadline: 8s}
+  client: {attempt_timeout: 1s, deadline: 8s}
 oss:
   servers: 2
   session: 1s

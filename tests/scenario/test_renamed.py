@@ -85,3 +85,8 @@ def test_an_option_with_an_old_name_gets_an_error(
     file.write_text(BASE, encoding="utf-8")
     assert invoke([command, str(file), *options, f"--output={tmp_path}"])
     assert f"was renamed to {new!r}" in " ".join(capsys.readouterr().err.split())
+
+
+def test_a_key_that_two_sections_renamed_differently_gets_the_name_of_its_section() -> None:
+    with pytest.raises(ScenarioProblems, match="renamed to 'deadline'"):
+        load_text(BASE + "fuxi: {}\nots: {client: {timeout: 1s}}\n")

@@ -10,7 +10,7 @@ from __future__ import annotations
 import gc
 import math
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
@@ -49,6 +49,7 @@ from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, building_order, resolved
 from feitian_sim.scenario.custom_load_code import LoadCode
+from feitian_sim.scenario.custom_parts import with_bound_policies
 from feitian_sim.scenario.invariants import invariants_for
 from feitian_sim.scenario.lint.batched_limits import check_memory, simulated_loads, tables_of_run
 from feitian_sim.scenario.load import Loaded
@@ -60,6 +61,7 @@ from feitian_sim.scenario.platform.early_stop import early_stop_for
 from feitian_sim.scenario.platform.inspection import Inspections
 from feitian_sim.scenario.platform.load_warnings import load_warnings
 from feitian_sim.scenario.platform.preload import preload_options
+from feitian_sim.scenario.platform.trigger import trigger_facts
 from feitian_sim.scenario.platform.warmup import detect_warmup_s, sample_times_ns
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import bare_machines, machines_added_later, roles
@@ -159,8 +161,8 @@ class Platform:
         causes: Causes | None = None,
         subscribe: Callable[[FactBus], None] | None = None,
     ) -> None:
-        scenario = loaded.scenario
-        self._loaded = loaded
+        scenario: Scenario = with_bound_policies(loaded.scenario, loaded.policies)
+        self._loaded = loaded if scenario is loaded.scenario else replace(loaded, scenario=scenario)
         self.sim = _simulation(scenario, run, event_hash, recorder, causes)
         #: The oracles, which listen from before the first fact; None where the scenario has no ``check``.
         self.checker = checker_of(scenario, self.sim.facts)
@@ -235,6 +237,7 @@ class Platform:
             duration_ns=scenario.duration,
             leaders=self.context.leaders,
             workers=self.context.workers,
+            standbys=self.context.standbys,
             explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
             margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
         )
@@ -311,6 +314,8 @@ class Platform:
             if subsystem.stalled is not None:
                 for found in resolved(subsystem.stalled)(tables):
                     self.sim.emit(found)
+        for trigger in trigger_facts(scenario.load, tables):
+            self.sim.emit(trigger)
         digests = self.sim.facts.digest(), self.sim.event_digest()
         loads = scenario.load if self.loads or len(simulated_loads(scenario)) == len(scenario.load) else ()
         kinds = load_kinds(scenario.used)

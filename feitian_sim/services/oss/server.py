@@ -13,6 +13,7 @@ from feitian_sim.hardware import Machine, TrafficClass
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.runtime.admission import admitted
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.buckets import Buckets
@@ -20,7 +21,7 @@ from feitian_sim.services.oss.collector import Collector
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.content import size_of
 from feitian_sim.services.oss.data_files import DataFiles
-from feitian_sim.services.oss.errors import INTERNAL_ERROR, OssError
+from feitian_sim.services.oss.errors import INTERNAL_ERROR, SERVICE_UNAVAILABLE, OssError
 from feitian_sim.services.oss.index import Index
 from feitian_sim.services.oss.intent_log import IntentLog
 from feitian_sim.services.oss.objects import Objects
@@ -76,13 +77,14 @@ class OssServer:
         self.process.on_start.append(self._start)
         self.daemon = self.process.daemon
         for message_class, need in NEEDS.items():
-            self.process.serve(message_class, self._serve, need, once=True)
+            self.process.serve(message_class, lambda call: self._admit(call), need, once=True)
 
     def _start(self) -> None:
         self._incarnation += 1
         sim, owner, config = self._sim, self.process.owner, self._config
         name = f"{self._number}.{self._incarnation}"
         endpoint = self.process.endpoint
+        self._admit = admitted(endpoint, config.admission, _reject)(self._serve)
         pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
         background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
         index = Index(sim, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)
@@ -97,20 +99,23 @@ class OssServer:
             m.DeleteBucket: buckets.delete,
             m.SetVersioning: buckets.set_versioning,
             m.ListBuckets: buckets.list,
-            m.PutObject: objects.put,
-            m.GetObject: objects.get,
-            m.HeadObject: objects.head,
             m.DeleteObject: objects.delete,
             m.DeleteObjects: objects.delete_many,
-            m.CopyObject: objects.copy,
-            m.ListObjects: objects.list,
-            m.ListVersions: objects.list_versions,
             m.InitiateUpload: uploads.initiate,
-            m.UploadPart: uploads.put_part,
             m.CompleteUpload: uploads.complete,
             m.AbortUpload: uploads.abort,
             m.ListParts: uploads.list_parts,
             m.ListUploads: uploads.list,
+        }
+        # These also get the client's deadline, for their calls to OTS and Pangu.
+        self._timed: dict[type, Callable[[Any, int], Steps]] = {
+            m.PutObject: objects.put,
+            m.GetObject: objects.get,
+            m.HeadObject: objects.head,
+            m.CopyObject: objects.copy,
+            m.ListObjects: objects.list,
+            m.ListVersions: objects.list_versions,
+            m.UploadPart: uploads.put_part,
         }
         # Stagger the servers' garbage collection.
         every_ns = config.space.collect_every
@@ -125,11 +130,16 @@ class OssServer:
         self.process.owner.process(self._answer(call))
 
     def _answer(self, call: IncomingCall) -> Steps:
+        message, timed = call.message, self._timed.get(type(call.message))
         try:
-            reply = yield from self._handlers[type(call.message)](call.message)
+            reply = yield from timed(message, call.deadline_ns) if timed else self._handlers[type(message)](message)
         except OssError as error:
             reply = m.Refused(error.code, error.text)
         except SimulatedError as error:
             # OTS or Pangu could not do their part.
             reply = m.Refused(INTERNAL_ERROR, str(error))
         call.reply(reply)
+
+
+def _reject(call: IncomingCall) -> None:
+    call.reply(m.Refused(SERVICE_UNAVAILABLE, "the server is overloaded"))

@@ -9,7 +9,7 @@ from typing import Any
 
 from feitian_sim.hardware import Machine, TrafficClass
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kuafu import Credential, Endpoint, ServiceCaller
+from feitian_sim.kuafu import Credential, Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.wiring import PanguCell
@@ -39,10 +39,10 @@ class OssCell:
         self.config = config
         self._pangu, self._ots = context.cell(PanguCell), context.cell(OtsCell)
         #: See :class:`~.server.Stores`.
-        self.table_timeout_ns = self._ots.config.client.timeout
+        self.table_timeout_ns = self._ots.config.client.deadline
         if config.space.collect_after <= self.table_timeout_ns:
             raise ScenarioError(
-                "oss.space.collect_after must be above ots.client.timeout: a write to the index could come later"
+                "oss.space.collect_after must be above ots.client.deadline: a write to the index could come later"
             )
         self._names = NamedServers(context.cell(NuwaCell), SERVICE, config.session)
         #: The buckets and objects that exist at time 0.
@@ -86,9 +86,7 @@ class OssCell:
         self._clients += 1
         owner, port = self._sim.owner(f"oss.client.{name}"), _FIRST_CLIENT_PORT + self._clients
         endpoint = self._kuafu.endpoint(owner, machine, port, credential or self._identities.user(name))
-        stream = self._sim.stream("oss.client", name, "retry")
-        caller = ServiceCaller(endpoint, self._names.resolver(machine), stream, balance="least-outstanding")
-        return ObjectClient(self._sim, owner, caller, self.config.client, name=name, load=load)
+        return ObjectClient(endpoint, self._names.resolver(machine), self.config.client, name=name, load=load)
 
     def _create_tables(self) -> Generator[Any, Any, None]:
         machine = self.servers[0].process.machine
