@@ -329,7 +329,7 @@ class PartitionServer:
         if self._free and not call.has_expired:
             self._start(pending)
         else:
-            self._queue.push(pending, self._sim.now, call.deadline_ns, type(message.body))
+            self._queue.push(pending, self._sim.now, call.deadline_ns, message.body.__class__)
             if self._free:
                 self._next()
 
@@ -384,7 +384,7 @@ class PartitionServer:
             return
         del held.in_flight[pending]
         if answered.ok and self._queue.predicts:
-            self._queue.observe(self._sim.now - pending.started_ns, type(pending.call.message.body))
+            self._queue.observe(self._sim.now - pending.started_ns, pending.call.message.body.__class__)
         if answered.ok and self._sim.facts.wants(RequestServed):
             took_ns = self._sim.now - pending.came_ns
             message: Request = pending.call.message
