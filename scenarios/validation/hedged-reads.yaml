@@ -6,7 +6,8 @@ description: >-
   after h, it exceeds t only if both requests do: S(t) S(t - h). The jitter is large and the hedge early, so that the hedge
   matters: without it the median would be 2.178ms and the 99th percentile 3.893ms.
 seed: 42
-duration: 100s
+runs: 3
+duration: 180s
 warmup: 20s
 
 cluster:
