@@ -10,7 +10,7 @@ slowly rising drop rate of RFC 8289 relies on senders that back off as TCP does.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Hashable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, Generic, Literal, Self, TypeVar
@@ -106,8 +106,8 @@ class Waiting(Generic[Item]):
     arrived_ns: int
     #: When its caller gives up.
     deadline_ns: int
-    #: Requests of one kind have similar service times.
-    kind: Hashable = None
+    #: A hashable key; requests of one kind have similar service times.
+    kind: object = None
     #: When CoDel drops it.
     codel_ns: int = _NEVER
 
@@ -151,7 +151,7 @@ class AdmissionQueue(Generic[Item]):
         self._sweeps = config.max_queue is not None or config.order != "fifo" or config.codel is not None
         self._empty_ns = 0
         # Smoothed service time and its mean deviation, by kind.
-        self._service_ns: dict[Hashable, tuple[int, int]] = {}
+        self._service_ns: dict[object, tuple[int, int]] = {}
 
     def __len__(self) -> int:
         return len(self.waiting)
@@ -159,7 +159,7 @@ class AdmissionQueue(Generic[Item]):
     def __iter__(self) -> Iterator[Item]:
         return (request.item for request in self.waiting)
 
-    def push(self, item: Item, now_ns: int, deadline_ns: int, kind: Hashable = None) -> None:
+    def push(self, item: Item, now_ns: int, deadline_ns: int, kind: object = None) -> None:
         """Queue or drop a request. A request that finds a free thread and an empty queue must bypass the queue."""
         config, waiting = self._config, self.waiting
         if not waiting:
@@ -202,7 +202,7 @@ class AdmissionQueue(Generic[Item]):
             self._drop(request.item, reason)
         return None
 
-    def observe(self, service_ns: int, kind: Hashable = None) -> None:
+    def observe(self, service_ns: int, kind: object = None) -> None:
         """Record the time from the start of a request's service to its answer, smoothed as in RFC 6298."""
         mean_ns, deviation_ns = self._service_ns.get(kind, (service_ns, service_ns // 2))
         error_ns = service_ns - mean_ns
@@ -277,7 +277,7 @@ class Admission(Generic[Item]):
         #: Requests in service.
         self.busy = 0
 
-    def submit(self, item: Item, deadline_ns: int, kind: Hashable = None) -> None:
+    def submit(self, item: Item, deadline_ns: int, kind: object = None) -> None:
         """Start, queue or reject a request whose caller gives up at the time ``deadline_ns``."""
         if self.busy < self._threads and not self.queue.waiting:
             self.busy += 1
@@ -285,7 +285,7 @@ class Admission(Generic[Item]):
         else:
             self.queue.push(item, self._sim.now, deadline_ns, kind)
 
-    def done(self, started_ns: int, kind: Hashable = None) -> None:
+    def done(self, started_ns: int, kind: object = None) -> None:
         """Free the thread of a request whose service began at ``started_ns``, and start the next request."""
         queue, now_ns = self.queue, self._sim.now
         self.busy -= 1
@@ -323,7 +323,7 @@ class HandlerAdmission:
         """Start, queue or reject a call."""
         self._threads.submit((handler, call), call.deadline_ns, self.kind_of(call))
 
-    def kind_of(self, call: IncomingCall) -> Hashable:
+    def kind_of(self, call: IncomingCall) -> object:
         """Return a key that calls with similar service times share."""
         return type(call.message)
 

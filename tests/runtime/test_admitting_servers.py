@@ -19,8 +19,10 @@ name: reads
 duration: 20s
 cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 1}}
 pangu: {admission: {threads: 1, max_queue: 1}}
-load: [{kind: online, mix: {read: 1}, processes: 6, warm: 2s, stop: 4s, arrival: {kind: poisson, rate: 100/s}}]
-faults: [{kind: disk-fail, at: 3s, target: {machine: r1/m0}}]
+load: [{kind: online, mix: {read: 1}, processes: 12, warm: 2s, stop: 4s, arrival: {kind: poisson, rate: 100/s}}]
+faults:
+  - {kind: disk-fail, at: 3s, target: {machine: r1/m0}}
+  - {kind: disk-fail, at: 3.5s, target: {machine: r2/m0}}
 """
 
 
