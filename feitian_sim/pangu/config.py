@@ -340,7 +340,8 @@ class LogFileConfig(StrictModel):
         default="all",
         description="How many replicas must have an append on their disks before it is acknowledged: all, more than "
         "half, or the first to answer, which loses the append if the master seals the chunk while only a silent "
-        "replica has it; default all. Source: Pangu returns after two of three where latency matters (Li et al., FAST 2023).",
+        "replica has it; default all. Source: Pangu returns after two of three where latency matters "
+        "(Li et al., FAST 2023).",
     )
     slow_after: Duration = Field(
         default=written("300ms"),
