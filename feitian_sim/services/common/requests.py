@@ -89,6 +89,10 @@ class MasterCaller:
         self._counters.operations += 1
         attempts, pause_ns, may_have_run, is_overloaded = 0, 0, False, False
         while sim.now < until_ns:
+            if not self._finder.is_resolved:
+                # The first lookup of the master is no attempt.
+                yield from self._sleep(min(self._config.backoff, until_ns - sim.now))
+                continue
             if not policy.allows(sim.now):
                 is_overloaded = True
                 yield from self._sleep(min(FAIL_FAST_NS, until_ns - sim.now))

@@ -210,6 +210,9 @@ class DatabaseClient:
         sim, policy, attempts, pause_ns = self.sim, self._policy, 0, 0
         until_ns = policy.start(sim.now, until_ns)
         self._counters.operations += 1
+        while not self._finder.is_resolved and sim.now < until_ns:
+            # The first lookup of the primary is no attempt.
+            yield from self._pause(min(policy.backoff_ns(1), until_ns - sim.now), READ_ONLY)
         while policy.allows(sim.now):
             self._counters.retries += attempts > 0
             attempts += 1

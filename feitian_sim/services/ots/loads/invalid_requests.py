@@ -23,7 +23,7 @@ _WRONG: Row = {"value": "wrong"}
 class OtsTenant(Tenant):
     """Test tenant that sends invalid requests to OTS."""
 
-    undecided = (errors.TIMEOUT, errors.NO_PERMISSION)
+    undecided = (*errors.TRANSIENT, errors.NO_PERMISSION)
 
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)

@@ -1,0 +1,138 @@
+"""Client policy and admission control of OSS, ECS, RDS and ODPS: error codes, deadlines, and writes applied once."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from instance_bench import InstanceBench
+from odps_bench import OdpsBench
+from oss_bench import OssBench, code_of
+from rds_bench import RdsBench
+
+from feitian_sim.kernel import SECOND
+from feitian_sim.services.oss.content import content_of
+from feitian_sim.services.rds.config import RdsClientConfig
+
+MIB = 1 << 20
+MS = SECOND // 1000
+#: Of several requests that arrive together, one is served.
+ONE = {"threads": 1, "max_queue": 0}
+
+
+def timed(sim: Any, steps: Any) -> Any:
+    """The result or error code of an operation, and how long it took."""
+    start_ns = sim.now
+    return (yield from code_of(steps)), sim.now - start_ns
+
+
+def oss(versioning: str = "", **config: Any) -> OssBench:
+    bench = OssBench(servers=1, bucket_cache_ttl="1ms", **config)
+    bench.do(bench.objects().create_bucket("photos", versioning))
+    return bench
+
+
+@pytest.mark.parametrize(
+    ("client", "rejected", "retries"),
+    [
+        ({"attempts": 1}, 3, 0),
+        # The reserve pays for one retry; four operations earn less than another.
+        ({"retry_budget": "10%", "retry_reserve": 1}, 2, 1),
+        # Without jitter the rejected ones come back together: 3 + 2 + 1 retries.
+        ({"jitter": "none"}, 0, 6),
+    ],
+)
+def test_oss_rejects_what_finds_no_thread_and_the_policy_limits_the_retries(client, rejected, retries):
+    bench = oss(admission=ONE, client=client)
+    objects = bench.objects()
+    codes = bench.do(*(code_of(objects.head("photos", "missing")) for _ in range(4)))
+    assert sorted(codes) == ["NoSuchKey"] * (4 - rejected) + ["ServiceUnavailable"] * rejected
+    assert bench.kuafu.counters("oss").retries == retries
+
+
+def test_the_deadline_of_oss_bounds_all_parts_of_an_object_together():
+    """Each of the 25 parts takes 14 ms for its digest alone, one after the other."""
+    bench = oss(client={"deadline": "200ms", "parallel": 1})
+    steps = bench.objects().put("photos", "a", content_of("a", 200 * MIB))
+    assert bench.do(timed(bench.sim, steps)) == [("RequestTimeout", 200 * MS)]
+
+
+def test_a_put_that_timed_out_is_uncertain_although_its_retry_was_rejected():
+    bench = oss(admission=ONE, request_cpu="1ms", client={"attempt_timeout": "10ms", "attempts": 2, "backoff": "1us"})
+    assert bench.do(code_of(bench.objects().put("photos", "a", content_of("a", 8 * MIB)))) == ["RequestTimeout"]
+
+
+def test_an_open_circuit_of_oss_sends_nothing_and_lets_time_pass():
+    bench = oss(admission=ONE, client={"attempts": 1, "circuit_breaker": {"window": 2}})
+    objects = bench.objects()
+    bench.do(*(code_of(objects.head("photos", "missing")) for _ in range(4)))
+    assert bench.do(timed(bench.sim, objects.head("photos", "missing"))) == [("ServiceUnavailable", MS)]
+
+
+def database_client(bench: RdsBench, **policy: Any) -> Any:
+    bench.cell.config = bench.cell.config.model_copy(update={"client": RdsClientConfig.model_validate(policy)})
+    return bench.client()
+
+
+def add_one(t: Any) -> Any:
+    yield from t.update("t", (1,), add={"v": 1})
+
+
+def database(**config: Any) -> RdsBench:
+    bench = RdsBench(**config)
+    bench.do(bench.client().transaction(lambda t: t.insert("t", (1,), {"v": 0})))
+    return bench
+
+
+def value(bench: RdsBench) -> int:
+    return bench.do(bench.client().transaction(lambda t: t.select("t", (1,))), within_s=1)[0]["v"]
+
+
+@pytest.mark.parametrize(("attempts", "committed"), [(1, 1), (None, 8)])
+def test_rds_rejects_new_transactions_and_lets_open_ones_commit(attempts, committed):
+    bench = database(admission=ONE, transactions={"statement_cpu": "5ms"})
+    client = database_client(bench, attempts=attempts)
+    codes = bench.do(*(client.transaction(add_one) for _ in range(8)), within_s=10)
+    assert codes.count("1040") == 8 - committed
+    assert value(bench) == committed
+
+
+def test_a_transaction_ends_at_its_callers_deadline_and_frees_its_locks():
+    bench = database(transactions={"statement_cpu": "40ms"})
+
+    def thrice(t: Any) -> Any:
+        for _ in range(3):
+            yield from add_one(t)
+
+    steps = bench.client().transaction(thrice, until_ns=bench.sim.now + 100 * MS)
+    assert bench.do(timed(bench.sim, steps)) == [("2013", 100 * MS)]
+    assert value(bench) == 0
+
+
+def test_a_commit_that_outlasts_the_attempt_timeout_is_applied_once():
+    bench = database(times={"flush_ns": 50 * MS})
+    assert bench.do(database_client(bench, attempt_timeout="20ms", attempts=1).transaction(add_one)) == [None]
+    assert value(bench) == 1
+
+
+@pytest.mark.slow
+def test_ecs_throttles_and_its_deadline_includes_the_wait_for_a_boot():
+    bench = InstanceBench("ecs.admission={threads: 1, max_queue: 0}", "ecs.client={attempts: 1, deadline: 45ms}")
+    ends = bench.do(*(timed(bench.sim, bench.client.run("small", image="tiny")) for _ in range(3)))
+    assert sorted(code for code, _ in ends) == ["RequestTimeout", "Throttling", "Throttling"]
+    assert max(took_ns for _, took_ns in ends) == 45 * MS
+
+
+@pytest.mark.parametrize(
+    ("config", "codes"),
+    [
+        ({"admission": ONE, "client": {"attempts": 1}}, ["", "ServiceUnavailable"]),
+        ({"admission": ONE}, ["", ""]),
+        ({"compile": "2s", "client": {"deadline": "1s"}}, ["RequestTimeout"] * 2),
+    ],
+)
+def test_odps_rejects_statements_and_gives_up_at_its_deadline(config, codes):
+    bench = OdpsBench(**config)
+    answers = [bench.start(f"CREATE TABLE {name} (n BIGINT)") for name in "ab"]
+    bench.until(lambda: all(answers))
+    assert sorted(getattr(answer, "code", "") for (answer,) in answers) == codes
