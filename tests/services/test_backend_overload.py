@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -10,7 +12,9 @@ from odps_bench import OdpsBench
 from oss_bench import OssBench, code_of
 from rds_bench import RdsBench
 
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import SECOND
+from feitian_sim.scenario import load
 from feitian_sim.services.oss.content import content_of
 from feitian_sim.services.rds.config import RdsClientConfig
 
@@ -136,3 +140,14 @@ def test_odps_rejects_statements_and_gives_up_at_its_deadline(config, codes):
     answers = [bench.start(f"CREATE TABLE {name} (n BIGINT)") for name in "ab"]
     bench.until(lambda: all(answers))
     assert sorted(getattr(answer, "code", "") for (answer,) in answers) == codes
+
+
+def test_the_file_of_a_trial_has_the_policies_that_were_drawn_inside_a_list(tmp_path):
+    generator = TrialGenerator(load(Path(__file__).parents[2] / "scenarios" / "check" / "pages.yaml"))
+    trials = [generator.trial(seed) for seed in range(6)]
+    drawn = [generator.scenario(trial).scenario for trial in trials]
+    assert len({scenario.ace.applications[0].admission.order for scenario in drawn}) == 2
+    for trial, scenario in zip(trials, drawn, strict=True):
+        (tmp_path / "trial.yaml").write_text(json.dumps(generator.document(trial, "trial", "Is it the same?")))
+        written = load(tmp_path / "trial.yaml").scenario
+        assert (written.ace, written.ecs) == (scenario.ace, scenario.ecs)
