@@ -30,9 +30,9 @@ def timed(sim: Any, steps: Any) -> Any:
     return (yield from code_of(steps)), sim.now - start_ns
 
 
-def oss(versioning: str = "", **config: Any) -> OssBench:
-    bench = OssBench(servers=1, bucket_cache_ttl="1ms", **config)
-    bench.do(bench.objects().create_bucket("photos", versioning))
+def oss(**config: Any) -> OssBench:
+    bench = OssBench(servers=1, **config)
+    bench.do(bench.objects().create_bucket("photos"))
     return bench
 
 
