@@ -62,8 +62,8 @@ def test_the_deadline_of_oss_bounds_all_parts_of_an_object_together():
 
 
 def test_a_put_that_timed_out_is_uncertain_although_its_retry_was_rejected():
-    bench = oss(admission=ONE, request_cpu="1ms", client={"attempt_timeout": "10ms", "attempts": 2, "backoff": "1us"})
-    assert bench.do(code_of(bench.objects().put("photos", "a", content_of("a", 8 * MIB)))) == ["RequestTimeout"]
+    bench = oss(admission=ONE, digest_rate="1MB/s", client={"attempt_timeout": "50ms", "attempts": 2, "backoff": "1us"})
+    assert bench.do(code_of(bench.objects().put("photos", "a", content_of("a", 100_000)))) == ["RequestTimeout"]
 
 
 def test_an_open_circuit_of_oss_sends_nothing_and_lets_time_pass():
