@@ -135,7 +135,8 @@ class ServiceClient:
             self._recheck(requested)
             return
         if not self.policy.allows(now_ns):
-            self._fail_unsent(requested, CIRCUIT_OPEN)
+            # After an attempt that may have been served, the outcome is as unknown as after a timeout.
+            self._fail_unsent(requested, None if requested.tries else CIRCUIT_OPEN)
             return
         row = routes.of(requested.key)
         requested.tries += 1

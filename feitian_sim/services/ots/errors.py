@@ -22,7 +22,7 @@ NO_PERMISSION = "OTSNoPermissionAccess"
 TIMEOUT = "OTSTimeout"
 #: The worker's admission policy has rejected the last attempt.
 SERVER_BUSY = "OTSServerBusy"
-#: The client's circuit breaker is open.
+#: The client's circuit breaker is open: the request was never sent.
 SERVER_UNAVAILABLE = "OTSServerUnavailable"
 #: Errors that may pass. An attempt of a write may have taken effect.
 TRANSIENT = (TIMEOUT, SERVER_BUSY, SERVER_UNAVAILABLE)

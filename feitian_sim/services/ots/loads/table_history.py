@@ -11,7 +11,7 @@ from typing import Any
 
 from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.services.ots.client import TableClient
-from feitian_sim.services.ots.errors import TRANSIENT, OtsError
+from feitian_sim.services.ots.errors import SERVER_UNAVAILABLE, TRANSIENT, OtsError
 from feitian_sim.services.ots.loads.config import TableHistoryLoad
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
@@ -83,6 +83,9 @@ class TableHistory(HistoryOfSteps):
         """See :class:`HistoryOfSteps`."""
         if error.code == CONDITION_FAILED:
             return "ok", _REJECTED[op]
+        if error.code == SERVER_UNAVAILABLE:
+            # An open circuit fails many writes. As unknown ones they would make the history too costly to check.
+            return "fail", str(error)
         return "unknown" if error.code in TRANSIENT and op not in _READS else "fail", str(error)
 
     def steps(self, client: int, wish: PlannedOperation) -> Steps:
