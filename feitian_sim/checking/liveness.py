@@ -76,9 +76,14 @@ class AnsweredAgain(BoundedLiveness):
 
     #: The service whose histories it checks.
     service: ClassVar[str]
+    #: The scenario's section whose ``client`` is the client policy of these operations, if they have one.
+    section: ClassVar[str] = ""
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)
+        #: Whether that policy ends operations before their deadline. Then they may fail, as long as some succeed.
+        self.clients_give_up = False
+        self._failure = ""
         self._open: dict[tuple[str, int], tuple[int, protocols.Invoked]] = {}
         self._is_served = False
 
@@ -103,14 +108,18 @@ class AnsweredAgain(BoundedLiveness):
         self.evaluated += 1
         if not self._recoverable.rejection_reason():
             text = f"{requested.op} {requested.key} of {fact.client}, started in a healthy core, ended as {fact.outcome}"
-            self.violate(now_ns, f"{text}: {fact.result}")
+            self._failure = f"{text}: {fact.result}"
+            if not self.clients_give_up:
+                self.violate(now_ns, self._failure)
 
     def settled(self, now_ns: int) -> bool:
         """Whether an operation started after the faults were healed has succeeded, and none is still pending."""
         return self._is_served and not self._open
 
     def at_end(self, now_ns: int) -> None:
-        """Report operations that have been pending for longer than the time bound."""
+        """Report operations that have been pending for longer than the time bound, and failures without any success."""
+        if self.clients_give_up and self._failure and not self._is_served:
+            self.violate(now_ns, f"{self._failure}; none has succeeded since the faults were healed")
         for (client, _), (started_ns, requested) in self._open.items():
             since_ns = max(started_ns, self._healed_ns)
             if now_ns - since_ns < self._bound_ns:

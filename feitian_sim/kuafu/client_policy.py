@@ -117,6 +117,11 @@ class ClientPolicyConfig(WithOwnPolicy):
         """The class that a user's policy extends."""
         return ClientPolicy
 
+    @property
+    def gives_up_early(self) -> bool:
+        """Whether an operation that could be retried may fail before its deadline."""
+        return any(key is not None for key in (self.attempts, self.retry_budget, self.circuit_breaker, self.policy))
+
     def build(self, stream: Stream) -> ClientPolicy:
         """The policy of one client process, which draws its jitter from ``stream``."""
         policy: ClientPolicy = self.own_policy() or ClientPolicy()

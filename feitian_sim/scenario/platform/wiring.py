@@ -17,6 +17,7 @@ from typing import Any
 from feitian_sim.authority import Authorizer, CredentialIssuer
 from feitian_sim.authority.renewal import Renewals
 from feitian_sim.checking.checker import Checker
+from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.dayu.subsystem import DAYU
 from feitian_sim.faults import wiring as faults
 from feitian_sim.faults.metrics import ineffective_faults
@@ -485,7 +486,11 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     check = scenario.check
     if scenario.pangu is not None and check.budget.replicas > scenario.pangu.replicas:
         check = check.model_copy(update={"budget": check.budget.model_copy(update={"replicas": scenario.pangu.replicas})})
-    return Checker(check, facts, parts, invariants_for(check, parts, scenario.subsystems))
+    invariants = invariants_for(check, parts, scenario.subsystems)
+    for invariant in invariants:
+        if isinstance(invariant, AnsweredAgain) and (section := getattr(scenario, invariant.section, None)) is not None:
+            invariant.clients_give_up = section.client.gives_up_early
+    return Checker(check, facts, parts, invariants)
 
 
 def build(

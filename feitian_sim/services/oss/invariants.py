@@ -158,6 +158,7 @@ class ObjectsAreServedAgain(AnsweredAgain):
     needs = ("object-history",)
     claim = "with a healthy core, each operation on objects ends, and its effect is known"
     service = "oss.objects"
+    section = "oss"
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

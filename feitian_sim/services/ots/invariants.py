@@ -106,6 +106,7 @@ class RowsAreServedAgain(AnsweredAgain):
     needs = ("table-history",)
     claim = "with a healthy core, every partition is served: each operation on rows ends, and its effect is known"
     service = "ots.rows"
+    section = "ots"
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

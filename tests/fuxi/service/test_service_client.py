@@ -94,7 +94,7 @@ def test_a_client_that_may_not_retry_still_reloads_the_table() -> None:
 
 
 def test_an_open_circuit_stops_the_attempts() -> None:
-    """Two attempts of 2 s fail, with pauses of 40 and 80 ms; the third is not sent."""
+    """Two attempts of 2 s fail, with pauses of 40 and 80 ms; the third is not sent, and the outcome is unknown."""
     bench = Bench({"circuit_breaker": {"window": 2}})
     bench.query(21)
-    assert (bench.calls, bench.ended) == ([0, 2040], [(4121, True, 2)])
+    assert (bench.calls, bench.ended) == ([0, 2040], [(4121, False, 2)])
