@@ -16,7 +16,7 @@ from feitian_sim.experiments.planning import text
 from feitian_sim.experiments.planning.document import DECISION_FILE, Decision, read_decision
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.report.axis_units import Scale, amount
+from feitian_sim.report.axis_units import Scale, amount, scale_of
 from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, short_count
 from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.series import Series
@@ -97,7 +97,47 @@ def cost(document: Decision) -> Drawing | Omitted:
     )
 
 
-FIGURES = {"capacity": capacity, "cost": cost}
+def binding(document: Decision) -> Drawing | Omitted:
+    """Draw the first variant's binding requirement on the incident against the size of each evaluated purchase."""
+    variant = document.variants[0]
+    bound = variant.binding
+    points = [
+        (found, each.verdict, estimate)
+        for found in variant.evaluated
+        for each in found.findings
+        if bound and each.requirement == bound.requirement and (estimate := each.estimate) and estimate.value < math.inf
+    ]
+    if bound is None or bound.stage != "incident" or not points:
+        return Omitted("no requirement on the incident binds")
+    values = [estimate.value for _, _, estimate in points]
+    scale, builder, colour = scale_of(bound.unit, max(values)), FigureBuilder([_HEIGHT_IN]), CYCLE[0].colour
+    with paper_style():
+        panel = builder.panel("binding", _PLAIN, scale, "value")
+        for found, verdict, estimate in points:
+            row = np.array([found.units, estimate.value, estimate.low, estimate.high], dtype=float)
+            builder.note(panel, variant.name, Series(*row[:, None]))
+            value, ends = estimate.value / scale.factor, row[2:, None] / scale.factor
+            panel.axes.errorbar(
+                found.units, value, yerr=np.nan_to_num(abs(ends - value)), color=colour, marker="o", markersize=4,
+                linewidth=0.8, markerfacecolor=colour if verdict == "met" else "white",
+            )  # fmt: skip
+            if variant.accepted and found == variant.candidate:
+                panel.axes.plot(found.units, value, zorder=4, **RING)
+                builder.mark("recommended", Line2D([], [], linestyle="none", **{**RING, "markersize": 7}))
+        if bound.limit is not None:
+            line = panel.axes.axhline(bound.limit / scale.factor, color=MARK_GREY, linestyle=DASHED, linewidth=0.7)
+            builder.mark(f"limit: {format_quantity(bound.limit, bound.unit)}", line)
+        # The latency of an overloaded cluster is orders of magnitude above the limit.
+        if max(values) > 20 * min(values) > 0:
+            panel.axes.set_yscale("log")
+        panel.axes.set_xlabel(f"{document.unit}s added")
+        panel.axes.xaxis.set_major_locator(MaxNLocator(integer=True, min_n_ticks=1))
+        panel.axes.margins(0.1)
+    caption = f"{bound.requirement} for {variant.name}, with 95 % intervals. Hollow: not shown to meet it."
+    return builder.finish("binding", "The binding requirement", caption)
+
+
+FIGURES = {"capacity": capacity, "cost": cost, "binding": binding}
 
 
 def _read(folder: Path) -> Decision:
@@ -113,7 +153,7 @@ def _read(folder: Path) -> Decision:
 
 
 def drawing(folder: Path, name: str) -> Drawing:
-    """Return the figure ``capacity`` or ``cost``. Raise ScenarioError for another name, or if it has no data."""
+    """Return one of :data:`FIGURES`. Raise ScenarioError for another name, or if it has no data."""
     if name not in FIGURES:
         raise ScenarioError(f"there is no figure {name!r} (figures: {', '.join(FIGURES)})")
     drawn = FIGURES[name](_read(folder))

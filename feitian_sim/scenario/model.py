@@ -221,6 +221,13 @@ class Scenario(StrictModel):
         return self.pangu is not None and self.pangu.model == "batched"
 
     @property
+    def dataset_remedy(self) -> str:
+        """What to add to a scenario without a dataset, for error messages."""
+        if any(self.cluster.initial_used_bytes or ()):
+            return "add the line `pangu: {}`; the column fill of the machine list then gives the size of the dataset"
+        return "add pangu.dataset, as in `pangu: {dataset: {bytes: 500TB}}`"
+
+    @property
     def fill_limit(self) -> float:
         """The fill that no server should exceed: ``plan.fill_limit``, or else ``pangu.survey.fill_limit``."""
         return (self.plan and self.plan.fill_limit) or ((self.pangu and self.pangu.survey) or SurveyConfig()).fill_limit

@@ -14,6 +14,7 @@ from feitian_sim.experiments.durability.task import AssessmentTask
 from feitian_sim.experiments.planning import planner, purchase
 from feitian_sim.experiments.planning.evaluation import FITS, Evaluation, Evaluator, Steps
 from feitian_sim.experiments.planning.requirements import judge
+from feitian_sim.experiments.planning.text import schedule_table
 from feitian_sim.experiments.runs.task import Task
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
@@ -78,7 +79,7 @@ def test_real_imbalance_costs_a_machine_and_is_named(small: Path) -> None:
     evaluator = Evaluator(load(small, ["pangu.replicas=7"], lint=False), small.parent)
     short, enough = evaluator.capacity(15), evaluator.capacity(16)
     assert (short.judgements[0].result.value, enough.is_met) == ("missed", True)
-    assert "an even fill would be enough" in short.notes["capacity"]
+    assert "the total space would be enough" in short.notes["capacity"]
 
 
 @pytest.mark.slow
@@ -210,3 +211,29 @@ def test_missing_input_is_reported_before_the_search(small: Path, setting: str, 
     with pytest.raises(ScenarioError, match=message):
         planner.plan(small, (setting,), {}, small.parent / "out", planner.Options())
     assert not (small.parent / "out").exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("needed", "added"), [(0, [1, 3]), (12, [6, 6])])
+def test_the_schedule_is_proportional_only_if_a_simulated_requirement_binds(
+    small: Path, monkeypatch: pytest.MonkeyPatch, needed: int, added: list[int]
+) -> None:
+    def incident(self: Evaluator, found: Evaluation, _: int) -> Steps[None]:
+        found.judgements.append(judge(self.today.requirements[0], 1e6 if found.units < needed else 1.0))
+        yield from ()
+
+    monkeypatch.setattr(Evaluator, "_incident", incident)
+    reads = "load=[{kind: read, read_size: 1MiB, arrival: {kind: poisson, rate: 1/s}}]"
+    settings = (QUICK_REPAIR, reads, "plan.growth.load=80%/year", "pangu.dataset.bytes=4.1TB")
+    decision, _ = planner.plan(small, settings, {}, small.parent, planner.Options())
+    # Capacity: 6.15 TB need 5.77 + 1 machines. In proportion: 18 / 1.5 = 12 machines.
+    assert [year.add_units for year in decision.schedule[1:]] == added
+    assert ("by capacity alone" in schedule_table(decision).note) == (not needed)
+    assert decision.sensitivity[0].change == "data that grows by 62.5% a year and load by 100%"
+
+
+def test_simulations_that_decide_nothing_use_larger_chunks(small: Path) -> None:
+    # 27 TB are 402,000 replicas of 64 MiB, or 101,000 of 256 MiB.
+    real = ["pangu.chunk_size=64MiB"]
+    sizes = [planner._evaluator(load(small, real + more), small.parent).changes[:1] for more in ([], [QUICK_REPAIR])]
+    assert sizes == [("pangu.chunk_size=256MiB",), ()]

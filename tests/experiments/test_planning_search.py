@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
+from feitian_sim.experiments.planning.find import _row, requirement_text
 from feitian_sim.experiments.planning.requirements import Result, judge, judge_figure, judge_runs
 from feitian_sim.experiments.planning.search import Answer, Ask, Found, search, solve
 from feitian_sim.kernel.metric import AtLeast
@@ -80,6 +81,14 @@ def test_a_skipped_peak_starts_a_scan() -> None:
 )
 def test_runs_are_judged_by_their_interval(values: list[float | None], result: Result) -> None:
     assert judge_runs(FAST, [{} if value is None else {"t": value} for value in values]).result is result
+
+
+@pytest.mark.parametrize(
+    ("last", "ending"),
+    [(11, ", but 1 of 20 runs violated it"), (2, ")")],
+)
+def test_a_result_that_is_worse_than_its_interval_says_why(last: float, ending: str) -> None:
+    assert requirement_text(_row(judge_runs(FAST, [{"t": 1}] * 19 + [{"t": last}]))).endswith(ending)
 
 
 def test_one_run_with_a_loss_misses_an_equality() -> None:

@@ -8,8 +8,9 @@ from collections import Counter
 import pytest
 
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.durability.assessment import checked_horizon_ns
 from feitian_sim.experiments.durability.figures import FIGURES
-from feitian_sim.experiments.planning.purchase import capacity, data_bytes, grown, price, schedule
+from feitian_sim.experiments.planning.purchase import assumptions, capacity, data_bytes, grown, price, schedule
 from feitian_sim.experiments.studies.place import survey_of
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
 from feitian_sim.scenario import load, load_text
@@ -112,7 +113,37 @@ def test_schedule(read):
     assert (first.added_units, second.added_units, second.total_units) == (2, 10, 12)
     # Two of twelve machines take their share of 30 TB, at 100 MB/s each.
     assert (first.moved_bytes, first.rebalance_s) == pytest.approx((5 * TB, 25_000))
-    assert [step.added_units for step in schedule(read("plan.growth={}"), 4)] == [4, 0]
+    assert [step.added_units for step in schedule(read("plan.growth={}"), 4, proportional=True)] == [4, 0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("proportional", "added"), [(False, [0, 20]), (True, [5, 15])])
+def test_capacity_alone_buys_nothing_early(read, proportional, added):
+    # After a year, 16 TB fit into today's 9 x 2 TB. Half of the final 30 machines are 15.
+    assert [
+        step.added_units for step in schedule(read("pangu.dataset.bytes=8TB"), 20, proportional=proportional)
+    ] == added
+
+
+@pytest.mark.slow
+def test_a_smaller_zone_is_not_blamed_on_the_placement_alone(read):
+    # Zones of 5, 5 and 4 machines of 6 TB: the smallest holds 18 TB after a loss, and an even share would be 21 TB.
+    zoned = read("cluster.racks=9", "cluster.zones=3", "pangu.spread={zone: 1}", "pangu.dataset.bytes=4.8TB")
+    assert "zones, racks or machines differ in size" in capacity(zoned, 5).reason
+
+
+def test_each_disk_group_is_named_with_the_size_of_one_disk(read):
+    mixed = "cluster.machine={disks: [{count: 2, disk: hdd-2tb}, {count: 3, disk: hdd-4tb}]}"
+    assert "has 4 x 2TB disks and" in assumptions(read())[0]
+    assert "has 2 x 2TB and 3 x 4TB disks and" in assumptions(read(mixed))[0]
+
+
+@pytest.mark.parametrize("study", [survey_of, checked_horizon_ns, lambda loaded: data_bytes(loaded, 0)])
+def test_a_fill_without_pangu_says_what_to_add(read, study):
+    with pytest.raises(ScenarioError, match=r"add the line `pangu: \{\}`"):
+        study(read(LISTED[0], "pangu=null"))
+    listed = read(LISTED[0], "pangu={}")
+    assert data_bytes(listed, 0) == pytest.approx(listed.scenario.cluster.capacity_bytes / 2 / 3)
 
 
 @pytest.mark.parametrize(

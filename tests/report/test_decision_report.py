@@ -96,6 +96,16 @@ def test_the_cost_figure_has_each_assessed_candidate_once_and_the_requirement() 
     assert {"recommended", "required: 11"} <= {label.get_text() for label in drawn.legends[0].texts}
 
 
+def test_a_binding_latency_is_drawn_against_the_purchase() -> None:
+    assert WIDE.binding
+    limited = WIDE.model_copy(update={"binding": WIDE.binding.model_copy(update={"limit": 0.2})})
+    drawn = decision.binding(changed(variants=(limited,)))
+    assert isinstance(drawn, Drawing)
+    assert [(row[2], row[4]) for row in drawn.rows] == [(17, 0.26), (19, 0.21), (20, 0.19)]
+    assert {"recommended", "limit: 200 ms"} <= {label.get_text() for label in drawn.legends[0].texts}
+    assert not isinstance(decision.binding(changed(variants=(NARROW,))), Drawing)
+
+
 def test_a_page_without_figures_has_the_same_sentences_and_escapes_them(tmp_path: Path) -> None:
     bare = COPIES.model_copy(update={"name": "<i>a.b", "candidate": None, "binding": None, "evaluated": ()})
     document = changed(variants=(bare,), schedule=(), sensitivity=())
@@ -119,6 +129,6 @@ def test_the_report_prints_on_one_page(tmp_path: Path) -> None:
     paths = report(stored(tmp_path, changed(assumptions=assumptions)), formats=("svg",))
     with chromium() as browser, tab(browser) as page:
         page.goto(paths[-1].as_uri())
-        assert page.locator("figure svg").count() == 2
+        assert page.locator("figure svg").count() == 3
         for paper in ("A4", "Letter"):
             assert re.findall(rb"/Count (\d+)", page.pdf(format=paper)) == [b"1"]

@@ -561,8 +561,6 @@ def checked_horizon_ns(loaded: Loaded) -> int:
     """Return the time span over which durability is assessed. Raises ScenarioError if there is no dataset."""
     scenario = loaded.scenario
     if scenario.pangu is None or scenario.pangu.dataset is None:
-        raise ScenarioError(
-            f"{loaded.path}: there is no data to lose: add pangu.dataset, as in dataset: {{bytes: 500TB}}"
-        )
+        raise ScenarioError(f"{loaded.path}: there is no data to lose: {scenario.dataset_remedy}")
     horizon: int | None = None if scenario.durability is None else scenario.durability.horizon
     return horizon or max(scenario.duration, YEAR)

@@ -38,6 +38,8 @@ class Finding(_Part):
     verdict: Verdict
     estimate: Estimate | None = None
     unit: str = ""
+    limit: float | None = None
+    """The required value, in the metric's unit."""
     note: str = ""
     """Why there is no estimate, or what qualifies it."""
 
@@ -82,6 +84,11 @@ class Variant(_Part):
     """False if a larger purchase missed a requirement that a smaller one met, so that the search scanned."""
     evaluated: tuple[Candidate, ...] = ()
     """Every candidate that the search tried, by size."""
+
+    @property
+    def is_bound_by_simulation(self) -> bool:
+        """Whether a requirement on durability or on the incident binds, rather than capacity or nothing."""
+        return self.binding is not None and self.binding.stage != "capacity"
 
 
 class Year(_Part):

@@ -85,7 +85,8 @@ class Evaluation:
             verdict=judgement.result.value,
             estimate=None if judgement.value is None else _estimate(judgement.value, judgement.interval),
             unit=line.unit,
-            note=self.notes.get(stage, ""),
+            limit=line.limit,
+            note="; ".join(filter(None, (self.notes.get(stage), judgement.note))),
         )
 
 

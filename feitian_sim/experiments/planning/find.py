@@ -249,6 +249,7 @@ def _row(judgement: Judgement) -> dict[str, Any]:
         "result": judgement.result.value,
         "value": None if value is None else plain(value),
         "interval": None if interval is None else list(map(plain, interval)),
+        "note": judgement.note,
     }
 
 
@@ -258,7 +259,8 @@ def requirement_text(row: dict[str, Any]) -> str:
         return f"{row['result']}: not measured"
     ends = [format_quantity(end, row["unit"]) if end is not None else "unknown" for end in row["interval"] or ()]
     spread = f" ({' to '.join(ends)})" if len(set(ends)) > 1 else ""
-    return f"{row['result']}: {format_quantity(row['value'], row['unit'])}{spread}"
+    note = f", but {row['note']}" if row.get("note") else ""
+    return f"{row['result']}: {format_quantity(row['value'], row['unit'])}{spread}{note}"
 
 
 def answer_lines(document: dict[str, Any]) -> list[str]:
@@ -275,6 +277,6 @@ def answer_lines(document: dict[str, Any]) -> list[str]:
     else:
         lines = [f"The {document['goal']} {key} from {span} that meets the requirements is {document['value']}."]
         lines.append(f"At {at['value']}, {why}." if document["neighbour"] else "That is the end of the range: widen it.")
-    if at["result"] == Result.UNCERTAIN:
-        lines.append("Uncertain means that the interval includes the limit, or that some runs violate it.")
+    if row["result"] == Result.UNCERTAIN and not row.get("note"):
+        lines.append("Uncertain means that the interval includes the limit.")
     return lines + [f"{text} is not monotonic in {key}, so the range was scanned." for text in document["non_monotonic"]]

@@ -34,7 +34,7 @@ from feitian_sim.kernel.data_files import copy_name
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.kernel.units import format_frequency, format_size
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.enlarged_chunks import enlarged_size, real_chunk_size, with_chunk_size
+from feitian_sim.scenario.enlarged_chunks import PIECES, enlarged_size, real_chunk_size, with_chunk_size
 from feitian_sim.scenario.lint.batched_limits import batched_bytes, machine_bytes, simulated_loads
 from feitian_sim.scenario.resolved import resolved_yaml
 from feitian_sim.scenario.source.in_memory import Origin
@@ -46,6 +46,8 @@ RECOMMENDED = "recommended"
 _FASTER, _SOME_GROWTH = 1.25, 0.1
 #: Placement tables that a durability assessment has in memory at once.
 _TABLES = 3
+#: The most pieces in simulations that only fill in the table. Placing them takes most of a small cluster's run.
+_FEW_PIECES = 200_000
 #: Receives the share of the work that is done, roughly, and a description of the present step.
 Listener = Callable[[tuple[float, str]], None]
 
@@ -112,6 +114,10 @@ def _variants(study: Study) -> dict[Point, Loaded]:
     return variants
 
 
+def _needs_simulation(today: Loaded) -> bool:
+    return any(stage_of(line) != "capacity" for line in today.requirements)
+
+
 def _with(loaded: Loaded, settings: Sequence[str], runs: int | None) -> Loaded:
     return load(loaded.origin, (*loaded.overrides, *settings), loaded.scenario.seed, runs, loaded.data_dirs, lint=False)
 
@@ -124,6 +130,17 @@ class _Searched:
     evaluator: Evaluator
     best: Evaluation
     point: Point
+
+
+def _evaluator(today: Loaded, folder: Path) -> Evaluator:
+    """Return an evaluator whose chunks are large enough for a quick search."""
+    scenario = today.scenario
+    assert scenario.pangu is not None
+    stored = purchase.data_bytes(today, purchase.plan_of(today).years) / scenario.pangu.scheme.data_share_ratio
+    growth = max(1.0, stored / (scenario.fill_limit * scenario.cluster.capacity_bytes))
+    pieces = PIECES if _needs_simulation(today) else _FEW_PIECES
+    size = enlarged_size(scenario.pangu.chunk_size, stored, math.ceil(growth * scenario.cluster.disk_count), pieces)
+    return Evaluator(today, folder, with_chunk_size(scenario, size))
 
 
 def _first_met(evaluator: Evaluator, candidates: range, seen: dict[int, Evaluation], *, confirm: bool) -> Steps[Found]:
@@ -222,7 +239,8 @@ class _Planner:
         return decision, folder.commit()
 
     def _decide(self) -> Decision:
-        searches = [_search_variant(point, self._evaluator(today)) for point, today in _variants(self._study).items()]
+        folder = self._folder.path
+        searches = [_search_variant(point, _evaluator(today, folder)) for point, today in _variants(self._study).items()]
         ranked = sorted(self._execute(together(searches), "searching", 0, 0.7), key=_rank)
         confirmations: dict[Point, Sensitivity | None] = {}
         # A confirmation can raise the price, so that another variant becomes the cheapest.
@@ -253,25 +271,14 @@ class _Planner:
             **chosen,
         )
 
-    def _evaluator(self, today: Loaded) -> Evaluator:
-        """Return an evaluator whose chunks are large enough for a quick search."""
-        scenario = today.scenario
-        assert scenario.pangu is not None
-        stored = purchase.data_bytes(today, purchase.plan_of(today).years) / scenario.pangu.scheme.data_share_ratio
-        growth = max(1.0, stored / (scenario.fill_limit * scenario.cluster.capacity_bytes))
-        size = enlarged_size(scenario.pangu.chunk_size, stored, math.ceil(growth * scenario.cluster.disk_count))
-        return Evaluator(today, self._folder.path, with_chunk_size(scenario, size))
-
     def _examine(self, chosen: _Searched) -> dict[str, Any]:
         """Return the parts of the decision that concern only the chosen variant, and write its scenarios."""
         evaluator, units = chosen.evaluator, chosen.best.units
         today, growth = evaluator.today, evaluator.plan.growth
         data, loads = (_FASTER * ratio or _SOME_GROWTH for ratio in (growth.data, growth.load_ratio))
-        changes = {
-            f"data that grows by {100 * data:.3g}% a year": [
-                f"plan.growth={{data: {100 * data:.6g}%/year, load: {100 * loads:.6g}%/year}}"
-            ]
-        }
+        faster = f"data that grows by {100 * data:.3g}% a year"
+        faster += f" and load by {100 * loads:.3g}%" * bool(simulated_loads(today.scenario))
+        changes = {faster: [f"plan.growth={{data: {100 * data:.6g}%/year, load: {100 * loads:.6g}%/year}}"]}
         if any(stage_of(line) == "durability" for line in today.requirements):
             faults = [(index, fault) for index, fault in enumerate(today.scenario.faults) if fault.at is None]
             doubled = [
@@ -291,7 +298,7 @@ class _Planner:
             self._warnings.append("today's data already exceeds the fill limit, if room to rebuild is kept")
         return {
             "sensitivity": tuple(self._execute(together(cases), "testing worse assumptions", 0.85, 1)),
-            "schedule": _schedule(today, units, now.usable_bytes),
+            "schedule": _schedule(today, units, now.usable_bytes, proportional=chosen.variant.is_bound_by_simulation),
             "scenario_file": self._write_scenarios(chosen),
         }
 
@@ -302,7 +309,7 @@ class _Planner:
         assert grown.pangu is not None
         size = real = real_chunk_size(today)
         searched = grown.pangu.chunk_size
-        if real >= searched or all(stage_of(line) == "capacity" for line in evaluator.today.requirements):
+        if real >= searched or not _needs_simulation(evaluator.today):
             return chosen, None
         used = f"the search used chunks of {format_size(searched)}, not {format_size(real)}"
         if not self._study.request["confirm"]:
@@ -390,7 +397,7 @@ def _renamed(data: Any, names: dict[str, str]) -> Any:
     return json.loads(text)
 
 
-def _schedule(today: Loaded, units: int, usable_bytes: float) -> tuple[Year, ...]:
+def _schedule(today: Loaded, units: int, usable_bytes: float, *, proportional: bool) -> tuple[Year, ...]:
     def year(years: float, total: int, **more: Any) -> Year:
         machines = today.scenario.cluster.server_count + purchase.price(today, total).machines
         return Year(year=years, machines=machines, demand_bytes=purchase.data_bytes(today, years), **more)
@@ -407,7 +414,7 @@ def _schedule(today: Loaded, units: int, usable_bytes: float) -> tuple[Year, ...
                 purchase_usd=step.purchase_usd,
                 rebalance_s=step.rebalance_s,
             )
-            for step in purchase.schedule(today, units)
+            for step in purchase.schedule(today, units, proportional=proportional)
         ),
     )
 
@@ -423,6 +430,8 @@ def _assumptions(evaluator: Evaluator) -> list[str]:
     return [
         *[f"Durability counts these failures and no others: {', '.join(faults)}."] * bool(faults),
         *["There are as many client machines as servers (cluster.clients)."] * evaluator.adds_clients,
+        *["Simulated figures come from enlarged chunks, since no requirement depends on them."]
+        * (bool(evaluator.changes) and not _needs_simulation(evaluator.today)),
         "The incident is simulated without other faults, at the load of the end of the horizon, until it is repaired.",
         f"A requirement is met only if its 95 % interval is, over {evaluator.runs} runs with the same random draws "
         f"for all candidates. The incident of the result is confirmed with {2 * evaluator.runs}.",

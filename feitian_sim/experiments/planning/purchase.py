@@ -186,16 +186,20 @@ def capacity(loaded: Loaded, units: int) -> Capacity:
     else:
         years = math.log(usable / today) / math.log1p(plan.growth.data) if plan.growth.data else math.inf
     is_uneven = usable * (1 - margin) < needed <= even * (1 + 1e-5)
-    reason = f"an even fill would be enough, but the placement's imbalance costs {100 * (1 - usable / even):.2g} %"
+    reason = (
+        f"the total space would be enough, but {100 * (1 - usable / even):.2g} % of it is unusable: some machines fill "
+        "first, because zones, racks or machines differ in size, or because the placement is uneven"
+    )
     no_spare = tuple(name for name, level in distinct_levels(found).items() if level.rebuild == "no legal place")
     return Capacity(round(usable), needed, years * YEAR / SECOND, margin, reason * is_uneven, no_spare)
 
 
-def schedule(loaded: Loaded, units: int) -> tuple[Expansion, ...]:
+def schedule(loaded: Loaded, units: int, *, proportional: bool = False) -> tuple[Expansion, ...]:
     """Divide a purchase among the years of the horizon; the last year completes it.
 
-    At the end of each year the data fits, and there are at least as many machines per byte and per request as at the end
-    of the horizon, which alone is simulated. If a lost machine can be rebuilt then, it can in every year.
+    At the end of each year the data fits. If ``proportional``, there are also at least as many machines per byte and per
+    request as at the end of the horizon, which alone is simulated. If a lost machine can be rebuilt then, it can in every
+    year.
     """
     plan, cluster = plan_of(loaded), loaded.scenario.cluster
     room = cache(lambda total: capacity(loaded, total))
@@ -212,7 +216,8 @@ def schedule(loaded: Loaded, units: int) -> tuple[Expansion, ...]:
         end = min(year, plan.years)
         needed = data_bytes(loaded, end)
         machines = (cluster.server_count + _machines(loaded, units)) * math.pow(1 + slowest, end - plan.years)
-        total = max(before, math.ceil((machines - cluster.server_count) / _machines(loaded, 1)))
+        share = math.ceil((machines - cluster.server_count) / _machines(loaded, 1))
+        total = max(before, share) if proportional or end == plan.years else before
         if total < units and usable(total) < needed:
             total = bisect_left(range(units), needed, lo=total + 1, key=usable)
         moved, time_s = _rebalance(loaded, before, total, data_bytes(loaded, year - 1))
@@ -226,8 +231,9 @@ def assumptions(loaded: Loaded) -> tuple[str, ...]:
     """Return what this module assumes about the scenario, in sentences."""
     plan, cluster, pangu = plan_of(loaded), loaded.scenario.cluster, _pangu(loaded)
     machine, one = kind_to_add(cluster, plan.buy.kind).machine, price(loaded, 1)
+    disks = (f"{group.count} x {rounded_size(group.config.capacity)}" for group in machine.disk_groups if group.count)
     found = [
-        f"A new machine has {machine.disk_count} disks with {rounded_size(machine.capacity_bytes)} and costs "
+        f"A new machine has {' and '.join(disks) or 'no'} disks and costs "
         f"{one.purchase_usd / one.machines:,.0f} USD, without switches."
         + f" A rack holds {cluster.machines_per_rack} machines."
         * (cluster.machines_per_rack > 1),
@@ -265,7 +271,7 @@ def _open_rate(config: object) -> float:
 def _pangu(loaded: Loaded) -> PanguConfig:
     pangu = loaded.scenario.pangu
     if pangu is None or pangu.dataset is None:
-        raise ScenarioError(f"{loaded.path}: there is no data to plan for: add pangu.dataset, as in {{bytes: 500TB}}")
+        raise ScenarioError(f"{loaded.path}: there is no data to plan for: {loaded.scenario.dataset_remedy}")
     return pangu
 
 

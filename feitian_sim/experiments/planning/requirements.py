@@ -27,12 +27,16 @@ class Result(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Judgement:
-    """A requirement at one candidate. ``value`` and ``interval`` are in the metric's unit, and None if unknown."""
+    """A requirement at one candidate. ``value`` and ``interval`` are in the metric's unit, and None if unknown.
+
+    ``note`` says why the result is worse than the interval suggests.
+    """
 
     expectation: Expectation
     result: Result
     value: float | None
     interval: tuple[float, float] | None
+    note: str = ""
 
     @property
     def margins(self) -> tuple[float, float]:
@@ -68,10 +72,12 @@ def judge_runs(expectation: Expectation, runs: Sequence[Mapping[str, float]]) ->
     found = judge(expectation, statistics.mean(values), statistics.interval(values))
     outcomes = [expectation.check(metrics) for metrics in runs]
     failed = sum(outcome.failed for outcome in outcomes)
-    if len(values) < len(runs) or failed == len(runs) or (failed and expectation.op == "=="):
+    if len(values) < len(runs):
+        return replace(found, result=Result.MISSED, note=f"{len(runs) - len(values)} of {len(runs)} runs gave no value")
+    if failed == len(runs) or (failed and expectation.op == "=="):
         return replace(found, result=Result.MISSED)
-    if found.result is Result.MET and not all(outcome.held for outcome in outcomes):
-        return replace(found, result=Result.UNCERTAIN)
+    if found.result is Result.MET and (violated := sum(not outcome.held for outcome in outcomes)):
+        return replace(found, result=Result.UNCERTAIN, note=f"{violated} of {len(runs)} runs violated it")
     return found
 
 
@@ -81,7 +87,7 @@ def judge_figure(expectation: Expectation, assessment: Mapping[str, Any]) -> Jud
     value, low, high = (math.inf if number is None else number for number in (cell["value"], *cell["interval"]))
     found = judge(expectation, value, (-math.inf if low > value else low, high))
     if found.result is Result.MET and assessment["left_out"] and cell["method"] == assessment["method"]:
-        return replace(found, result=Result.UNCERTAIN)
+        return replace(found, result=Result.UNCERTAIN, note=f"the estimate leaves out {assessment['left_out']}")
     return found
 
 

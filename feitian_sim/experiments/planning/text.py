@@ -177,6 +177,10 @@ def schedule_table(document: Decision) -> Table:
     ]
     columns = ("year", "add", "price, USD", "rebalance (estimate)", "machines", "data", "usable")
     note = "Add at the start of the year; data is at its end. Rebalance times come from bytes and limits, not simulation."
+    if document.chosen and document.chosen.is_bound_by_simulation:
+        note += " A simulated requirement binds, so earlier years keep the last year's machines per byte and per request."
+    else:
+        note += " Earlier years are sized by capacity alone."
     return Table(columns, rows, range(1, 7), note)
 
 

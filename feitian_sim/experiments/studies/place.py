@@ -103,7 +103,7 @@ def ineffective_axes(axes: Axes) -> list[str]:
 def _config_of(loaded: Loaded) -> PanguConfig:
     config = loaded.scenario.pangu
     if config is None or config.dataset is None:
-        raise ScenarioError(f"{loaded.path}: nothing to place: add pangu.dataset, as in dataset: {{bytes: 500TB}}")
+        raise ScenarioError(f"{loaded.path}: nothing to place: {loaded.scenario.dataset_remedy}")
     return config
 
 
