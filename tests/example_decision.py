@@ -93,7 +93,9 @@ def example_decision() -> Decision:
             for year, added, machines in ((0, 0, 12), (1, 3, 15), (2, 6, 21), (3, 11, 32))
         ),
         sensitivity=(
-            Sensitivity(change="twice the failure rate", verdict="missed", findings=(_finding("durability", "missed", 10.1),)),
+            Sensitivity(
+                change="twice the failure rate", verdict="missed", findings=(_finding("durability", "missed", 10.1),)
+            ),
             Sensitivity(
                 change="growth of 50% a year",
                 verdict="missed",
