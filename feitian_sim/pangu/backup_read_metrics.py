@@ -1,27 +1,11 @@
-"""The extra load of hedged and tied reads: the fact that chunk servers emit, and its metrics."""
+"""Metrics of the extra load of hedged and tied reads."""
 
 from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel import Fact, fact
 from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
-
-
-@fact("pangu.raced_read", canonical=False)
-class RacedRead(Fact):
-    """A request of a client that hedges or ties its reads started service at a chunk server, or was cancelled there.
-
-    The requests of one read share ``race``; without hedging or tying it would take ``needed`` requests.
-    ``disk_bytes`` is 0 if the request was cancelled or served from memory.
-    """
-
-    server: str
-    race: int
-    needed: int
-    is_backup: bool
-    cancelled: bool
-    disk_bytes: int
+from feitian_sim.pangu.facts import RacedRead
 
 
 def _extra_disk_reads(tables: Tables) -> Measured:

@@ -380,3 +380,19 @@ class Promises(Fact):
     files: int
     lost_metadata: int
     lost_bytes: int
+
+
+@fact("pangu.raced_read", canonical=False)
+class RacedRead(Fact):
+    """A request of a client that hedges or ties its reads started service at a chunk server, or was cancelled there.
+
+    The requests of one read share ``race``; without hedging or tying it would take ``needed`` requests.
+    ``disk_bytes`` is 0 if the request was cancelled or served from memory.
+    """
+
+    server: str
+    race: int
+    needed: int
+    is_backup: bool
+    cancelled: bool
+    disk_bytes: int

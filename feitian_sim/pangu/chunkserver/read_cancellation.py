@@ -13,8 +13,8 @@ from functools import partial
 
 from feitian_sim.hardware.disk_queue import DiskTicket
 from feitian_sim.kuafu import Endpoint, IncomingCall
-from feitian_sim.pangu.backup_read_metrics import RacedRead
 from feitian_sim.pangu.chunk_messages import CancelRead, RaceEntry, ReadCancelled
+from feitian_sim.pangu.facts import RacedRead
 from feitian_sim.pangu.permissions import READ_CHUNK
 
 
