@@ -279,6 +279,13 @@ class ClientConfig(ClientPolicyConfig):
         "call_deadline and data_deadline apply",
         note="It shortens both of those; a read that then goes to another replica is a further attempt.",
     )
+    attempts: int | None = client_key(
+        "attempts",
+        None,
+        "own assumption: the deadline ends the retries",
+        note="Each request after a timeout, a rejection or damaged data is a further attempt, also at another replica, "
+        "so 1 rules out failover; hedged and tied requests are not attempts.",
+    )
     backoff_max: Duration = client_key("backoff_max", "10s", "gRPC's order")
     call_deadline: Duration = Field(
         default=written("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."

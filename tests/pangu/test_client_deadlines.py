@@ -52,3 +52,31 @@ def test_an_open_circuit_fails_operations_at_once_until_a_probe_succeeds():
     ]
     bench.settle(2)
     assert bench.do(user.read_file("/f", 0, 1)) == bench.do(user.read_file("/f", 0, 1)) == [1]
+
+
+@pytest.mark.parametrize("attempts", [1, 2, 3])
+@pytest.mark.parametrize("has_blocks", [False, True])
+def test_going_to_another_replica_after_a_rejection_is_an_attempt(attempts, has_blocks):
+    """Four reads at once meet three servers with one thread each, in the same order: each attempt serves one more."""
+    bench = CellBench(client={"attempts": attempts}, admission={"threads": 1, "max_queue": 0})
+    user = bench.client("r4/m1")
+    if has_blocks:
+        (file,) = bench.do(user.create_blocks("/f", MIB))
+        bench.do(file.write(0, 4096, [b"value"]))
+        bench.do(file.flush())
+    else:
+        bench.do(user.write_file("/f", MIB))
+
+    def read():
+        try:
+            yield from file.read(0, 4096) if has_blocks else user.read_file("/f", 0, MIB)
+        except PanguError:
+            return False
+        return True
+
+    user._reading._path.nearest_first = sorted
+    bench.do(read())
+    counters = user._counters
+    before = counters.retries
+    assert sum(bench.do(*(read() for _ in range(4)))) == attempts
+    assert (counters.retries - before, counters.shed) == {1: (0, 3), 2: (3, 5), 3: (5, 6)}[attempts]

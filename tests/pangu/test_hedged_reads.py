@@ -275,3 +275,24 @@ def test_tied_reads_lower_the_tail_beside_a_repair_with_few_extra_disk_reads(sce
     plain, tied = metrics("false"), metrics("true")
     assert tied["pangu.block_read_latency_s.p99"] < 0.8 * plain["pangu.block_read_latency_s.p99"]
     assert tied["pangu.extra_disk_reads_ratio"] < 0.05
+
+
+@pytest.mark.parametrize("max_queue", [0, 8])
+def test_tied_reads_give_back_the_threads_of_admission_control(max_queue):
+    """Cancelled and rejected twins hold no thread: after three bursts, a single read is rejected nowhere."""
+    bench = CellBench(client={"tie": True}, admission={"threads": 1, "max_queue": max_queue})
+    client = bench.client("r4/m1")
+    bench.do(client.write_file("/f", MIB))
+    client._reading._path.nearest_first = sorted
+    first, second, _ = sorted(bench.holders(bench.chunks("/f")[0]))
+    for _ in range(3):
+        _occupy(bench, first)
+        assert bench.do(*(client.read_file("/f", 0, MIB) for _ in range(4))) == [MIB] * 4
+        bench.run(bench.sim.now / SECOND + 5)
+    shed = client._counters.shed
+    assert (shed > 0) == (max_queue == 0)
+    _occupy(bench, first)
+    busy_s, facts = _timed(bench, client.read_file("/f", 0, MIB))
+    served = [fact["server"] for fact in facts if not fact["cancelled"]]
+    assert (served, len(facts), client._counters.shed) == ([bench.machine(second).name], 2, shed)
+    assert busy_s < 0.1

@@ -255,6 +255,8 @@ class BlockChunk:
         request = ReadBlocks(opened.chunk, opened.version, first, count, count * self._block_bytes)
         servers = calls.reader.nearest_first(opened.servers)
         for position in range(len(servers)):
+            if position:
+                retry.fail_over(reason)
             try:
                 server, reply = yield from calls.reader.request_read(
                     servers, position, request, calls.slow_after_ns, retry
@@ -262,8 +264,6 @@ class BlockChunk:
             except CallFailed as error:
                 reason = str(error)
                 calls.suspects.failed((servers[position],), calls.sim.now)
-                if position + 1 < len(servers):
-                    retry.fail_over(reason)
                 continue
             calls.suspects.answered(server)
             if isinstance(reply, BlocksRead):

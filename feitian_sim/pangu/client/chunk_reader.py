@@ -142,7 +142,11 @@ class ReadPath:
         reason = "no replica is known"
         longest: ChunkPulled | None = None
         servers = self.nearest_first(source.servers)
+        has_failed = False
         for failed in range(len(servers)):
+            if has_failed:
+                retry.fail_over(reason)
+            has_failed = True
             request = PullChunk(
                 source.chunk,
                 source.version,
@@ -156,13 +160,11 @@ class ReadPath:
             except CallFailed as error:
                 reason = str(error)
                 self._suspects.failed((servers[failed],), self._sim.now)
-                if failed + 1 < len(servers):
-                    retry.fail_over(reason)
                 continue
             if fault := self.fault_in(source.chunk, server, reply):
                 reason = fault
                 continue
-            replicas -= 1
+            replicas, has_failed = replicas - 1, False
             if longest is None or reply.length_bytes > longest.length_bytes:
                 longest = reply
             if not replicas:

@@ -147,8 +147,8 @@ class CodedReads:
                     place.version, stripe.lengths[piece], extents, checksum(extents), size_bytes, offset_bytes=start_bytes
                 )
                 return Pull(pulled, failed)
-            if reads.silent:
-                retry.fail_over(f"a piece of the stripe of chunk {place.chunk} was not read in time")
+            if reads.failed:
+                retry.fail_over(f"a piece of the stripe of chunk {place.chunk} could not be read")
             try:
                 if backups is None:
                     requests, done = {source: request(source) for source in wanted}, CallEvent(self._sim)
