@@ -234,7 +234,8 @@ class RowRequests:
         if left_ns < self._config.deadline:
             self.service.owner.call_later(max(0, left_ns), self._lookup_late, table, operation)
         if is_first:
-            self.read(CATALOGUE, [(table,)], partial(self._lookup_result, table, self._sim.now))
+            found = partial(self._lookup_result, table, self._sim.now)
+            self._with_schema("read", CATALOGUE, _Lookup(self, [(table,)], (), found).start, found, None)
 
     def _lookup_late(self, table: str, operation: tuple[str, _Start, Done, int]) -> None:
         if operation in self._waiting.get(table, ()):
@@ -364,6 +365,15 @@ class _Reading(_Batch):
         else:
             self._requests.count_error("read", self._schema.name, self._error.code, len(self._keys))
             self._done(self._error)
+
+
+class _Lookup(_Reading):
+    """A read of a table's schema. Its error is counted by each operation that waits for it, and not once more here."""
+
+    __slots__ = ()
+
+    def _end(self) -> None:
+        self._done(self._error or self._results)
 
 
 class _Writing(_Batch):
