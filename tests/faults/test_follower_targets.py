@@ -63,6 +63,8 @@ def test_the_follower_of_a_database_is_its_standby_and_no_read_replica() -> None
 @pytest.mark.parametrize(
     ("target", "says"),
     [
+        ("follower: pangu.chunkserver", "elects no leader.*say role: pangu.chunkserver.*nuwa.server"),
+        ("follower: kuafu.proxy", "elects no leader"),
         ("follower: pangu.mastr", "did you mean pangu.master"),
         ("follower: pangu.master, leader: pangu.master", "no server is both"),
         ("follower: pangu.master, mode: fixed, value: 5", "needs 6 servers of pangu.master"),

@@ -80,3 +80,8 @@ def test_problems_of_set_name_the_key() -> None:
         load_text(GOOD, overrides=["cluster.rack=3", "pangu.replicas=x"])
     assert str(caught.value).splitlines()[0].startswith("--set cluster.rack: unknown key 'rack' in cluster; did you mean")
     assert "--set pangu.replicas: must be a whole number; found 'x'" in str(caught.value)
+
+
+def test_problems_within_the_value_of_set_name_the_inner_key() -> None:
+    with pytest.raises(ScenarioProblems, match=r"--set pangu.client: pangu.client.retry_budget: a ratio lies"):
+        load_text(GOOD, overrides=["pangu.client={deadline: 100ms, retry_budget: 10}"])

@@ -110,6 +110,11 @@ def _has_no_classes(scenario: Scenario) -> bool:
     return scenario.cluster.sharing is not None and not scenario.cluster.sharing.classes
 
 
+def _pause_outlasts_deadline(client: ClientPolicyConfig) -> bool:
+    shortest = {"full": 0.0, "equal": 0.5, "proportional": 0.5}.get(client.jitter, 1.0)
+    return client.deadline is not None and shortest * min(client.backoff, client.backoff_max) >= client.deadline
+
+
 # fmt: off
 RULES: tuple[Rule[Scenario], ...] = (
     # Hardware and RPC
@@ -127,6 +132,15 @@ RULES: tuple[Rule[Scenario], ...] = (
     Rule(ClientPolicyConfig, "retry_reserve", lambda client, _: client.retry_budget is None, "without a retry_budget"),
     Rule(ClientPolicyConfig, "backoff_multiplier", lambda client, _: client.jitter == "decorrelated",
          "with jitter: decorrelated, whose bound is three times the last pause"),
+    Rule(ClientPolicyConfig, "attempt_timeout",
+         lambda client, _: client.deadline is not None and (client.attempt_timeout or 0) > client.deadline,
+         "beyond the deadline, which ends the attempt first: lower it, or raise deadline"),
+    Rule(ClientPolicyConfig, "backoff", lambda client, _: client.backoff > client.backoff_max,
+         "beyond backoff_max, which limits every pause: lower it, or raise backoff_max"),
+    Rule(ClientPolicyConfig, "backoff backoff_multiplier backoff_max", lambda client, _: _pause_outlasts_deadline(client),
+         "except to prevent retries, since the first pause outlasts the deadline: lower backoff, or raise deadline"),
+    Rule(ClientPolicyConfig, "retry_budget", lambda client, _: client.attempts == 1 and client.retry_budget is not None,
+         "with attempts: 1, which allows no retry"),
     # Pangu
     Rule(PanguConfig, "client.hedge client.tie", lambda _, scenario: _never_does(scenario, "read", "block-read"),
          "because no load reads: only reads are hedged or tied"),

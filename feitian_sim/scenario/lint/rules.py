@@ -276,7 +276,16 @@ def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
     if not draft.is_valid(*_MACHINES) or _is_absurd(draft):
         return
     known = roles(draft.scenario)
+    elected = [
+        role for system in draft.scenario.subsystems for role in (*system.quorums, *system.elected) if role in known
+    ]
     for path, fault in draft.items("faults"):
+        follower = getattr(getattr(fault, "target", None), "follower", None)
+        if follower in known and follower not in elected:
+            others = f". Roles with followers: {', '.join(dict.fromkeys(elected))}" if elected else ""
+            message = f"{follower} elects no leader, so it has no followers: say role: {follower}{others}"
+            yield draft.problem((*path, "target", "follower"), message)
+            continue
         for message in check_target(fault, cluster, known) if draft.is_valid(*_target_depends_on(fault)) else ():
             yield draft.problem(_target_path(draft, path, message), message)
 

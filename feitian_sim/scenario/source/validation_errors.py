@@ -86,8 +86,9 @@ def _problem(source: Source, place: Place, error: ErrorDetails) -> Problem:
     tagged = len(_kinds(place)) > 1 and kind in {"model_attributes_type", "model_type", "dict_type"}
     where = source.value(path)
     message = _no_kind(name, place, error["input"]) if tagged else _value_message(place, error, where.text)
-    # A problem of --set names its key already.
-    return Problem(where, f"{name}: {message}" if name and where.line and not tagged else message, name)
+    # A problem of --set names its key already, but not the keys within its value.
+    is_named = not name or tagged or where.file == f"--set {name}"
+    return Problem(where, message if is_named else f"{name}: {message}", name)
 
 
 def _unknown_key(place: Place) -> str:
