@@ -122,7 +122,7 @@ class AnsweredAgain(BoundedLiveness):
         return self._is_served and not self._open and self._failed <= self._succeeded
 
     def at_end(self, now_ns: int) -> None:
-        """Report operations that have been pending for longer than the time bound, and more failures than successes."""
+        """Report more failures than successes, and operations pending for longer than the time bound."""
         if self._failed > self._succeeded:
             self.violate(
                 now_ns, f"{self._failure}; {self._failed} such operations failed and {self._succeeded} succeeded"
