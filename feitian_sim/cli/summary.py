@@ -165,14 +165,21 @@ def _incident(done: Experiment) -> list[Lines]:
 
 
 def _loads(done: Experiment) -> list[Lines]:
-    from feitian_sim.experiments.answer.text import LOAD_COLUMNS, backlog_sentences, load_rows, load_window_sentence
+    from feitian_sim.experiments.answer.text import (
+        LOAD_COLUMNS,
+        backlog_sentences,
+        load_rows,
+        load_window_sentence,
+        lower_bound_notes,
+    )
 
     if not any(load.has_requests for load in done.answer.loads):
         return [[]]
     head = _labelled("Loads", [load_window_sentence(done.answer) + (", run 0" if done.summary.runs > 1 else "")])
     lines = [*head, *_aligned([("", *LOAD_COLUMNS[1:]), *load_rows(done.answer)])]
     backlogs = _aligned([(sentence,) for sentence in backlog_sentences(done.answer)])
-    return [[*lines, *backlogs], [*_cut(lines, 6), *backlogs[:2]]]
+    notes = _aligned([(note,) for note in lower_bound_notes(done.answer)])
+    return [[*lines, *notes, *backlogs], [*_cut(lines, 6), *notes, *backlogs[:2]]]
 
 
 def _simulated(done: Experiment) -> Lines:

@@ -65,6 +65,7 @@ class Plots:
     migrations = _method("migrations", "Pre-copy rounds, duration and downtime of live migrations.")
     databases = _method("databases", "Transaction rate, commit latency and read-replica lag of databases, over time.")
     pages = _method("pages", "Page rate, page latency and serving instances of web applications, over time.")
+    goodput = _method("goodput", "Goodput, failures and attempts of each service whose requests failed or were retried.")
     layers = _method("layers", "What the first fault did in each layer of the platform, from the hardware up to users.")
     queries = _method("queries", "How long statements of ODPS take, and the queries that run and wait, over time.")
     waiting = _method("waiting", "Tail distribution of the time that requests wait for a CPU core.")

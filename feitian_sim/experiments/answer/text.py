@@ -49,7 +49,7 @@ def found_text(verdict: Verdict) -> str:
         return "nothing to measure"
     text = format_quantity(verdict.found, verdict.unit)
     if not verdict.held and not verdict.runs_failed:
-        text += ", not finished"
+        text += ", not finished or failed" if "_latency_s" in verdict.metric else ", not finished"
     missed = verdict.runs_failed or verdict.runs - verdict.runs_held
     return f"{text} (worst; missed in {missed} of {verdict.runs} runs)" if missed and verdict.runs > 1 else text
 
@@ -94,6 +94,14 @@ def load_window_sentence(answer: Answer) -> str:
 def load_rows(answer: Answer) -> list[Row]:
     """A row for each load, with the columns ``LOAD_COLUMNS``."""
     return [_load_row(load, compared=answer.incident_s is not None) for load in answer.loads]
+
+
+def lower_bound_notes(answer: Answer) -> list[str]:
+    """Explain ``>`` in the table of loads, if failed requests may have caused one."""
+    windows = [stats for load in answer.loads for stats in (load.before, load.during) if stats is not None]
+    if not any(stats.errors and stats.lower_bounds for stats in windows):
+        return []
+    return ["> marks failed or unfinished requests: they count as never answered, not as answered late"]
 
 
 def backlog_sentences(answer: Answer) -> list[str]:

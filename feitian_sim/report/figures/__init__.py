@@ -22,6 +22,7 @@ from feitian_sim.report.figures import (
     disk_use,
     flows,
     gantt,
+    goodput,
     job_queue,
     latency,
     layers,
@@ -82,13 +83,14 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
         "queries": queries.draw,
         "layers": layers.draw,
         "pages": pages.draw,
+        "goodput": goodput.draw,
     }
 )
 
 #: The figures about each subsystem, the most informative first. Subsystems that users see directly come first.
 SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
     {
-        "faults": ("layers",),
+        "faults": ("layers", "goodput"),
         "dayu": ("rollout",),
         "ace": ("pages",),
         "rds": ("databases",),

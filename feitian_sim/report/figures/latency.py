@@ -13,8 +13,14 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.report.axis_units import latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.operations import longest_open_s, operation_names
-from feitian_sim.report.figures.throughput import format_binned, format_runs
+from feitian_sim.report.figures.operations import (
+    foreground,
+    is_foreground,
+    longest_open_s,
+    operation_names,
+    shows_services,
+)
+from feitian_sim.report.figures.throughput import format_binned, format_internal, format_runs
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Floats, Series, edges, over_runs, window_largest, window_percentiles
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, baseline, paper_style
@@ -40,10 +46,14 @@ _MAX_WINDOWS, _FEWEST_WINDOWS = 60, 12
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """The 50th, 95th and 99th percentile of the duration of successful operations, by operation."""
     operations = operation_names(data)
-    ended = [with_bins(run).columns(_OPERATION) for run in data.runs]
+    ended = [foreground(run) for run in data.runs]
     busiest = max((min(_simulated(rows(run, op=name, ok=True)) for run in ended) for name in operations), default=0)
     windows = percentile_windows(data, busiest)
-    shown = {name: Percentiles(data, latencies(_OPERATION, op=name, ok=True), windows) for name in operations}
+    is_internal = shows_services(data)
+    shown = {
+        name: Percentiles(data, latencies(_OPERATION, mask=is_foreground, op=name, ok=True), windows)
+        for name in operations
+    }
     shown = {name: percentiles for name, percentiles in shown.items() if percentiles.curves}
     if not shown:
         return Omitted("too few successful operations for a percentile")
@@ -51,9 +61,14 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
     builder = FigureBuilder([2.3] if len(names) == 1 else [1.45] * len(names), width_in)
     with paper_style():
         for name in names:
-            shown[name].draw(builder, name, with_baseline, longest_open_s(data.runs, _OPERATION, name))
+            label = f"internal Pangu\n{name}" if is_internal else name
+            shown[name].draw(builder, label, with_baseline, longest_open_s(data.runs, _OPERATION, name))
     draw_timeline(builder, data)
-    return builder.finish("latency", "Operation latency", _caption(data, float(windows[1]), names))
+    return builder.finish(
+        "latency",
+        "Internal Pangu latency" if is_internal else "Operation latency",
+        _caption(data, float(windows[1]), names),
+    )
 
 
 def _simulated(columns: Mapping[str, Column]) -> int:
@@ -91,7 +106,7 @@ def latency_panel(builder: FigureBuilder, data: RunData, name: str, curves: _Cur
     largest_s = max(open_s, *(series.largest for series in shown))
     by_decade = largest_s > 15 * min_s
     scale = latency((min_s * largest_s) ** 0.5 if by_decade else largest_s)
-    panel = builder.panel(name, time_scale(data), scale, f"{name} latency")
+    panel = builder.panel(name.rpartition("\n")[2], time_scale(data), scale, f"{name} latency")
     for label, (series, series_style) in curves.items():
         panel.line(label, series, series_style)
     if open_s:
@@ -165,6 +180,7 @@ def _caption(data: RunData, window_s: float, names: list[str]) -> str:
         f"Percentiles of the duration of successful operations ({', '.join(names)}) that ended in each window of "
         f"{format_seconds(window_s)}. A percentile is left out of windows with too few operations to make it up: 20 for "
         "p95, 100 for p99. A triangle at the end: the oldest operation that had not ended, if older than a window."
+        + format_internal(data)
         + format_binned(data)
         + format_runs(data)
     )

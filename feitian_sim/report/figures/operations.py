@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 
 import numpy as np
 
+from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.request_bins import extent_s, weights, with_bins
 from feitian_sim.kernel.tables import Column
@@ -25,11 +26,28 @@ from feitian_sim.report.series import (
 WINDOWS = 120
 
 
+def is_foreground(columns: Mapping[str, Column]) -> Column:
+    """Mask the Pangu operations that figures show: those of loads or, if there are none, of the platform's services."""
+    of_loads: Column = peek(columns, "load") != ""
+    return of_loads if of_loads.any() else ~of_loads
+
+
+def foreground(run: Tables) -> Mapping[str, Column]:
+    """The Pangu operations or histogram rows of a run for which :func:`is_foreground` holds."""
+    columns = with_bins(run).columns("pangu.operation")
+    return select(columns, is_foreground(columns)) if columns else {}
+
+
+def shows_services(data: RunData) -> bool:
+    """Whether no load uses Pangu directly, so that :func:`foreground` is the internal traffic of services."""
+    return not any(np.any(peek(columns, "load") != "") for columns in map(foreground, data.runs) if columns)
+
+
 def operation_names(data: RunData) -> tuple[str, ...]:
     """Return the kinds of client operations, in descending order of bytes transferred."""
     moved: dict[str, float] = {}
     for run in data.runs:
-        columns = with_bins(run).columns("pangu.operation")
+        columns = foreground(run)
         for name in dict.fromkeys(columns["op"]) if columns else ():
             moved[name] = moved.get(name, 0.0) + float(columns["size_bytes"][columns["op"] == name].sum())
     return tuple(sorted(moved, key=lambda name: (-moved[name], name)))
@@ -52,7 +70,7 @@ def window_edges(data: RunData) -> Floats:
 
 def throughput(runs: tuple[Tables, ...], name: str, windows: Floats) -> Series:
     """Bytes per second of successful operations in each window."""
-    ended = (rows(with_bins(run).columns("pangu.operation"), op=name, ok=True) for run in runs)
+    ended = (rows(foreground(run), op=name, ok=True) for run in runs)
     idle = np.zeros(len(windows) - 1)
     return step_series(
         windows, [spread_rate(*extent_s(run), run["size_bytes"], windows) if run else idle for run in ended]
@@ -60,8 +78,9 @@ def throughput(runs: tuple[Tables, ...], name: str, windows: Floats) -> Series:
 
 
 def failures(runs: tuple[Tables, ...], windows: Floats) -> Series:
-    """Failed operations per window."""
+    """Failed operations of loads per window, as in ``pangu.operations_failed_count``."""
     failed = [rows(with_bins(run, windows).columns("pangu.operation"), ok=False) for run in runs]
+    failed = [select(run, peek(run, "load") != "") if run else run for run in failed]
     return step_series(windows, [counts(run.get("time_s", np.zeros(0)), windows, weights(run)) for run in failed])
 
 

@@ -40,11 +40,16 @@ def rates_panel(builder: FigureBuilder, data: RunData, fact: str, maximum: int =
     for op, series_style in zip(kinds_by_frequency(data, fact)[:maximum], CYCLE, strict=False):
         ended_s = [rows(run.columns(fact), op=op, error="").get("time_s", np.zeros(0)) for run in data.runs]
         series = event_rate(ended_s, windows)
-        highest = max(highest, float(np.max(series.y[series.x >= data.warmup_s], initial=0.0)))
+        highest = max(
+            highest,
+            float(np.max((series.y if series.high is None else series.high)[series.x >= data.warmup_s], initial=0.0)),
+        )
         panel.line(op, series, series_style, steps=True)
     failed = [_failed_s(run, fact) for run in data.runs]
     if any(len(failed_s) for failed_s in failed):
-        panel.line("with an error", event_rate(failed, windows), _FAILED, steps=True)
+        series = event_rate(failed, windows)
+        highest = max(highest, series.largest)
+        panel.line("with an error", series, _FAILED, steps=True)
     # During the warm-up a load may write what it needs as fast as it can.
     panel.axes.set_ylim(0, 1.1 * highest or None)
 

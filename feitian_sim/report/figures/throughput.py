@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.figures.operations import failures, operation_names, throughput, window_edges
+from feitian_sim.report.figures.operations import failures, operation_names, shows_services, throughput, window_edges
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import CYCLE, SeriesStyle, baseline, operation_style, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
@@ -28,7 +28,8 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel.line("failed operations", failed, _FAILED, steps=True)
             panel.axes.set_ylim(bottom=0)
     draw_timeline(builder, data)
-    return builder.finish("throughput", "Foreground throughput", caption(data, with_baseline))
+    title = "Internal Pangu throughput" if shows_services(data) else "Foreground throughput"
+    return builder.finish("throughput", title, caption(data, with_baseline))
 
 
 def moving(data: RunData) -> tuple[str, ...]:
@@ -43,7 +44,9 @@ def throughput_panel(builder: FigureBuilder, data: RunData, with_baseline: bool)
     windows = window_edges(data)
     shown = {name: throughput(data.runs, name, windows) for name in moving(data)}
     scale = rate(max(series.largest for series in shown.values()))
-    panel = builder.panel("throughput", time_scale(data), scale, "throughput")
+    panel = builder.panel(
+        "throughput", time_scale(data), scale, "internal Pangu\nthroughput" if shows_services(data) else "throughput"
+    )
     for name, series in shown.items():
         if with_baseline and data.baseline is not None:
             fault_free = throughput((data.baseline,), name, windows)
@@ -62,7 +65,12 @@ def caption(data: RunData, with_baseline: bool) -> str:
     )
     if with_baseline and data.baseline is not None:
         text += " Grey: the same scenario and seed without its faults."
-    return text + format_binned(data) + format_runs(data)
+    return text + format_internal(data) + format_binned(data) + format_runs(data)
+
+
+def format_internal(data: RunData) -> str:
+    """Return the caption sentence which says that the operations are not those of users; empty if they are."""
+    return " No load uses Pangu directly: these are operations of the platform's services." * shows_services(data)
 
 
 def format_binned(data: RunData) -> str:

@@ -1,0 +1,71 @@
+"""The summary and the figures of a run in which all workers of OTS pause for 10 s under 50 reads a second."""
+
+from __future__ import annotations
+
+import csv
+import io
+from pathlib import Path
+
+import pytest
+
+from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.answer.text import lower_bound_notes
+from feitian_sim.report.plots import Plots
+from feitian_sim.report.run_data import RunData
+
+pytestmark = pytest.mark.slow
+PAUSE = """\
+name: pause
+duration: 60s
+cluster: {racks: 4, machines_per_rack: 3}
+pangu: {dataset: {bytes: 1GiB}}
+fuxi: {}
+ots:
+  tables: [{name: usertable, records: 1000}]
+  client: {deadline: 1s, attempt_timeout: 200ms, retry_budget: 10%}
+load: [{kind: ycsb, workload: c, arrival: {kind: constant, rate: 50/s}}]
+faults: [{kind: process-pause, at: 30s, duration: 10s, target: {application: ots, role: fuxi.worker, mode: all}}]
+"""
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    home = tmp_path_factory.mktemp("pause")
+    (home / "pause.yaml").write_text(PAUSE, encoding="utf-8")
+    invoke(["run", str(home / "pause.yaml"), "--no-figures", "-q", "-o", str(home / "out")])
+    return next((home / "out").glob("pause-*"))
+
+
+def curve(folder: Path, figure: str, series: str) -> list[float]:
+    rows = csv.DictReader(io.StringIO(Plots(folder).draw(figure).csv()))
+    return [float(row["y"]) for row in rows if row["series"] == series][:-1]
+
+
+def test_a_failed_lookup_of_the_schema_is_no_further_error(folder: Path) -> None:
+    data = RunData(folder)
+    failed = data.runs[0].count("ots.operation") - data.runs[0].count("ots.operation", error="")
+    assert 480 <= failed <= 500
+    assert next(found.value for found in data.quantities if found.metric == "ots.errors_count") == failed
+
+
+def test_the_summary_explains_lower_bounds(folder: Path) -> None:
+    (note,) = lower_bound_notes(RunData(folder).answer)
+    assert "never answered" in note
+
+
+def test_internal_traffic_is_labelled_and_its_failures_are_not_those_of_users(folder: Path) -> None:
+    for name in ("throughput", "latency"):
+        assert all("internal Pangu" in axes.get_ylabel() for axes in Plots(folder).draw(name).axes if axes.get_ylabel())
+    assert curve(folder, "throughput", "failed operations") == []
+
+
+def test_the_peak_of_errors_is_within_the_axis(folder: Path) -> None:
+    (axes,) = (axes for axes in Plots(folder).draw("tables").axes if axes.get_ylabel().startswith("operations"))
+    assert 100 < max(curve(folder, "tables", "with an error")) < axes.get_ylim()[1]
+
+
+def test_goodput_falls_while_attempts_continue(folder: Path) -> None:
+    goodput, attempts = (curve(folder, "goodput", series) for series in ("goodput", "attempts"))
+    assert (goodput[25], goodput[35], goodput[50]) == (50, 0, 50)
+    assert attempts[35] > 0
+    assert attempts[55] == pytest.approx(50, rel=0.1)
