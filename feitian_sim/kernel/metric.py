@@ -11,7 +11,7 @@ A repair, a job or a read may still be open when the run ends. A metric of durat
 durations:
 
 - A repair, a drain, or an operation of a load that has started all its operations is expected to end. It may still take
-  any time: a value that it could raise is a lower bound.
+  any time: a value that it could raise is a lower bound. A request that failed counts likewise.
 - A continuous load always has some operations open when a run ends. They are censored as in the Kaplan-Meier estimate
   (JASA 53, 1958): each counts for its elapsed time, and then like those that lasted longer.
 """
@@ -68,6 +68,10 @@ def _none() -> Floats:
     return np.zeros(0, dtype=np.float64)
 
 
+def _or_ones(weights: Column | None, values: Floats) -> Column:
+    return np.broadcast_to(np.int64(1), len(values)) if weights is None else weights
+
+
 @dataclass(frozen=True, slots=True)
 class Durations:
     """A sample of durations in seconds, including those of operations unfinished at the end of the run.
@@ -81,6 +85,22 @@ class Durations:
     recurring: Floats = field(default_factory=_none)
     #: How many durations each of ``ended`` stands for, as positive integers; None if each stands for one.
     weights: Column | None = None
+    #: The same for ``open``.
+    open_weights: Column | None = None
+
+    def with_failures(self, lasted_s: Floats, times: Column) -> Durations:
+        """Return a copy with requests that failed after ``lasted_s``, each counted as often as ``times`` specifies.
+
+        A failed request never got its answer, so it is open. It counts as at least as slow as the slowest completed one,
+        so that failing fast does not improve latency.
+        """
+        if not len(lasted_s):
+            return self
+        failed = np.maximum(lasted_s, np.max(self.ended, initial=0.0))
+        repeats = np.concatenate([times, _or_ones(self.open_weights, self.open)])
+        return replace(
+            self, open=np.concatenate([failed, self.open]), open_weights=repeats if np.any(repeats != 1) else None
+        )
 
     def repeated(self, times: Column) -> Durations:
         """Return a copy in which each completed duration counts as often as ``times`` specifies.
@@ -97,7 +117,13 @@ class Durations:
         return len(self.ended) if self.weights is None else int(np.sum(self.weights))
 
     def __len__(self) -> int:
-        return self.ended_count + len(self.open) + len(self.recurring)
+        return self.ended_count + int(np.sum(_or_ones(self.open_weights, self.open))) + len(self.recurring)
+
+    def _repeats(self) -> Column | None:
+        """The repetitions of the leading values of ``ended`` followed by ``open``."""
+        if self.open_weights is None:
+            return self.weights
+        return np.concatenate([_or_ones(self.weights, self.ended), self.open_weights])
 
     def longest(self) -> float:
         """Return the longest duration; a lower bound if an unfinished operation could still exceed it."""
@@ -111,7 +137,7 @@ class Durations:
         """Return the mean; if the longest durations are censored, the mean restricted to the observed time."""
         if len(self) == self.ended_count:
             return float(np.average(self.ended, weights=self.weights))
-        values, repeats = np.concatenate([self.ended, self.open]), self.weights
+        values, repeats = np.concatenate([self.ended, self.open]), self._repeats()
         if repeats is None and len(values) > BLOCK_ROWS:
             cuts = _sort_into_groups(values, self.recurring)
             repeats = np.diff(cuts)
@@ -124,12 +150,12 @@ class Durations:
 
     def quantile(self, share: float) -> float:
         """Return the linearly interpolated quantile; equals :func:`numpy.quantile` if all durations have ended."""
-        found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, self.weights, share)
+        found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, self._repeats(), share)
         if len(self.open):
             # Each of ``open`` may still take longer than all the others.
             longest = float(self.longest())
             longer = np.full(len(self.open), 2 * longest + 1)
-            highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, self.weights, share)
+            highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, self._repeats(), share)
             if highest != found:
                 return AtLeast(found, math.inf if highest > longest else highest)
         return found if is_known else self._censored(found)
@@ -151,7 +177,7 @@ class Durations:
 Measured = float | npt.NDArray[Any] | Durations | None
 
 #: Statistics of a metric with many values; ``p95`` is the 95th percentile with linear interpolation. ``count`` is the
-#: number of those that had ended, ``open`` of those that had not.
+#: number of those that had ended, ``open`` of those that had not, or had failed.
 STATISTICS: dict[str, Callable[[Durations], float]] = {
     "mean": lambda values: values.mean(),
     "p50": lambda values: values.quantile(0.50),
@@ -160,7 +186,7 @@ STATISTICS: dict[str, Callable[[Durations], float]] = {
     "p999": lambda values: values.quantile(0.999),
     "max": lambda values: values.longest(),
     "count": lambda values: float(values.ended_count),
-    "open": lambda values: float(len(values.open) + len(values.recurring)),
+    "open": lambda values: float(len(values) - values.ended_count),
 }
 #: Statistics that only durations have: other values cannot be open.
 _OF_DURATIONS = ("open",)

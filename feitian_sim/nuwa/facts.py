@@ -50,6 +50,10 @@ class MemberChangeStarted(Fact):
     joining: str
 
 
+#: Errors that report the state of the tree: they are answers, and no failure of the service.
+STATE_ERRORS = ("no-node", "exists", "bad-version", "not-empty")
+
+
 @fact("nuwa.operation", canonical=False)
 class Operation(Fact):
     """A client's operation has ended.

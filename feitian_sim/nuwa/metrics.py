@@ -8,6 +8,8 @@ import numpy as np
 
 from feitian_sim.kernel.columns import among, peek, select
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted
+from feitian_sim.nuwa.facts import STATE_ERRORS
+from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 
 _OPERATION = "nuwa.operation"
 _WRITES = ("create", "put", "delete", "multi")
@@ -31,12 +33,10 @@ def _is_owned(columns: Mapping[str, Column], prefixes: tuple[str, ...]) -> Colum
 
 def _latencies(tables: Tables, *, writes: bool) -> Durations | None:
     columns = _of_loads(tables, tables.settled(_OPERATION))
-    ended = None
     if columns:
-        chosen = among(peek(columns, "op"), _WRITES) == writes
-        done = select(columns, chosen & (peek(columns, "error") == ""))
-        ended = done["time_s"] - done["start_s"]
-    return tables.durations(ended, _OPERATION, *(_WRITES if writes else _READS))
+        columns = select(columns, among(peek(columns, "op"), _WRITES) == writes)
+    what = _WRITES if writes else _READS
+    return request_latencies(tables, _OPERATION, *what, ended=columns, is_failure=lambda code: code not in STATE_ERRORS)
 
 
 def _latency(writes: bool) -> Callable[[Tables], Measured]:
@@ -101,7 +101,7 @@ METRICS: tuple[Metric, ...] = (
         "nuwa.read_latency_s",
         "s",
         "Time from call to answer of each read of a nuwa load that succeeded after the warm-up (nuwa.operation). A read "
-        "that had no answer counts with the time until the end of the run.",
+        "that had no answer counts with the time until the end of the run. " + FAILURES_COUNT,
         _latency(False),
         label="Nuwa read latency",
         category="duration",
@@ -113,7 +113,7 @@ METRICS: tuple[Metric, ...] = (
         "nuwa.write_latency_s",
         "s",
         "Time from call to answer of each create, put, delete or multi of a nuwa load that succeeded after the warm-up "
-        "(nuwa.operation). One that had no answer counts with the time until the end of the run.",
+        "(nuwa.operation). One that had no answer counts with the time until the end of the run. " + FAILURES_COUNT,
         _latency(True),
         label="Nuwa write latency",
         category="duration",

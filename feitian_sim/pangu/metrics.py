@@ -21,6 +21,7 @@ from feitian_sim.kernel.metric import (
 )
 from feitian_sim.kernel.request_bins import BIN_SUFFIX, extent_s, request_count, weights, with_bins
 from feitian_sim.pangu.facts import SERVICES
+from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.overload_metrics import overload_metrics
 
 _OPERATION = "pangu.operation"
@@ -66,8 +67,8 @@ def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False
 
 
 def latency_s(op: str, tables: Tables) -> Durations | None:
-    """Return the latencies in seconds of the successful and the unfinished operations of type ``op``."""
-    return latencies(with_bins(tables).settled(_OPERATION, op=op, ok=True), tables, _OPERATION, op)
+    """Return the latencies in seconds of the operations of type ``op``, failed and unfinished ones included."""
+    return request_latencies(tables, _OPERATION, op, ended=with_bins(tables).settled(_OPERATION), op=op)
 
 
 def latencies(done: Mapping[str, Column], tables: Tables, ends_as: str, *what: str) -> Durations | None:
@@ -126,7 +127,7 @@ def longest_pause_s(tables: Tables) -> Measured:
 
 
 def repair_latency_s(op: str, tables: Tables) -> Measured:
-    """Return the latencies in seconds of the successful ``op`` operations that ended during repair.
+    """Return the latencies in seconds of the ``op`` operations that ended during repair.
 
     The repair period runs from the first detection of a loss to the last repair.
     """
@@ -139,13 +140,10 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
     else:
         return None
     from_s = float(np.min(queued_s))
-    done = with_bins(tables, (from_s, until_s)).settled(_OPERATION, op=op, ok=True)
-    if done:
-        done = select(done, (peek(done, "time_s") >= from_s) & (peek(done, "time_s") <= until_s))
-    if still is not None:
-        # While chunks are still being repaired, the open operations count too.
-        return latencies(done, tables, _OPERATION, op)
-    return Durations(done["time_s"] - done["start_s"]).repeated(weights(done)) if request_count(done) else None
+    ended = with_bins(tables, (from_s, until_s)).settled(_OPERATION)
+    # While chunks are still being repaired, the open operations count too.
+    within_s = (from_s, until_s if still is None else np.inf)
+    return request_latencies(tables, _OPERATION, op, ended=ended, within_s=within_s, op=op)
 
 
 # Losses and repairs
@@ -296,10 +294,10 @@ METRICS: tuple[Metric, ...] = (
         Metric(
             f"pangu.{_named(op)}_latency_s",
             "s",
-            f"Time from a client's call to its end, retries and waits included, of each {op} of a load that succeeded "
-            f"and ended after the warm-up (pangu.operation with op={op}: time_s - start_s). An operation that had not "
+            f"Time from a client's call to its end, retries and waits included, of each {op} of a load that "
+            f"ended after the warm-up (pangu.operation with op={op}: time_s - start_s). An operation that had not "
             "ended (run.unfinished) counts with the time until the end of the run. In the batched model, each "
-            "pangu.operation_bin counts as the operations that it stands for.",
+            "pangu.operation_bin counts as the operations that it stands for. " + FAILURES_COUNT,
             _of_clients(partial(latency_s, op)),
             label=f"Pangu {op.replace('-', ' ')} latency",
             category="duration",

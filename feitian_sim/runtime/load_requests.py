@@ -16,12 +16,18 @@ from feitian_sim.kernel import Unfinished
 from feitian_sim.kernel.columns import Columns, among, blocks, peek, row_count, select
 from feitian_sim.kernel.intervals import longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
+from feitian_sim.kernel.request_bins import request_count, weights
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.
 _OVERDUE_FACTOR = 10
 #: Entries of ``run.unfinished`` that are not requests: the pause of a client, and a lock that is held.
 NOT_REQUESTS = ("", "hold")
+#: For the definitions of latency metrics.
+FAILURES_COUNT = (
+    "One that failed or was dropped on arrival counts as unanswered, and as no faster than any other: a statistic that "
+    "it could raise is a lower bound."
+)
 
 
 def has_requests(kind: str, columns: Collection[str]) -> bool:
@@ -51,6 +57,59 @@ def dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
     return {**batches, "time_s": middle_s, "weight": batches["count"], "spread_s": spread_s}
 
 
+def request_latencies(
+    tables: Tables,
+    kind: str,
+    *what: str,
+    ended: Mapping[str, Column] | None = None,
+    is_failure: Callable[[str], bool] = bool,
+    within_s: tuple[float, float] = (0.0, np.inf),
+    **values: object,
+) -> Durations | None:
+    """Return the latencies of the requests that end with facts of ``kind``, including unanswered ones; None if none.
+
+    ``ended``: these facts or weighted rows, with ``ok`` or ``error``; by default all after the warm-up. ``values`` and
+    ``within_s`` select among them by column and by end. ``is_failure(code)``: whether an error is the service's fault;
+    requests with other errors are left out. ``what``: the names of the unfinished requests, which count only if
+    ``within_s`` has no end. A load's dropped arrivals count in proportion to the selected share of its requests.
+    """
+    ended = tables.settled(kind) if ended is None else ended
+
+    def within(columns: Mapping[str, Column], from_s: float) -> Mapping[str, Column]:
+        if not columns or (from_s, within_s[1]) == (0.0, np.inf):
+            return columns
+        return select(columns, (peek(columns, "time_s") >= from_s) & (peek(columns, "time_s") <= within_s[1]))
+
+    ended = within(ended, within_s[0])
+    done = failed = chosen = rows(ended, **values)
+    if "ok" in chosen:
+        done, failed = rows(chosen, ok=True), rows(chosen, ok=False)
+    elif chosen:
+        codes = [code for code in dict.fromkeys(peek(chosen, "error")) if code != "" and is_failure(code)]
+        done, failed = rows(chosen, error=""), select(chosen, among(peek(chosen, "error"), codes))
+    took_s = done["time_s"] - done["start_s"] if row_count(chosen) else None
+    found = None if took_s is None else Durations(took_s)
+    if within_s[1] == np.inf:
+        found = tables.durations(took_s, kind, *what)
+    if found is None or took_s is None:
+        return found
+    found = found.repeated(weights(done)).with_failures(failed["time_s"] - failed["start_s"], weights(failed))
+    dropped = within(_dropped_in_flight(tables), max(within_s[0], tables.warmup_s))
+    for load in dict.fromkeys(peek(dropped, "load")) if dropped and has_requests(kind, ended) else ():
+        selected, whole = (request_count(select(part, loads_of(part) == load)) for part in (chosen, ended))
+        if selected and (count := round(request_count(rows(dropped, load=load)) * selected / whole)):
+            found = found.with_failures(np.zeros(1), np.array([count]))
+    return found
+
+
+def _dropped_in_flight(tables: Tables) -> Mapping[str, Column]:
+    """Return the arrivals that were dropped because too many requests were in flight."""
+    if not (dropped := dropped_arrivals(tables)):
+        return {}
+    reasons = [reason for reason in dict.fromkeys(peek(dropped, "reason")) if reason.endswith("in flight")]
+    return rows(dropped, reason=tuple(reasons))
+
+
 def _load_of(owner: str) -> str:
     """Return the name of the workload whose client is ``owner``, or "" if ``owner`` is no workload client."""
     load, _, number = owner.rpartition("-")
@@ -74,8 +133,6 @@ class LoadRequests:
     in_flight: Column
     #: The minimum time after which a request in flight is overdue.
     min_overdue_s: float = 0.0
-    #: Whether :meth:`latency` includes failed requests. The metrics of some systems measure only successful ones.
-    includes_failures: bool = True
     #: For rows of histograms (``with_bins``): the number of requests that each stands for, and by how much their
     #: times may differ from the row's. Only :meth:`of_any_kind` sets them.
     weight: Column | None = None
@@ -154,9 +211,7 @@ class LoadRequests:
                 parts.append(_part(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
                 if "spread_s" in ended:
                     bins[len(parts) - 1] = ended
-        if dropped := rows(dropped_arrivals(tables), load=load):
-            reasons = [reason for reason in dict.fromkeys(peek(dropped, "reason")) if reason.endswith("in flight")]
-            dropped = rows(dropped, reason=tuple(reasons))
+        if dropped := rows(_dropped_in_flight(tables), load=load):
             parts.append(_part(dropped["time_s"], dropped["time_s"], True, False))
             if "spread_s" in dropped:
                 bins[len(parts) - 1] = dropped
@@ -169,7 +224,7 @@ class LoadRequests:
             return None
         start_s, end_s, failed, in_flight = map(np.concatenate, zip(*parts, strict=True))
         _, loads, op = _part(start_s, load, "")
-        found = cls(tables, {}, {"load": loads, "op": op}, start_s, end_s, failed, in_flight, includes_failures=False)
+        found = cls(tables, {}, {"load": loads, "op": op}, start_s, end_s, failed, in_flight)
         if not bins:
             return found
         weight, spread_s = (
@@ -268,21 +323,20 @@ class LoadRequests:
     def latency(self, chosen: Column) -> Durations | None:
         """Return the latencies of the ``chosen`` requests, or None if no request is chosen.
 
-        A failed request never got its answer, so its latency is a lower bound. It counts as at least as slow as the
-        slowest answered request among those chosen, so that failing fast does not improve latency.
+        Failed requests count as in :meth:`Durations.with_failures`.
         """
-        chosen = chosen if self.includes_failures else chosen & ~self.failed
         if not chosen.any():
             return None
         ended = self.lasted_s(chosen & self.answered)
-        failed = np.maximum(self.lasted_s(chosen & self.failed), np.max(ended, initial=0.0))
-        in_flight = chosen & self.in_flight
+        failed, in_flight = chosen & self.failed, chosen & self.in_flight
         complete = self.tables.column("run.load_complete", "load").astype(str)
         # As in Tables.durations: where none has ended, the requests of a running load may never end either.
         is_recurring = ~np.isin(self.load[in_flight].astype(str), complete) & (len(ended) > 0)
         waiting = self.lasted_s(in_flight)
-        found = Durations(ended, np.concatenate([failed, waiting[~is_recurring]]), waiting[is_recurring])
-        return found.repeated(self.weights(chosen & self.answered))
+        found = Durations(ended, waiting[~is_recurring], waiting[is_recurring])
+        return found.repeated(self.weights(chosen & self.answered)).with_failures(
+            self.lasted_s(failed), self.weights(failed)
+        )
 
     def availability(self) -> float | None:
         """Return the share of time in which a workload's latest request was an answered one, over all workloads.

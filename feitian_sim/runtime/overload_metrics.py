@@ -12,9 +12,9 @@ from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.columns import peek
+from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Floats, Metric, Tables, ratio, rows
-from feitian_sim.kernel.request_bins import weights, with_bins
+from feitian_sim.kernel.request_bins import extent_s, weights, with_bins
 from feitian_sim.runtime.load_requests import LoadRequests
 
 _TRIGGER, _TOTALS = "workloads.trigger", "kuafu.service_totals"
@@ -114,14 +114,43 @@ def _recovery_s(kind: str, collect: Collector | None, tables: Tables) -> float |
     return longest_s if all(recovery.has_recovered for recovery in found) else AtLeast(longest_s)
 
 
+def _active_s(kind: str, collect: Collector | None, tables: Tables) -> tuple[float, float]:
+    """The time after the warm-up in which the service's loads were active, as in the summary's table of loads.
+
+    It starts with their first request, and ends with their last one if all are complete. Without loads, it is all of it.
+    """
+    whole_run = Tables(with_bins(tables).columns, duration_s=tables.duration_s)
+    if collect is not None and (requests := collect(whole_run)) is not None:
+        names, start_s, end_s = requests.load, requests.start_s, requests.end_s
+    elif (ended := whole_run.columns(kind)) and (of_loads := peek(ended, "load") != "").any():
+        ended = select(ended, of_loads)
+        names, (start_s, end_s) = peek(ended, "load"), extent_s(ended)
+    else:
+        return tables.warmup_s, tables.duration_s
+    loads = tuple(dict.fromkeys(names))
+    open_s = rows(tables.columns("run.unfinished"), ends_as=kind, load=loads).get("start_s", np.zeros(0))
+    from_s = max(tables.warmup_s, float(np.min(open_s, initial=np.min(start_s))))
+    is_complete = not len(open_s) and all(tables.count("run.load_complete", load=load) for load in loads)
+    until_s = float(np.max(end_s)) if is_complete else tables.duration_s
+    return (from_s, until_s) if from_s < until_s else (tables.warmup_s, tables.duration_s)
+
+
+def _per_s(amount: float, from_s: float, until_s: float) -> float:
+    return amount / max(1e-9, until_s - from_s)
+
+
 def _goodput_per_s(kind: str, collect: Collector | None, tables: Tables) -> float | None:
     if collect is not None:
-        requests = collect(tables)
-        return None if requests is None else tables.per_s(requests.count(requests.answered))
-    ended = with_bins(tables).settled(kind)
-    if not ended or not (of_loads := peek(ended, "load") != "").any():
-        return None
-    return tables.per_s(float(np.sum(weights(ended), where=of_loads & (peek(ended, "error") == ""))))
+        if (requests := collect(tables)) is None:
+            return None
+        answered = requests.count(requests.answered)
+        del requests
+    else:
+        ended = with_bins(tables).settled(kind)
+        if not ended or not (of_loads := peek(ended, "load") != "").any():
+            return None
+        answered = int(np.sum(weights(ended), where=of_loads & (peek(ended, "error") == "")))
+    return _per_s(answered, *_active_s(kind, collect, tables))
 
 
 def overload_metrics(service: str, title: str, kind: str, collect: Collector | None = None) -> tuple[Metric, ...]:
@@ -137,14 +166,24 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
 
     def per_s(column: str, tables: Tables) -> float | None:
         grown = tables.growth(_TOTALS, column, service=service)
-        return None if grown is None else tables.per_s(grown)
+        if not grown:
+            return grown
+        from_s, until_s = _active_s(kind, collect, tables)
+        if from_s > tables.warmup_s or until_s < tables.duration_s:
+            samples = rows(tables.columns(_TOTALS), service=service)
+            times_s, grew = np.append(0.0, samples["time_s"]), np.diff(samples[column], prepend=0) > 0
+            if np.any(grew & (times_s[1:] > tables.warmup_s) & ((times_s[1:] < from_s) | (times_s[:-1] > until_s))):
+                # Other services called it while its own loads were idle.
+                return tables.per_s(grown)
+        return _per_s(grown, from_s, until_s)
 
     return (
         Metric(
             f"{service}.goodput_per_s",
             "1/s",
             f"Requests of loads that were answered while their caller still waited, per second after the warm-up "
-            f"({kind}). Retries, failures and late answers do not count.",
+            f"({kind}), from their first request to the end of the run, or to their last if all loads are complete. "
+            "Retries, failures and late answers do not count.",
             partial(_goodput_per_s, kind, collect),
             label=f"{title} goodput",
             category="rate",
@@ -154,7 +193,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             f"{service}.attempts_ratio",
             "",
             f"Attempts for each operation of all clients of {title}, those of other services included, after the "
-            f"warm-up ({_TOTALS}): 1 without retries.",
+            f"warm-up ({_TOTALS}): 1 without retries. Going to another server after a failure or rejection is a retry.",
             attempts,
             label=f"{title} attempts per request",
             category="level",
@@ -164,7 +203,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             f"{service}.abandoned_per_s",
             "1/s",
             f"Wasted work: calls that servers of {title} executed and answered after the caller had timed out, cancelled "
-            f"or died, per second after the warm-up ({_TOTALS}).",
+            f"or died, per second of the same time as goodput ({_TOTALS}).",
             partial(per_s, "abandoned"),
             label=f"{title} work for callers that gave up",
             category="rate",
@@ -174,7 +213,7 @@ def overload_metrics(service: str, title: str, kind: str, collect: Collector | N
             f"{service}.shed_per_s",
             "1/s",
             f"Calls that servers of {title} rejected for overload, or dropped as expired, without executing them, per "
-            f"second after the warm-up ({_TOTALS}).",
+            f"second of the same time as goodput ({_TOTALS}).",
             partial(per_s, "shed"),
             label=f"{title} requests shed",
             category="rate",

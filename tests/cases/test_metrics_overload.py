@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -9,11 +10,15 @@ import numpy as np
 import pytest
 
 from feitian_sim.cli.main import invoke
+from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import AtLeast, Tables, measure
+from feitian_sim.kernel.metric import STATISTICS, AtLeast, Durations, Metric, Tables, measure, upper_bound
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.platform.trigger import trigger_facts
+from feitian_sim.services.ecs.errors import THROTTLING
+from feitian_sim.services.ots.loads.metrics import YCSB_METRICS
+from feitian_sim.workloads.rpc.metrics import RPC_METRICS
 
 STORM = Path(__file__).parents[2] / "scenarios" / "overload" / "retry-storm.yaml"
 RECOVERY = "x.goodput_recovery_s"
@@ -138,10 +143,10 @@ def test_each_page_that_outlasts_two_attempts_is_executed_twice_in_vain() -> Non
     application = "ace.applications[0]"
     settings = [f"{application}.routing={{attempt_timeout: 50ms, attempts: 2, retry_budget: null}}"]
     settings += ["load[0].crowds=[]", "load[0].arrival.rate=1/s", "load[0].stages=[{at: 55s, factor: 0}]"]
-    found = build(load(STORM, [*settings, "duration=60s", "warmup=0s"])).run().metrics
+    found = build(load(STORM, [*settings, "duration=60s", "warmup=20s"])).run().metrics
     assert found["ace.errors_count"] > 10
     assert (found["ace.goodput_per_s"], found["ace.attempts_ratio"]) == (0, 2)
-    assert found["ace.abandoned_per_s"] * 60 == pytest.approx(2 * found["ace.errors_count"])
+    assert found["ace.abandoned_per_s"] * 40 == pytest.approx(2 * found["ace.errors_count"], abs=2)
 
 
 @pytest.mark.slow
@@ -154,3 +159,66 @@ def test_the_summary_starts_with_a_missing_recovery(
     lines = capsys.readouterr().out.splitlines()
     assert ("goodput of readers never recovered" in lines[2]) != recovers
     assert any("goodput_recovery_s" in line and (">" in line) != recovers for line in lines)
+
+
+def test_rates_cover_the_time_in_which_the_loads_were_active() -> None:
+    """Ten requests a second from 20 s on, or from 20 s to 60 s; 160 calls are shed between 20 s and 60 s."""
+    totals = {
+        "time_s": [10.0, 20.0, 60.0, 100.0],
+        "service": "x",
+        "operations": 1,
+        "retries": 0,
+        "abandoned": [9, 9, 9, 9],
+    }
+    facts = {"kuafu.service_totals": totals | {"shed": [0, 0, 160, 160]}}
+    late = measured(requests(STEADY[between(20, 100)]) | facts)
+    assert (late["x.goodput_per_s"], late["x.shed_per_s"]) == pytest.approx((10, 2), rel=0.005)
+    # These calls came before the load, from other clients.
+    assert late["x.abandoned_per_s"] == 0.09
+    short = measured(requests(STEADY[between(20, 60)]) | facts | {"run.load_complete": {"load": "a"}})
+    assert (short["x.goodput_per_s"], short["x.shed_per_s"]) == pytest.approx((10, 4), rel=0.005)
+
+
+LATENCIES = {
+    "pangu.read_latency_s": ("pangu.operation", {"op": "read"}, "overloaded"),
+    "ots.latency_s": ("ots.operation", {"op": "read"}, "OTSServerBusy"),
+    "ace.page_latency_s": ("ace.page", {}, "503"),
+    "rds.transaction_latency_s": ("rds.transaction", {}, "1040"),
+    "ecs.start_s": ("ecs.operation", {"op": "run"}, THROTTLING),
+    "nuwa.read_latency_s": ("nuwa.operation", {"op": "get", "owner": "a-0"}, "timeout"),
+    "kuafu.rpc_latency_s": ("kuafu.call", {"measured": True}, "deadline"),
+    "fuxi.request_latency_s": ("fuxi.service_request", {}, "deadline"),
+}
+
+
+@pytest.mark.parametrize("is_dropped", [False, True])
+@pytest.mark.parametrize("name", LATENCIES)
+def test_failing_fast_does_not_improve_a_percentile(name: str, is_dropped: bool) -> None:
+    """60 requests take 1 to 60 s, and 41 fail at once: the median is the 51st of 101, and p99 is unknown."""
+    kind, columns, code = LATENCIES[name]
+    took_s = np.append(np.arange(1.0, 61), np.zeros(0 if is_dropped else 41))
+    ended = {"load": "a", "start_s": 1.0, "time_s": 1 + took_s, "error": np.where(took_s > 0, "", code), **columns}
+    facts = {
+        kind: ended | ({"ok": took_s > 0} if name.startswith(("pangu", "fuxi")) else {}),
+        "nuwa.account": {"load": "a"},
+    }
+    if is_dropped:
+        facts["workloads.dropped"] = {"load": "a", "time_s": np.ones(41), "reason": "too many in flight"}
+    (metric,) = {metric for metric in library_metrics() if metric.id == name}
+    found = metric.values(tables_of(facts))
+    assert (found[f"{name}.p50"], found[f"{name}.count"], found[f"{name}.open"]) == pytest.approx((51, 60, 41))
+    assert (upper_bound(found[f"{name}.p50"]), upper_bound(found[f"{name}.p99"])) == pytest.approx((51, np.inf))
+
+
+def library_metrics() -> list[Metric]:
+    parts = ("pangu", "services.ace", "services.rds", "services.ecs", "nuwa")
+    found = [metric for part in parts for metric in import_module(f"feitian_sim.{part}.metrics").METRICS]
+    return [*found, *YCSB_METRICS, *RPC_METRICS, *FUXI_LOAD_METRICS]
+
+
+def test_weighted_failures_count_like_single_ones() -> None:
+    answered = Durations(np.arange(1.0, 61), recurring=np.array([5.5]))
+    single = answered.with_failures(np.array([0.0] * 30 + [70.0] * 11), np.ones(41, dtype=int))
+    weighted = answered.with_failures(np.array([0.0, 70.0]), np.array([30, 11]))
+    for statistic in STATISTICS.values():
+        assert statistic(weighted) == pytest.approx(statistic(single))

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted, total
+from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, total
+from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 
 _READ, _ACCOUNT = "fuxi.trace_read", "fuxi.load_account"
 _REQUEST, _REQUESTS = "fuxi.service_request", "fuxi.service_account"
@@ -18,7 +19,8 @@ def _unaccounted(tables: Tables) -> Measured:
     return float(np.sum(columns["started"] - reported))
 
 
-_request_latency = lasted(_REQUEST, settled=True, ok=True)
+def _request_latency(tables: Tables) -> Durations | None:
+    return request_latencies(tables, _REQUEST)
 
 
 def _requests_per_s(tables: Tables) -> Measured:
@@ -32,7 +34,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the first try to the answer of each request to a service that was answered after the warm-up, retries "
         "and reads of the partition table included (fuxi.service_request). A request that had not ended counts with the "
-        "time until the end of the run.",
+        "time until the end of the run. " + FAILURES_COUNT,
         _request_latency,
         label="Fuxi service request latency",
         category="duration",

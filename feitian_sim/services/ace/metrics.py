@@ -16,11 +16,11 @@ from feitian_sim.kernel.metric import (
     Metric,
     Tables,
     count,
-    lasted,
     ratio,
     rows,
 )
 from feitian_sim.runtime.incident import Incident, Span, counted, waves
+from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.overload_metrics import overload_metrics
 
 _PAGE, _ORDERED, _SERVING = "ace.page", "ace.instance_ordered", "ace.instance_serving"
@@ -139,8 +139,8 @@ METRICS: tuple[Metric, ...] = (
         "ace.page_latency_s",
         "s",
         "Time from a user's request to the page, of each that came after the warm-up (ace.page). One that had not ended "
-        "counts with the time until the end of the run; those with an error are in ace.errors_ratio.",
-        lasted(_PAGE, settled=True, error=""),
+        "counts with the time until the end of the run. " + FAILURES_COUNT,
+        lambda tables: request_latencies(tables, _PAGE),
         statistics=True,
         tail=True,
         label="page latency",

@@ -9,9 +9,11 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
+from feitian_sim.kernel.columns import select
 from feitian_sim.kernel.intervals import Interval, lengths, merged
 from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
 from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
+from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, THROTTLING, TIMEOUT
 
@@ -115,9 +117,10 @@ def _timeouts(tables: Tables) -> Measured:
 
 
 def _starts(tables: Tables) -> Measured:
-    found = tables.settled("ecs.operation", error="", op="run")
-    took_s = (found["time_s"] - found["start_s"])[found["load"] != ""] if found else np.zeros(0)
-    return tables.durations(took_s if len(took_s) else None, "ecs.operation", "run")
+    found = tables.settled("ecs.operation")
+    of_loads = select(found, found["load"] != "") if found else {}
+    is_failure = (TIMEOUT, THROTTLING).__contains__
+    return request_latencies(tables, "ecs.operation", "run", ended=of_loads, is_failure=is_failure, op="run")
 
 
 def _outages(tables: Tables) -> Measured:
@@ -199,9 +202,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.start_s",
         "s",
-        "Time from a load's request for an instance until its program runs (ecs.operation: run, without errors). One "
+        "Time from a load's request for an instance until its program runs (ecs.operation: run, unless refused). One "
         "that had not started by the end of the run counts with the time until then. Those of web applications are in "
-        "ace.start_s.",
+        "ace.start_s. " + FAILURES_COUNT,
         _starts,
         statistics=True,
         label="VM start time",

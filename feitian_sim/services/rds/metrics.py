@@ -11,6 +11,7 @@ from feitian_sim.kernel.columns import among, select
 from feitian_sim.kernel.intervals import lengths, longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
 from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
+from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ecs.metrics import unreachable_hosts
 from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_OUTCOME
@@ -20,6 +21,8 @@ _STOPPED, _ELECTED, _READY = "rds.primary_stopped", "rds.primary_elected", "rds.
 #: A replica that is this far behind at the end of a run has more than the usual records in flight, in seconds.
 #: Source: own choice.
 _BEHIND_S = 1.0
+#: Other errors, such as a duplicate key, are answers of a database that works.
+_FAILURES = (*RETRIABLE, UNKNOWN_OUTCOME)
 
 
 def _per_s(tables: Tables) -> Measured:
@@ -64,8 +67,7 @@ def _longest_pause(tables: Tables) -> Measured:
             served_s = found["time_s"][found["error"] == ""]
         start_s = np.concatenate([found["start_s"], open_s])
         end_s = np.concatenate([found["time_s"], np.full(len(open_s), math.inf)])
-        # Other errors, such as a duplicate key, are answers of a database that works.
-        has_failed = among(found["error"], (*RETRIABLE, UNKNOWN_OUTCOME))
+        has_failed = among(found["error"], _FAILURES)
         pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
     return max((pause for pause in pauses if pause is not None), default=None)
 
@@ -226,8 +228,9 @@ METRICS: tuple[Metric, ...] = (
         "rds.transaction_latency_s",
         "s",
         "Time from the start to the end of each transaction that has committed after the warm-up, all its tries "
-        "included (rds.transaction). One that had not ended counts with the time until the end of the run.",
-        lasted(_TRANSACTION, settled=True, error=""),
+        "included (rds.transaction). One that had not ended counts with the time until the end of the run. "
+        + FAILURES_COUNT,
+        lambda tables: request_latencies(tables, _TRANSACTION, is_failure=_FAILURES.__contains__),
         statistics=True,
         tail=True,
         label="RDS transaction latency",

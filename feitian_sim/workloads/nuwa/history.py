@@ -13,14 +13,12 @@ from typing import Any
 
 from feitian_sim.kernel import Simulation, noop
 from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.facts import STATE_ERRORS
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
-
-#: Error codes that count as results, because they reveal the state.
-_REPORTING = ("no-node", "exists", "bad-version", "not-empty")
 
 
 class NuwaHistory:
@@ -122,7 +120,7 @@ class NuwaHistory:
     def _answered(self, client: int, wish: PlannedOperation, ended: Ended, answer: Answer) -> None:
         if answer.ok:
             ended("ok", self._result(client, wish, answer.value))
-        elif answer.error in _REPORTING:
+        elif answer.error in STATE_ERRORS:
             ended("ok", f"!{answer.error}")
         elif wish.op in ("fresh", "get", "stat", "watch"):
             ended("fail", answer.error)

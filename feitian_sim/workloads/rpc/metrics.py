@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, largest, lasted
+from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, largest
+from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 
 _CALL = "kuafu.call"
 
-_call_latency = lasted(_CALL, "start_s", "measured", settled=True, error="", measured=True)
+
+def _call_latency(tables: Tables) -> Durations | None:
+    return request_latencies(tables, _CALL, "measured", measured=True)
 
 
 def _calls_per_s(tables: Tables) -> Measured:
@@ -26,8 +29,7 @@ RPC_METRICS: tuple[Metric, ...] = (
         "kuafu.rpc_latency_s",
         "s",
         "Time from call to reply of each call of the measured rpc loads that was answered after the warm-up "
-        "(kuafu.call). A call that had not ended counts with the time until the end of the run; failed calls are in "
-        "kuafu.rpc_failed_count.",
+        "(kuafu.call). A call that had not ended counts with the time until the end of the run. " + FAILURES_COUNT,
         _call_latency,
         label="RPC load latency",
         category="duration",
