@@ -75,7 +75,8 @@ def test_metrics_count_the_requests_that_bins_stand_for():
     repair = {"time_s": [70.0], "queued_s": [50.0]}
     tables = _tables(warmup_s=10.0, pangu__repair=repair)
     found = _measured(tables, "pangu.read_", "pangu.repair_read_lat", "pangu.operations", "pangu.degraded_read")
-    sample = np.repeat([0.01, 0.02, 0.03, 0.5], [29_250 + 20_000, 750, 30_000, 9_600])
+    # The 400 failures count with the 2 s that they took.
+    sample = np.repeat([0.01, 0.02, 0.03, 0.5, 2.0], [29_250 + 20_000, 750, 30_000, 9_600, 400])
     expected = {
         "read_latency_s.count": 89_600,
         "read_latency_s.mean": sample.mean(),
@@ -115,7 +116,8 @@ def test_the_summary_and_the_timeline_weigh_bins():
     requests = requests_of(tables, "web", ["pangu.operation"], (), (40.0, 50.0))
     before, during = window_stats(requests, 0.0, 40.0, ended_only=True), window_stats(requests, 40.0, 50.0)
     assert (before.rate_per_s, before.errors, before.p50_s, before.p99_s) == pytest.approx((1000, 0, 0.01, 0.02))
-    assert (during.rate_per_s, during.errors, during.p50_s, during.p99_s) == pytest.approx((990, 100, 0.03, 0.5))
+    # Of 10,000 requests, the slowest 100 failed after 2 s: p99 lies 1 % of the way from 0.5 s to them.
+    assert (during.rate_per_s, during.errors, during.p50_s, during.p99_s) == pytest.approx((990, 100, 0.03, 0.515))
     assert [(link.start_s, link.end_s, link.cause) for link in timeline(tables, {"web": requests})[1:]] == [
         (40, 80, "400 requests failed"),
         (40, 80, "9,600 requests took over 40 ms"),

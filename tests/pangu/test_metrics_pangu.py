@@ -26,7 +26,7 @@ def test_repairs_of_which_none_has_ended_have_a_rate_and_latencies():
         run__unfinished=_open("pangu.repair", "", 20.0),
         pangu__operation={
             "time_s": [10.0, 50.0], "start_s": [9.0, 47.0], "op": ["read"] * 2, "ok": [True] * 2, "size_bytes": [1, 1],
-            "load": ["l"] * 2,
+            "load": ["l"] * 2, "error": [""] * 2,
         },
     )  # fmt: skip
     assert found["pangu.repair_bytes_per_s"] == 0
@@ -54,6 +54,7 @@ def test_writes_of_which_none_has_ended_have_no_throughput():
 
 def test_the_span_of_writes_runs_until_the_end_of_the_run_while_one_is_open():
     ended = {"time_s": [30.0], "start_s": [20.0], "op": ["write"], "ok": [True], "size_bytes": [160], "load": ["l"]}
+    ended["error"] = [""]
     assert _measured(pangu__operation=ended)["pangu.write_span_bytes_per_s"] == 16
     hangs = _open("pangu.operation", "write", 25.0)
     assert _measured(pangu__operation=ended, run__unfinished=hangs)["pangu.write_span_bytes_per_s"] == 2
