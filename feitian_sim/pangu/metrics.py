@@ -20,8 +20,8 @@ from feitian_sim.kernel.metric import (
     largest,
 )
 from feitian_sim.kernel.request_bins import BIN_SUFFIX, extent_s, request_count, weights, with_bins
+from feitian_sim.kernel.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.pangu.facts import SERVICES
-from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.overload_metrics import overload_metrics
 
 _OPERATION = "pangu.operation"

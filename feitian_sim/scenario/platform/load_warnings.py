@@ -14,7 +14,8 @@ from feitian_sim.kernel.columns import peek
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.request_bins import binned_kinds, request_count, weights, with_bins
-from feitian_sim.runtime.load_requests import NOT_REQUESTS, dropped_arrivals, has_requests, loads_of
+from feitian_sim.kernel.request_latency import dropped_arrivals, has_requests, loads_of
+from feitian_sim.runtime.load_requests import NOT_REQUESTS
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.workloads.history_config import HistoryLoad

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, largest
-from feitian_sim.runtime.load_requests import FAILURES_COUNT, request_latencies
+from feitian_sim.kernel.request_latency import FAILURES_COUNT, request_latencies
 
 _CALL = "kuafu.call"
 
