@@ -81,12 +81,11 @@ class AnsweredAgain(BoundedLiveness):
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)
-        #: Whether that policy ends operations before their deadline. Then they may fail, but most of those that
-        #: start after the bound must succeed.
+        #: Whether that policy ends operations before their deadline. Then they may fail, as while a circuit
+        #: breaker is open, but one of those that start after the bound must succeed.
         self.clients_give_up = False
         self._failure = ""
-        #: Of the operations that started after the bound.
-        self._succeeded = self._failed = 0
+        self._succeeded_after_bound = False
         self._open: dict[tuple[str, int], tuple[int, protocols.Invoked]] = {}
         self._is_served = False
 
@@ -105,7 +104,7 @@ class AnsweredAgain(BoundedLiveness):
             # Within the bound an operation may fail; one that succeeds shows that the core works again.
             self.evaluated += started_ns >= self._healed_ns
             self._is_served |= started_ns >= self._healed_ns
-            self._succeeded += started_ns >= self._from_ns
+            self._succeeded_after_bound |= started_ns >= self._from_ns
             return
         if started_ns < self._from_ns:
             return
@@ -113,20 +112,17 @@ class AnsweredAgain(BoundedLiveness):
         if not self._recoverable.rejection_reason():
             text = f"{requested.op} {requested.key} of {fact.client}, started in a healthy core, ended as {fact.outcome}"
             self._failure = f"{text}: {fact.result}"
-            self._failed += 1
             if not self.clients_give_up:
                 self.violate(now_ns, self._failure)
 
     def settled(self, now_ns: int) -> bool:
         """Whether an operation started after the faults were healed has succeeded, and none is still pending."""
-        return self._is_served and not self._open and self._failed <= self._succeeded
+        return self._is_served and not self._open and (self._succeeded_after_bound or not self._failure)
 
     def at_end(self, now_ns: int) -> None:
-        """Report more failures than successes, and operations pending for longer than the time bound."""
-        if self._failed > self._succeeded:
-            self.violate(
-                now_ns, f"{self._failure}; {self._failed} such operations failed and {self._succeeded} succeeded"
-            )
+        """Report failures without any success after the time bound, and operations pending for longer than it."""
+        if self._failure and not self._succeeded_after_bound:
+            self.violate(now_ns, f"{self._failure}; no such operation has succeeded")
         for (client, _), (started_ns, requested) in self._open.items():
             since_ns = max(started_ns, self._healed_ns)
             if now_ns - since_ns < self._bound_ns:

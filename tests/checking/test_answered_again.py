@@ -30,18 +30,18 @@ def after(outcomes: str, *, clients_give_up: bool, at_s: int = 31) -> Answered:
     return invariant
 
 
-def test_more_failures_than_successes_violate() -> None:
-    invariant = after("+--", clients_give_up=True)
+def test_failures_without_a_success_violate() -> None:
+    invariant = after("--", clients_give_up=True)
     assert not invariant.settled(60 * SECOND)
-    with pytest.raises(InvariantViolated, match="2 such operations failed and 1 succeeded"):
+    with pytest.raises(InvariantViolated, match="no such operation has succeeded"):
         invariant.at_end(60 * SECOND)
 
 
-@pytest.mark.parametrize(("outcomes", "at_s"), [("-++", 31), ("-+", 31), ("+--", 29)])
-def test_fewer_failures_and_those_within_the_bound_do_not(outcomes: str, at_s: int) -> None:
+@pytest.mark.parametrize(("outcomes", "at_s"), [("-++", 31), ("--+", 31), ("--", 29)])
+def test_failures_beside_a_success_and_those_within_the_bound_do_not(outcomes: str, at_s: int) -> None:
     invariant = after(outcomes, clients_give_up=True, at_s=at_s)
     invariant.at_end(60 * SECOND)
-    assert invariant.settled(60 * SECOND)
+    assert invariant.settled(60 * SECOND) == ("+" in outcomes)
 
 
 def test_any_failure_violates_if_clients_do_not_give_up() -> None:
