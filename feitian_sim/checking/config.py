@@ -94,6 +94,11 @@ class CheckConfig(StrictModel):
         description="swarm, crash-heavy, network, disks, gray, clocks, operator, leader-conflicts, amnesia, races or "
         "none; default swarm.",
     )
+    focus: tuple[str, ...] | None = Field(
+        default=None,
+        description="The systems that the check is about: [rds]. Half of the process faults go to their roles. Default: "
+        "the systems that serve the loads that start before faults_until.",
+    )
     faults_until: Duration = Field(
         default=written("3s"), gt=0, description="Faults are drawn up to this time, then the core is healed; default 3s."
     )

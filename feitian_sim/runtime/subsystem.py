@@ -175,6 +175,8 @@ class Subsystem:
     needs: tuple[str, ...] = ()
     #: Where the processes of each role run.
     roles: dict[str, Placement] = field(default_factory=dict)
+    #: Roles of the subsystems that it needs whose processes run its code, such as the workers of Fuxi.
+    runs_in: tuple[str, ...] = ()
     #: Roles whose servers elect a leader: one of them must run.
     elected: tuple[str, ...] = ()
     #: Roles whose servers keep a replicated log: a majority of them must run.

@@ -13,6 +13,7 @@ ACE = Subsystem(
     lint="feitian_sim.services.ace.lint:ERRORS",
     warnings="feitian_sim.services.ace.lint:WARNINGS",
     needs=("nuwa", "ecs"),
+    runs_in=("ecs.host",),
     roles={CONTROL_ROLE: one_per_rack("servers", place=6), ROUTER_ROLE: one_per_rack("routers", place=7)},
     elected=(CONTROL_ROLE,),
     numbers=(

@@ -12,6 +12,7 @@ ODPS = Subsystem(
     lint="feitian_sim.services.odps.lint:ERRORS",
     warnings="feitian_sim.services.odps.lint:WARNINGS",
     needs=("nuwa", "pangu", "fuxi"),
+    runs_in=("fuxi.worker", "fuxi.jobmaster"),
     roles={MASTER_ROLE: one_per_rack("servers", place=6)},
     elected=(MASTER_ROLE,),
     numbers=(

@@ -11,6 +11,7 @@ OTS = Subsystem(
     lint="feitian_sim.services.ots.lint:ERRORS",
     warnings="feitian_sim.services.ots.lint:WARNINGS",
     needs=("pangu", "fuxi"),
+    runs_in=("fuxi.worker", "fuxi.jobmaster"),
     choices=(
         Choice(
             "ots.storage.compaction",

@@ -13,6 +13,7 @@ RDS = Subsystem(
     lint="feitian_sim.services.rds.lint:ERRORS",
     warnings="feitian_sim.services.rds.lint:WARNINGS",
     needs=("nuwa", "ecs"),
+    runs_in=("ecs.host",),
     roles={AGENT_ROLE: every_server},
     # Its leader is the agent on the primary's host, which is upgraded last.
     elected=(AGENT_ROLE,),
