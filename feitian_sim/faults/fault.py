@@ -68,6 +68,11 @@ class Target(StrictModel):
         description="Machines that run a worker of this Fuxi service or job when the fault is injected: ots (the "
         "value of ots.instance), or the name of your own.",
     )
+    busy: bool = Field(
+        default=False,
+        description="With role: only machines where its process has work when the fault is injected, such as the VMs of "
+        "ecs.host, or the processes of fuxi.worker and fuxi.jobmaster. Default false.",
+    )
     zone: Names | None = Field(default=None, description="In these zones: z0, or as cluster.machine_list names them.")
     rack: Names | None = Field(default=None, description="In these racks: r3, or [r3, r4].")
     power_domain: Names | None = Field(default=None, description="In these power domains: p0.")

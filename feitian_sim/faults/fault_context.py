@@ -83,6 +83,11 @@ class FaultContext:
         running = (daemon.machine.name for daemon in self.daemons if daemon.role == role and daemon.alive)
         return () if leader is None else [machine for machine in running if machine != leader]
 
+    def busy(self, role: str) -> Collection[str]:
+        """Return the machines on which the process of ``role`` runs, and has child processes or holds data for others."""
+        running = (daemon for daemon in self.daemons if daemon.role == role and daemon.alive)
+        return [daemon.machine.name for daemon in running if daemon.children() or daemon.holds()]
+
     def hold(self, what: str, name: str, start: Callable[[], object], end: Callable[[], object]) -> Undo:
         """Reference-count overlapping faults on ``name``: the first calls ``start``, the last undo calls ``end``."""
         if self.holds.take(what, name):

@@ -11,6 +11,21 @@ from feitian_sim.kernel import Stream
 
 Line = dict[str, Any]
 _US = 1_000
+#: Shares of the process faults, and of the faults of a machine or its link, that go to the focus of the check. The others
+#: are drawn from the whole cluster, and may hit it too.
+_AIMED_PROCESSES, _AIMED_MACHINES = 0.5, 0.3
+#: Ranges of an outage as a multiple of a timeout: it ends just as the timeout expires, or clearly before or after.
+_AROUND = ((0.8, 1.25), (0.5, 2.5))
+
+
+@dataclass(frozen=True, slots=True)
+class Aim:
+    """The processes that a check is about, and the timeouts that its faults should race with."""
+
+    #: Targets by system and role. Each level is drawn from uniformly. A bare role stands for any of its machines.
+    targets: tuple[tuple[tuple[Line, ...], ...], ...] = ()
+    #: Pools of timeouts, in nanoseconds. A pool is drawn uniformly, and then one of its timeouts.
+    timeouts_ns: tuple[tuple[int, ...], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +56,7 @@ class FaultTargets:
     zones: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     #: Whether the spread rule keeps all data readable without any one zone.
     survives_a_zone: bool = False
+    aim: Aim = Aim()
 
     @property
     def restartable(self) -> tuple[str, ...]:
@@ -51,12 +67,26 @@ class FaultTargets:
 class FaultSampler:
     """Picks random times and targets for one family of related faults, for one seed."""
 
-    def __init__(self, stream: Stream, targets: FaultTargets, until_ns: int, haste: float = 1.0) -> None:
+    def __init__(
+        self,
+        stream: Stream,
+        targets: FaultTargets,
+        until_ns: int,
+        haste: float = 1.0,
+        aiming: Stream | None = None,
+        timed_share: float = 0.5,
+    ) -> None:
+        """``aiming`` decides on aimed targets and durations; by default ``stream`` does.
+
+        ``timed_share`` is the share of outages that last about as long as a timeout.
+        """
         self.stream = stream
         self.targets = targets
         self._until_ns = until_ns
         # Faults of this seed last this share of the usual time.
         self._haste = haste
+        self._aiming = self if aiming is None else FaultSampler(aiming, targets, until_ns)
+        self._timed_share = timed_share
 
     def of(self, options: Sequence[Any]) -> Any:
         """Pick one of ``options`` uniformly at random."""
@@ -82,6 +112,16 @@ class FaultSampler:
         left_us = self._until_ns // _US - at_us
         lasts_us = min(int(self.between(shortest_ms, longest_ms) * (self._haste if hasty else 1.0) * 1000), left_us)
         return {"at": f"{at_us}us", "duration": f"{lasts_us}us"}
+
+    def outage(self, longest_ms: float, shortest_ms: float = 5.0, *, hasty: bool = True) -> Line:
+        """As :meth:`when`, for a fault that peers notice by a timeout: it often lasts about as long as one."""
+        when, draw, pools = self.when(longest_ms, shortest_ms, hasty=hasty), self._aiming, self.targets.aim.timeouts_ns
+        if not pools or not draw.chance(self._timed_share):
+            return when
+        until_us = self._until_ns // _US
+        lasts_us = int(min(draw.of(draw.of(pools)) / _US * draw.between(*draw.of(_AROUND)), 0.9 * until_us))
+        # It starts early enough not to be cut short by the end of the phase.
+        return {"at": f"{int(draw.stream.uniform() * (until_us - lasts_us))}us", "duration": f"{lasts_us}us"}
 
     def much_of_the_phase(self) -> Line:
         """Pick a random ``at`` and ``duration`` for a fault that covers 50 to 90% of the fault-injection phase."""
@@ -130,8 +170,28 @@ class FaultSampler:
         groups = [member for role in self.targets.groups for member in self.targets.roles[role]]
         return str(self.of(groups if groups and self.chance(0.7) else self.targets.servers))
 
+    def aimed(self, probability: float = _AIMED_MACHINES) -> Line | None:
+        """With this probability, pick a target that names one process of the focus, or its machine; otherwise None."""
+        draw, systems = self._aiming, self.targets.aim.targets
+        if not systems or not draw.chance(probability):
+            return None
+        target: Line = dict(draw.of(draw.of(draw.of(systems))))
+        if list(target) == ["role"]:
+            target["machine"] = draw.of(self.targets.roles[target["role"]])
+        return target
+
+    def host(self) -> Line:
+        """Pick a random target for a fault of one machine or its link."""
+        machine = self.machine()
+        return self.aimed() or {"machine": machine}
+
     def process(self) -> Line:
-        """Pick a random target for a process fault: usually a leader-election group member, often the leader."""
+        """Pick a random target for a process fault: half of the time, a process of the focus."""
+        anywhere = self._any_process()
+        return self.aimed(_AIMED_PROCESSES) or anywhere
+
+    def _any_process(self) -> Line:
+        """Usually a leader-election group member, often the leader."""
         groups, crowds = self.targets.groups, self.targets.crowds
         if crowds and self.chance(0.5):
             role = self.of(crowds)
@@ -145,7 +205,7 @@ class FaultSampler:
         """Pick a random target for a NIC fault: one machine, or all members of a leader-election group."""
         if self.targets.groups and self.chance(0.4):
             return {"role": self.of(self.targets.groups), "mode": "all"}
-        return {"machine": self.machine()}
+        return self.host()
 
     def disk(self) -> Line:
         """Pick a target for a disk fault: one disk of a random machine."""

@@ -26,16 +26,16 @@ _US = 1_000
 
 
 def _kill(draw: FaultSampler) -> Line:
-    when = draw.when(1500)
+    when = draw.outage(1500)
     return {"kind": "process-kill", "at": when["at"], "restart_after": when["duration"], "target": draw.process()}
 
 
 def _pause(draw: FaultSampler) -> Line:
-    return {"kind": "process-pause", **draw.when(1000, 20), "target": draw.process()}
+    return {"kind": "process-pause", **draw.outage(1000, 20), "target": draw.process()}
 
 
 def _crash_at(draw: FaultSampler) -> Line:
-    when = draw.when(400, 1)
+    when = draw.outage(400, 1)
     return {
         "kind": "process-crash-at",
         "at": when["at"],
@@ -50,12 +50,12 @@ def _crash_at(draw: FaultSampler) -> Line:
 
 
 def _crash(draw: FaultSampler) -> Line:
-    return {"kind": "machine-crash", **draw.when(1500), "target": {"machine": draw.machine()}}
+    return {"kind": "machine-crash", **draw.outage(1500), "target": draw.host()}
 
 
 def _slow_machine(draw: FaultSampler) -> Line:
     factor = round(draw.between(2, 40), 1)
-    return {"kind": "machine-slow", **draw.when(2000), "factor": factor, "target": {"machine": draw.machine()}}
+    return {"kind": "machine-slow", **draw.when(2000), "factor": factor, "target": draw.host()}
 
 
 def _slow_disk(draw: FaultSampler) -> Line:
@@ -68,7 +68,7 @@ def _torn(draw: FaultSampler) -> Line:
 
 def _io(draw: FaultSampler) -> Line:
     kind = draw.of(("disk-fsync-fail", "disk-io-error", "disk-hang", "disk-readonly"))
-    when = draw.when(800, 10)
+    when = draw.outage(800, 10)
     if kind == "disk-fsync-fail":
         return {"kind": kind, "at": when["at"], "target": draw.disk()}
     if kind == "disk-io-error":
@@ -77,9 +77,9 @@ def _io(draw: FaultSampler) -> Line:
 
 
 def _cut(draw: FaultSampler) -> Line:
-    line: Line = {"kind": "network-partition", **draw.when(2000, 150, hasty=False)}
+    line: Line = {"kind": "network-partition", **draw.outage(2000, 150, hasty=False)}
     line["direction"] = draw.of(("both", "both", "in", "out"))
-    groups = draw.targets.groups
+    groups, timing = draw.targets.groups, dict(line)
     if groups and draw.chance(0.6):
         # Only between the members of one group: their clients reach them all.
         role = draw.of(groups)
@@ -93,7 +93,7 @@ def _cut(draw: FaultSampler) -> Line:
         line["split"] = draw.of(("one", "majority"))
     else:
         line["groups"] = [[draw.machine()]]
-    return line
+    return timing | {"split": "one", "target": target} if (target := draw.aimed()) else line
 
 
 def _loss(draw: FaultSampler) -> Line:
@@ -108,7 +108,7 @@ def _delay(draw: FaultSampler) -> Line:
         **draw.when(2000, 50),
         "delay": delay,
         "named": True,
-        "target": {"machine": draw.machine()},
+        "target": draw.host(),
     }
 
 
@@ -147,12 +147,12 @@ def _clog(draw: FaultSampler) -> Line:
     if draw.targets.groups and draw.chance(0.3):
         target = {"role": draw.of(draw.targets.groups), "mode": "all"}
         return {"kind": "network-swizzle", **draw.when(1000, 50), "target": target}
-    return {"kind": "network-clog", **draw.when(800, 20), "target": draw.nics()}
+    return {"kind": "network-clog", **draw.outage(800, 20), "target": draw.nics()}
 
 
 def _flap(draw: FaultSampler) -> Line:
     period = f"{int(draw.between(5, 300) * 1000)}us"
-    return {"kind": "network-flap", **draw.when(1500, 100), "period": period, "target": {"machine": draw.machine()}}
+    return {"kind": "network-flap", **draw.when(1500, 100), "period": period, "target": draw.host()}
 
 
 def _reset(draw: FaultSampler) -> Line:
@@ -161,7 +161,7 @@ def _reset(draw: FaultSampler) -> Line:
 
 
 def _link(draw: FaultSampler) -> Line:
-    return {"kind": "link-loss", **draw.when(1000), "target": {"machine": draw.machine()}}
+    return {"kind": "link-loss", **draw.outage(1000), "target": draw.host()}
 
 
 def _clock(draw: FaultSampler) -> Line:
@@ -267,11 +267,11 @@ def _one_message(draw: FaultSampler) -> Line:
 
 
 def _switch(draw: FaultSampler) -> Line:
-    return {"kind": "switch-loss", **draw.when(1500, 20), "target": {"switch": draw.of(draw.targets.switches)}}
+    return {"kind": "switch-loss", **draw.outage(1500, 20), "target": {"switch": draw.of(draw.targets.switches)}}
 
 
 def _rack_power_loss(draw: FaultSampler) -> Line:
-    return {"kind": "rack-power-loss", **draw.when(1500), "target": {"rack": rack_of(draw.machine())}}
+    return {"kind": "rack-power-loss", **draw.outage(1500), "target": {"rack": rack_of(draw.machine())}}
 
 
 def _on_zone(kind: str) -> Callable[[FaultSampler], Line]:
@@ -383,6 +383,8 @@ _DISKS = ("slow-disk", "torn", "io", "crash", "crash-at", "rot")
 
 #: Share of a swarm's seeds that are crash-heavy: the hardest bugs need several crashes in a row.
 _CRASHING = 0.3
+#: Each seed draws the share of its outages that last about as long as a timeout. Short ones leave room for more load.
+_TIMED_SHARES = (0.0, 0.3, 0.6, 1.0)
 #: Injections drawn per family to find all its kinds: the rarest, one in eight, is missed once in 10^11 times.
 _SAMPLES = 200
 #: Faults that lose the data of a member's disks and leave its machine running.
@@ -481,11 +483,14 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
     haste = (1.0, 1.0, 0.3, 0.1)[pacing.integer(4)]
     if profile == "swarm" and pacing.uniform() < _CRASHING:
         chosen = PROFILES["crash-heavy"]
+    timed_share = stream("aim").choice(_TIMED_SHARES)
     for family in FAMILIES:
         likely = chosen.on.get(family, 0.0)
         if not likely or not _can_inject(family, targets):
             continue
-        draw = FaultSampler(stream(_STREAMS.get(family, family)), targets, until_ns, haste)
+        draw = FaultSampler(
+            stream(_STREAMS.get(family, family)), targets, until_ns, haste, stream(f"aim {family}"), timed_share
+        )
         if not draw.chance(likely):
             continue
         for _ in range(1 + draw.stream.integer(chosen.injections)):

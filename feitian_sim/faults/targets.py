@@ -184,8 +184,11 @@ def _key_problems(fault: Fault, target: Target) -> list[str]:
         given.append("application")
         if fault.unit not in ("machine", "disk", "role") or not hasattr(fault, "inject"):
             wrong.append(f"target.application does not go with {kind}: say {' or '.join(allowed)}")
-    if target.follower is not None and not hasattr(fault, "inject"):
-        wrong.append(f"target.follower does not go with {kind}, whose machines are chosen before the run: say machine")
+    for key in ("follower", "busy"):
+        if getattr(target, key) and not hasattr(fault, "inject"):
+            wrong.append(f"target.{key} does not go with {kind}, whose machines are chosen before the run: say machine")
+    if target.busy and target.role is None:
+        wrong.append("target.busy needs target.role, the process that must have work: add role: fuxi.worker, for example")
     if target.follower is not None and target.follower == target.leader:
         wrong.append("target.follower and target.leader name the same role, and no server is both: leave one out")
     if wrong:

@@ -187,6 +187,12 @@ class InstalledFault:
                 reason = "no matching machine runs a follower of it, or it has no leader now"
                 self._sim.emit(FaultAbsorbed(self.id, self._kind, target.follower, reason))
                 return ()
+        if target is not None and target.busy and target.role is not None:
+            busy = context.busy(target.role)
+            names = tuple(name for name in names if name in busy or name.rpartition("/")[0] in busy)
+            if not names:
+                self._sim.emit(FaultAbsorbed(self.id, self._kind, target.role, "it has no work on any matching machine"))
+                return ()
         if target is not None and target.application is not None:
             running = context.workers()
             hosts = running.get(target.application, ())

@@ -1,13 +1,25 @@
-"""What the faults of a check aim at: the systems that it is about, and their roles."""
+"""What the faults of a check aim at: the systems that it is about, their processes, and the scenario's timeouts."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
+from typing import Any, get_args
+
+from pydantic import BaseModel
+
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.faults.fault_sampler import Aim, FaultTargets, Line
+from feitian_sim.kernel import Duration, ScenarioError
+from feitian_sim.runtime.subsystem import every_server
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.load_kinds import kind_of, load_kinds
 from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import roles
+
+#: A duration is a timeout if its key has one of these words, as in ``attempt_timeout`` or ``collect_after``.
+_TIMEOUT_WORDS = ("timeout", "lease", "session", "deadline", "ttl", "grace", "wait", "idle", "after", "within")
+#: Every option of the type ``Duration`` carries this validator.
+_PARSES_DURATION = get_args(Duration)[1]
 
 
 def focus(scenario: Scenario) -> tuple[str, ...]:
@@ -18,7 +30,7 @@ def focus(scenario: Scenario) -> tuple[str, ...]:
     ``check.focus`` names a system that does not run.
     """
     check = scenario.check or CheckConfig()
-    running = tuple(dict.fromkeys((*scenario.configured(), *map(_system_of, roles(scenario)))))
+    running = tuple(_configs(scenario))
     if check.focus is not None:
         for name in check.focus:
             if name not in running:
@@ -43,6 +55,66 @@ def focus_roles(scenario: Scenario) -> dict[str, tuple[str, ...]]:
     return {
         name: (*(role for role in hosted if _system_of(role) == name), *hosts.get(name, ())) for name in focus(scenario)
     }
+
+
+def aim(scenario: Scenario, cluster: FaultTargets) -> Aim:
+    """Return the targets and timeouts for the scenario's check. ``cluster``: all that faults may hit.
+
+    Two thirds of the timeouts come from the focus and the systems that run its code. Timeouts that no outage in the fault
+    phase can outlast are left out.
+    """
+    by_system = focus_roles(scenario)
+    targets = (
+        tuple(_targets(scenario, role, len(cluster.roles[role])) for role in of_system if role in cluster.restartable)
+        for of_system in by_system.values()
+    )
+    until_ns, configs = (scenario.check or CheckConfig()).faults_until, _configs(scenario)
+    near = dict.fromkeys((*by_system, *(_system_of(role) for of_system in by_system.values() for role in of_system)))
+    pools = (
+        tuple(sorted({time_ns for name in names for time_ns in timeouts(configs[name]) if 0 < time_ns < 0.9 * until_ns}))
+        for names in (by_system, near, configs)
+    )
+    return Aim(tuple(filter(None, targets)), tuple(filter(None, pools)))
+
+
+def timeouts(config: Any) -> Iterator[int]:
+    """Yield the timeouts, leases and deadlines at any depth of a configuration, in nanoseconds."""
+    if isinstance(config, BaseModel):
+        for key, field in type(config).model_fields.items():
+            value = getattr(config, key)
+            if not isinstance(value, int):
+                yield from timeouts(value)
+            elif _is_duration(field.annotation, *field.metadata) and any(
+                word in _TIMEOUT_WORDS for word in key.split("_")
+            ):
+                yield value
+    elif isinstance(config, (tuple, Mapping)):
+        for item in config.values() if isinstance(config, Mapping) else config:
+            yield from timeouts(item)
+
+
+def _is_duration(*annotations: Any) -> bool:
+    return any(part is _PARSES_DURATION or _is_duration(*get_args(part)) for part in annotations)
+
+
+def _targets(scenario: Scenario, role: str, members: int) -> tuple[Line, ...]:
+    """Return the equally likely ways to name one process of ``role``."""
+    if any(role in subsystem.runs_in for subsystem in scenario.subsystems):
+        # Every server has such a process, and most of them are idle.
+        return ({"role": role, "busy": True, "mode": "one"},)
+    subsystem = next((found for found in scenario.subsystems if role in (*found.elected, *found.quorums)), None)
+    if subsystem is None or members < 2:
+        return ({"role": role},)
+    ranks: tuple[Line, ...] = ({"leader": role}, {"leader": role}, {"follower": role})
+    if subsystem.roles[role] is every_server:
+        # An agent holds no election: its leader and followers mark where the primary and the standbys run.
+        return ({"leader": role}, *({"role": host, **rank} for host in subsystem.runs_in for rank in ranks))
+    return ranks
+
+
+def _configs(scenario: Scenario) -> dict[str, Any]:
+    """The configuration of each system that runs. Kuafu is in every scenario."""
+    return {**scenario.configured(), "kuafu": scenario.kuafu}
 
 
 def _system_of(role: str) -> str:

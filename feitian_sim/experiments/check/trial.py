@@ -18,6 +18,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import NODE_ROLE
+from feitian_sim.experiments.check.aim import aim
 from feitian_sim.experiments.check.timeouts import fitted
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
@@ -112,6 +113,7 @@ class TrialGenerator:
             _zones(loaded.scenario, where),
             _survives_a_zone(loaded.scenario, check.budget),
         )
+        self.targets = replace(self.targets, aim=aim(loaded.scenario, self.targets))
         #: Members that may be down in every replicated log.
         self._down = min(map(check.budget.down_of, log_sizes(loaded.scenario).values()), default=0)
         self._knobs = {

@@ -286,6 +286,7 @@ def worker_faults_hit_workers(draft: PartialScenario) -> Iterator[Problem]:
     for path, fault in draft.items("faults"):
         target = getattr(fault, "target", None)
         is_drawn = getattr(target, "mode", None) in ("one", "fixed") and getattr(target, "application", None) is None
+        is_drawn = is_drawn and not getattr(target, "busy", False)
         if is_drawn and getattr(target, "role", None) == "fuxi.worker" and draft.scenario.ots is not None:
             message = "every machine has this role, so the fault may hit no worker of OTS: add application: ots"
             yield draft.problem((*path, "target", "role"), message)
