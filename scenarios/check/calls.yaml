@@ -37,6 +37,7 @@ load:
   - {kind: nuwa-history, name: after, clients: 2, operations: 2, files: 1, think: 20ms, start: 2600ms}
 
 check:
+  focus: [kuafu]
   profile: swarm
   invariants: [KF1, KF2, KF6, G4, G6, NW1, NW15]
   faults_until: 1s

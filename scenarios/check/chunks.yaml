@@ -56,4 +56,4 @@ check:
   profile: swarm
   faults_until: 2500ms
   converge: 4s
-  budget: {servers_down: 1, disks_lost: 0, replicas: 3}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25, replicas: 3}

@@ -58,5 +58,5 @@ check:
   profile: swarm
   faults_until: 4s
   converge: 6s
-  budget: {servers_down: 1, disks_lost: 0, replicas: 3}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25, replicas: 3}
   knobs: {pangu.redundancy: [rs-3-3, lrc-4-2-1]}

@@ -30,4 +30,5 @@ check:
   keep_faults: true
   faults_until: 3500ms
   converge: 1s
+  budget: {disk_loss_probability: 0}  # the damage is beyond any budget already
   invariants: [PG2, PG2F, PG5, PG6, PG7, PG8T, PG10, PG12, PG14, PG21, PG22, PG23, PG24, G4]

@@ -96,4 +96,4 @@ check:
   profile: swarm
   faults_until: 2500ms
   converge: 5s
-  budget: {servers_down: 1}
+  budget: {servers_down: 1, disk_loss_probability: 0.25}

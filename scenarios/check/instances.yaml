@@ -51,5 +51,5 @@ check:
   profile: swarm
   faults_until: 12s
   converge: 8s
-  budget: {servers_down: 1, disks_lost: 0}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}
   knobs: null

@@ -105,4 +105,4 @@ check:
   profile: swarm
   faults_until: 14s
   converge: 10s
-  budget: {servers_down: 1, disks_lost: 0}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}

@@ -70,4 +70,4 @@ check:
   profile: swarm
   faults_until: 16s
   converge: 8s
-  budget: {servers_down: 1, disks_lost: 0}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}

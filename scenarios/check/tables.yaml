@@ -88,7 +88,7 @@ check:
   profile: swarm
   faults_until: 16s
   converge: 8s
-  budget: {servers_down: 1, disks_lost: 0}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}
   # Each seed draws a client policy and an admission policy. Under all of them a retried write is applied once.
   knobs:
     ots.client.attempts: [null, 12]
