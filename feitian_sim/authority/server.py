@@ -65,7 +65,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._learn = learn
         self._is_changing = False
         self.serve(Renew, self._renew, NEEDS[Renew])
-        self.serve(AskNews, self._request_updates, NEEDS[AskNews])
+        process.serve(AskNews, self._request_updates, NEEDS[AskNews])
         self.serve(Rotate, self._rotate, NEEDS[Rotate], once=True)
         self.serve(Revoke, self._revoke, NEEDS[Revoke], once=True)
 
@@ -101,8 +101,23 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._sim.emit(Issued(subject, capability.serial, key.key_id))
         self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, Renewed((capability,)))
 
-    def _request_updates(self, state: AuthorityState, call: IncomingCall) -> None:
-        call.reply(_updates(state))
+    def _request_updates(self, call: IncomingCall) -> None:
+        """Reply with the keys and revocations. A server that does not lead reads them from Nuwa.
+
+        The next candidate may be the one that asks: without the newest key it rejects Nuwa's notice that its turn has
+        come, and nobody would be elected until its session expires.
+        """
+        if self.term is not None:
+            call.reply(_updates(self.term))
+            return
+
+        def read(answer: Answer) -> None:
+            if answer.ok:
+                call.reply(_updates(from_bytes(answer.value)))
+            else:
+                call.fail(NOT_SERVING)
+
+        self.client.read("get", STATE_PATH, read, fresh=True)
 
     def _rotate(self, state: AuthorityState, call: IncomingCall) -> None:
         key = self._issuing.signing_key(len(state.keyring.keys))
