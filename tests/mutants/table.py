@@ -22,6 +22,7 @@ from tests.mutants import (
     members,
     monitoring,
     naming,
+    narrow_windows,
     packages,
     pages,
     partitions,
@@ -85,6 +86,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *tenants.MUTANTS,
     *stalls.MUTANTS,
     *physics.MUTANTS,
+    *narrow_windows.MUTANTS,
     *PUBLISHED,
 )
 
