@@ -41,7 +41,7 @@ fuxi:
   call: 500ms
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
-  application_master: {start: 300ms}
+  application_master: {start: 300ms, attempts: 30}  # more than the faults of a seed can end
   tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
   services: {lease: 2500ms, renew_every: 400ms, session: 1200ms, startup_timeout: 3s, check_every: 500ms, settle: 1s}
 
