@@ -47,7 +47,7 @@ def test_half_of_the_process_faults_hit_the_processes_that_run_the_databases():
 
 
 def test_timeouts_are_found_at_any_depth_and_intervals_are_not():
-    """The file states lock_wait, idle, standby_timeout, session, attempt_timeout and deadline; not a heartbeat of 150ms."""
+    """The file states lock_wait, idle, standby_timeout, session, attempt_timeout and deadline. Its heartbeat is none."""
     rds = load("scenarios/check/databases.yaml").scenario.rds
     assert sorted(time_ns / _S for time_ns in timeouts(rds)) == [0.4, 0.8, 1, 1, 2, 8]
 
