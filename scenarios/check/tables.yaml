@@ -55,7 +55,7 @@ fuxi:
   call: 500ms
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
-  application_master: {start: 300ms}
+  application_master: {start: 300ms, attempts: 30}  # more than the faults of a seed can end
   tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
   services:
     lease: 2500ms
@@ -88,7 +88,7 @@ check:
   profile: swarm
   faults_until: 16s
   converge: 8s
-  budget: {servers_down: 1, disks_lost: 0}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}
   # Each seed draws a client policy and an admission policy. Under all of them a retried write is applied once.
   knobs:
     ots.client.attempts: [null, 12]
