@@ -338,7 +338,9 @@ def plan(
 def check(
     scenario: ScenarioLike,
     *,
-    seeds: Integer = 100,
+    seeds: Integer | None = None,
+    budget: Integer | None = None,
+    feedback: bool = False,
     profile: str | None = None,
     overrides: Overrides = None,
     seed: Integer = 0,
@@ -350,6 +352,9 @@ def check(
 ) -> CheckResults:
     """Run a scenario under random faults with ``seeds`` seeds from ``seed`` on, as ``feitian check`` does.
 
+    ``budget`` ends the search after that many simulated events; without it, ``seeds`` is 100 by default. With
+    ``feedback``, the trials that reached new behaviour are also mutated.
+
     ``profile`` names the kind of faults. The search stops after three failing seeds, unless ``keep_going`` is set. With
     ``shrink``, these are minimized and written to ``output`` as scenarios. The first ``double`` seeds are repeated, also
     in another process, to check determinism. Raises ScenarioError for mistakes in the scenario, and if it fails without
@@ -360,13 +365,16 @@ def check(
     from feitian_sim.experiments.check.trial import TrialGenerator
 
     call, count, folder = Call(scenario, overrides), whole(jobs, "jobs", 1), Path(output) if shrink else None
-    first, total, repeats = whole(seed, "seed", 0), whole(seeds, "seeds", 1), whole(double, "double", 0)
+    first, total, repeats = whole(seed, "seed", 0), optional(seeds, "seeds", 1), whole(double, "double", 0)
+    events = optional(budget, "budget", 1)
     with call.running(count):
         generator = TrialGenerator(scenarios.load(call.origin, call.overrides), profile)
         for warning in generator.loaded.warnings:
             warnings.warn(str(warning), RuntimeWarning, stacklevel=2)
         prepare([generator], folder)
-        found = hunt(generator, first, total, count, None, None if keep_going else SHRUNK)
+        found = hunt(
+            generator, first, total, count, None, None if keep_going else SHRUNK, budget=events, feedback=feedback
+        )
         return CheckResults(conclude(generator, found, repeats, folder))
 
 

@@ -26,7 +26,13 @@ _LINES = 8
 
 @click.command("check", short_help="Search for failures under random faults, with many seeds.")
 @click.argument("files", nargs=-1, type=click.Path(path_type=Path), metavar="[FILE]...")
-@click.option("--seeds", "-n", type=click.IntRange(min=1), default=100, show_default=True, help="Number of seeds.")
+@click.option(
+    "--seeds", "-n", type=click.IntRange(min=1), help="Number of seeds. Default: 100, unless --budget is given."
+)
+@click.option(
+    "--budget", type=click.IntRange(min=1), metavar="EVENTS", help="Stop each check after this many simulated events."
+)
+@click.option("--feedback", is_flag=True, help="Also mutate the trials that reached new behaviour.")
 @click.option("--seed", "first", type=click.IntRange(min=0), default=0, show_default=True, help="The first seed.")
 @click.option("--jobs", "-j", type=click.IntRange(min=1), default=1, show_default=True, help="Number of processes.")
 @click.option(
@@ -48,7 +54,9 @@ _LINES = 8
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
 def check_command(
     files: tuple[Path, ...],
-    seeds: int,
+    seeds: int | None,
+    budget: int | None,
+    feedback: bool,
     first: int,
     jobs: int,
     profile: str | None,
@@ -90,7 +98,15 @@ def check_command(
             with progress_listener(quiet, _describe) as reported:
                 try:
                     found = hunt(
-                        generator, first, seeds, jobs, reported, None if keep_going else SHRUNK, coverage=coverage
+                        generator,
+                        first,
+                        seeds,
+                        jobs,
+                        reported,
+                        None if keep_going else SHRUNK,
+                        coverage=coverage,
+                        budget=budget,
+                        feedback=feedback,
                     )
                 except KeyboardInterrupt as error:
                     partial: Hunt | None = getattr(error, "found", None)
@@ -188,7 +204,10 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     )
     for finding in rest[:5]:
         click.echo(f"seed {finding.seed} violates {finding.label} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
-        click.echo(f"  replay it: {command} --profile {generator.profile} --seed {finding.seed} --seeds 1")
+        # A mutated trial depends on all the trials before it.
+        start, mode = (first, " --feedback --keep-going") if finding.mutated else (finding.seed, "")
+        which = f"--seed {start} --seeds {finding.seed - start + 1}{mode}"
+        click.echo(f"  replay it: {command} --profile {generator.profile} {which}")
     if found.failed:
         failed = [finding.invariant for finding in found.failed]
         if slow := [
@@ -212,6 +231,7 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         ("seeds that failed", str(len(found.failed)), ""),
         ("checks", f"{sum(found.evaluated.values()):,}", f"by {len(found.evaluated)} invariants"),
         ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
+        ("behaviours", f"{len(found.behaviours):,}", _growth(found)),
     ]
     if unevaluated := checked.unevaluated:
         rows.append(("never evaluated", str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
@@ -219,8 +239,16 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
 
 
+def _growth(found: Hunt) -> str:
+    """Describe how the number of distinct behaviours grew with the seeds."""
+    marks = sorted({1, found.seeds // 4, found.seeds // 2} - {0, found.seeds})
+    steps = ", ".join(f"{found.behaviours_after(seeds):,} after {seeds}" for seeds in marks)
+    return f"{steps} of the seeds" if steps else ""
+
+
 def _describe(reported: SearchProgress) -> tuple[float, str]:
-    left_s = reported.elapsed_s * (reported.seeds - reported.done) / max(reported.done, 1)
-    left = f", {quantity(max(left_s, 1.0), 's')} left" if reported.done < reported.seeds else ""
+    left_s = reported.elapsed_s * (1 - reported.share) / max(reported.share, 1e-9)
+    left = f", {quantity(max(left_s, 1.0), 's')} left" if reported.share < 1 else ""
+    of = f" of {reported.seeds}" if reported.seeds else ""
     failed = f", {reported.failed} failed" if reported.failed else ""
-    return reported.done / reported.seeds, f"{reported.done} of {reported.seeds} seeds{failed}{left}"
+    return reported.share, f"{reported.done}{of} seeds{failed}{left}"

@@ -96,6 +96,7 @@ class FactBus:
         self._now = now
         self._by_kind: dict[str, list[Subscriber]] = {}
         self._to_all: list[Subscriber] = []
+        self._observers: list[Callable[[type[Fact]], Subscriber | None]] = []
         # By class, for the classes that were published or queried; cleared by the next subscription.
         self._plans: dict[type[Fact], _Plan] = {}
         self._wanted: dict[type[Fact], bool] = {}
@@ -114,6 +115,14 @@ class FactBus:
         else:
             kind = what if isinstance(what, str) else what.kind
             self._by_kind.setdefault(kind, []).append(subscriber)
+
+    def observe(self, observer: Callable[[type[Fact]], Subscriber | None]) -> None:
+        """Listen to the facts that are published anyway, without causing any more to be built.
+
+        ``observer(fact_class)`` returns the subscriber for that class, or None. It may be called repeatedly.
+        """
+        self._plans.clear()
+        self._observers.append(observer)
 
     def wants(self, what: type[Fact]) -> bool:
         """Whether there is a subscriber: a high-volume fact without one need not be built."""
@@ -143,7 +152,8 @@ class FactBus:
             subscriber(now_ns, item)
 
     def _plan(self, what: type[Fact]) -> _Plan:
-        plan = self._plans[what] = _Plan(what, self._by_kind.get(what.kind, ()), self._to_all)
+        observing = filter(None, (observer(what) for observer in self._observers))
+        plan = self._plans[what] = _Plan(what, (*self._by_kind.get(what.kind, ()), *observing), self._to_all)
         return plan
 
     def digest(self) -> str:

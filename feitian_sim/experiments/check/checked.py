@@ -68,6 +68,8 @@ class Checked:
             "profile": generator.profile,
             "seeds": found.seeds,
             "digest": total_digest([found.digests[seed] for seed in sorted(found.digests)]),
+            "events": found.events,
+            "growth": [dict(zip(("seeds", "events", "behaviours"), row, strict=True)) for row in found.growth],
             "failed": failed,
             "note": generator.note,
             "not_repeatable": leaks,
@@ -105,7 +107,7 @@ def _kept(generator: TrialGenerator, found: Hunt, output: Path, notify: Callable
     kept = []
     for finding in found.failed[:SHRUNK]:
         notify(f"seed {finding.seed} violates {finding.label}; shrinking it ...")
-        shrinker = Shrinker(generator, generator.trial(finding.seed), finding)
+        shrinker = Shrinker(generator, finding.mutated or generator.trial(finding.seed), finding)
         try:
             shrunk = shrinker.run()
         except KeyboardInterrupt as error:

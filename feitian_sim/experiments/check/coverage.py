@@ -8,17 +8,19 @@ A passing check proves nothing about what it never tried, so every possible item
   (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that
   have only a text count together, as ``kuafu.remote``.
 - *invariants*: those that apply to the scenario. Each evaluation counts.
+
+:class:`Behaviours` is a finer measure without such a list. Its growth shows whether more seeds still reach anything new.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Literal, get_args
+from typing import Any, Literal, get_args
 
 from feitian_sim.faults.facts import FaultStarted
-from feitian_sim.kernel import FactBus
+from feitian_sim.kernel import Fact, FactBus
 from feitian_sim.kuafu.call import ErrorKind
 from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ResultReceived
 from feitian_sim.kuafu.method_stats import method_name
@@ -32,6 +34,12 @@ GROUPS: tuple[Group, ...] = get_args(Group)
 Item = tuple[Group, str]
 #: A client makes this error itself, before any call: no server is listed under the name.
 _NO_CALL = "unavailable"
+#: Fields that say where a fact happened, the most specific first.
+_PLACES = ("process", "member", "server", "worker", "router", "host", "machine", "client", "job", "partition", "app")
+#: Fields that may hold an error code.
+_CODES = ("error", "reason", "outcome", "status", "code")
+#: Facts that are no behaviour of a system: injected faults, bookkeeping, and the transport of every single message.
+_NO_BEHAVIOUR = ("faults.", "run.", "kernel.", "hardware.", "kuafu.")
 
 
 class Tally:
@@ -74,6 +82,50 @@ class Tally:
         for part, error_codes_in in self._finders:
             for code in error_codes_in(fact.answer):
                 self._add("refusals", f"{part}.{code}")
+
+
+class Behaviours:
+    """Collects the behaviours of one run: pairs of consecutive fact kinds in a process, error codes, and probes.
+
+    Only facts that the digest or an invariant needs anyway are used. A process is identified by the fact's system and
+    its first field in ``_PLACES``. Facts without such a field form one sequence per system.
+    """
+
+    def __init__(self) -> None:
+        self._first_ns: dict[tuple[str, ...], int] = {}
+        self._last: dict[str, dict[Any, str]] = {}
+
+    def of(self, what: type[Fact]) -> Callable[[int, Any], None] | None:
+        """Return the subscriber for one class of facts; see :meth:`~feitian_sim.kernel.FactBus.observe`."""
+        kind, first_ns = what.kind, self._first_ns
+        if kind.startswith(_NO_BEHAVIOUR):
+            return None
+        last = self._last.setdefault(kind.partition(".")[0], {})
+        place = next((name for name in _PLACES if name in what.field_names), "")
+        coded = [name for name in _CODES if name in what.field_names]
+
+        def note(now_ns: int, fact: Any) -> None:
+            process = getattr(fact, place, "")
+            first_ns.setdefault(("pair", kind, last.get(process, "")), now_ns)
+            last[process] = kind
+            for name in coded:
+                # A text with names or numbers in it would make every run look new.
+                if (code := getattr(fact, name)) and _is_code(code):
+                    first_ns.setdefault(("error", kind, str(code)), now_ns)
+
+        return note
+
+    def with_probes(self, probes: Mapping[str, int]) -> dict[tuple[str, ...], int]:
+        """Map each behaviour to the time in ns at which it first occurred (0 for probes).
+
+        A behaviour is ``("pair", kind, previous kind)``, ``("error", kind, code)`` or ``("probe", name, magnitude)``.
+        As in AFL, a probe that is reached about twice as often is another behaviour.
+        """
+        return self._first_ns | {("probe", name, str(count.bit_length())): 0 for name, count in probes.items() if count}
+
+
+def _is_code(value: object) -> bool:
+    return not isinstance(value, str) or not any(map(str.isdigit, value))
 
 
 @dataclass

@@ -9,7 +9,7 @@ from time import process_time
 from typing import Any
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.experiments.check.coverage import Item, Tally
+from feitian_sim.experiments.check.coverage import Behaviours, Item, Tally
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.scenario.platform.wiring import Platform
@@ -39,6 +39,10 @@ class Finding:
     cpu_s: float = 0.0
     #: How often each fault, message, error code and invariant was exercised; empty unless requested.
     exercised: dict[Item, int] = field(default_factory=dict)
+    #: When each behaviour first occurred, in ns (see :class:`.coverage.Behaviours`); empty unless requested.
+    behaviours: dict[tuple[str, ...], int] = field(default_factory=dict)
+    #: The trial, if it is not the one that ``seed`` draws; ``seed`` is then its number in the search.
+    mutated: Trial | None = None
 
     @property
     def failed(self) -> bool:
@@ -51,13 +55,18 @@ class Finding:
         return f"{self.invariant} ({self.name})" if self.name else self.invariant
 
 
-def evaluate_trial(generator: TrialGenerator, trial: Trial, recorder: Any = None, *, coverage: bool = False) -> Finding:
-    """Run a trial. ``recorder(sim)`` may subscribe to more facts. ``coverage``: count what the trial exercises."""
+def evaluate_trial(
+    generator: TrialGenerator, trial: Trial, recorder: Any = None, *, coverage: bool = False, behaviours: bool = False
+) -> Finding:
+    """Run a trial. ``recorder(sim)`` may subscribe to more facts.
+
+    ``coverage``: count what the trial exercises. ``behaviours``: collect its behaviours.
+    """
     # A run is too short for garbage collection to be worth it. It is collected right after, while it is in the cache.
     was_collecting = gc.isenabled()
     gc.disable()
     try:
-        return _evaluated(generator, trial, recorder, coverage)
+        return _evaluated(generator, trial, recorder, coverage, Behaviours() if behaviours else None)
     finally:
         generator.evaluated += 1
         gc.collect(2 if not generator.evaluated % _CHECK_ALL_EVERY else 0)
@@ -65,13 +74,17 @@ def evaluate_trial(generator: TrialGenerator, trial: Trial, recorder: Any = None
             gc.enable()
 
 
-def _evaluated(generator: TrialGenerator, trial: Trial, recorder: Any, coverage: bool) -> Finding:
+def _evaluated(
+    generator: TrialGenerator, trial: Trial, recorder: Any, coverage: bool, seen: Behaviours | None
+) -> Finding:
     started_s = process_time()
     platform: Platform | None = None
     wrong: dict[str, Any] = {}
     tally = Tally(generator.loaded.scenario, generator.fault_kinds) if coverage else None
     try:
         platform = Platform(generator.scenario(trial), 0, tables=False, subscribe=tally.subscribe if tally else None)
+        if seen is not None:
+            platform.sim.facts.observe(seen.of)
         if recorder is not None:
             recorder(platform.sim)
         platform.simulate()
@@ -98,6 +111,7 @@ def _evaluated(generator: TrialGenerator, trial: Trial, recorder: Any, coverage:
         events=sim.event_count,
         cpu_s=process_time() - started_s,
         exercised=tally.with_invariants(checker.applicable) if tally else {},
+        behaviours=seen.with_probes(checker.probed) if seen else {},
     )
     if recorder is None:
         platform.dissolve()

@@ -7,16 +7,18 @@ and a finding like any other.
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Callable, Collection, Iterator
+import sys
+from collections import Counter, deque
+from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
+from itertools import islice
 from time import monotonic
-from typing import Any
 
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.experiments.check.coverage import Coverage
+from feitian_sim.experiments.check.feedback import Task, with_feedback
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
@@ -33,6 +35,7 @@ _BATCHES_OF_A_WORKER = 8
 _CHECK_EVERY_S = 0.5
 #: With fewer seeds, an invariant that was never evaluated may simply not have been reached.
 ENOUGH_SEEDS = 50
+DEFAULT_SEEDS = 100
 
 
 @dataclass
@@ -40,7 +43,10 @@ class SearchProgress:
     """Progress of the search."""
 
     done: int
-    seeds: int
+    #: None: only the budget limits the search.
+    seeds: int | None
+    #: The share of the seeds or of the budget that is used up, from 0 to 1.
+    share: float
     failed: int
     elapsed_s: float
 
@@ -60,6 +66,10 @@ class Hunt:
     digests: dict[int, str] = field(default_factory=dict)
     #: Empty unless requested.
     coverage: Coverage = field(default_factory=Coverage)
+    #: The distinct behaviours of all seeds (see :class:`.coverage.Behaviours`).
+    behaviours: set[tuple[str, ...]] = field(default_factory=set)
+    #: The totals of seeds, events and behaviours after each seed that reached a new behaviour.
+    growth: list[tuple[int, int, int]] = field(default_factory=list)
 
     def take(self, finding: Finding) -> None:
         """Add the result of one more seed."""
@@ -70,9 +80,15 @@ class Hunt:
         self.reached.update({name: int(count > 0) for name, count in finding.probes.items()})
         self.coverage.take(finding.exercised)
         self.digests[finding.seed] = finding.digest
+        if not self.behaviours.issuperset(finding.behaviours):
+            self.behaviours.update(finding.behaviours)
+            self.growth.append((self.seeds, self.events, len(self.behaviours)))
         if finding.failed:
             self.failed.append(finding)
-            self.failed.sort(key=lambda failure: failure.seed)
+
+    def behaviours_after(self, seeds: int) -> int:
+        """Return the number of distinct behaviours that the first ``seeds`` seeds reached."""
+        return max((count for done, _, count in self.growth if done <= seeds), default=0)
 
     @property
     def unevaluated(self) -> tuple[str, ...]:
@@ -88,69 +104,84 @@ class Hunt:
 def hunt(
     generator: TrialGenerator,
     first: int,
-    seeds: int,
+    seeds: int | None,
     jobs: int = 1,
     reported: Callable[[SearchProgress], None] | None = None,
     max_failures: int | None = None,
     *,
     coverage: bool = False,
+    budget: int | None = None,
+    feedback: bool = False,
 ) -> Hunt:
-    """Run the seeds from ``first`` on; ends early after ``max_failures``. An interruption keeps the results so far."""
+    """Run the seeds from ``first`` on. An interruption keeps the results so far.
+
+    The search ends after ``seeds`` seeds, with the seed that exhausts ``budget`` simulated events, or after
+    ``max_failures``, whichever comes first. Without ``seeds`` and ``budget`` it runs :data:`DEFAULT_SEEDS` seeds.
+    With ``feedback``, some seeds are replaced by mutations of earlier trials (:mod:`.feedback`).
+    """
+    if seeds is None and budget is None:
+        seeds = DEFAULT_SEEDS
     found, started_s = Hunt(), monotonic()
-    findings = (
-        _run_in_process(generator, first, seeds, coverage)
-        if jobs == 1
-        else _run_in_workers(generator, first, seeds, jobs, coverage)
-    )
+    numbers = range(first, first + (seeds or sys.maxsize))
+    size = 1 if budget or feedback else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
+    pools = [one_process() for _ in range(min(jobs, len(numbers)))] if jobs > 1 else []
+
+    def run(tasks: Iterable[Task]) -> Iterator[Finding]:
+        if pools:
+            return _run_in_workers(generator, iter(tasks), pools, size, coverage)
+        return (_evaluate(generator, task, coverage) for task in tasks)
+
     try:
-        for finding in findings:
+        for finding in with_feedback(generator, numbers, run) if feedback else run((seed, None) for seed in numbers):
             found.take(finding)
+            share = min(1.0, max(found.seeds / len(numbers), found.events / budget if budget else 0.0))
             if reported is not None:
-                reported(SearchProgress(found.seeds, seeds, len(found.failed), monotonic() - started_s))
-            if max_failures is not None and len(found.failed) >= max_failures:
+                reported(SearchProgress(found.seeds, seeds, share, len(found.failed), monotonic() - started_s))
+            if share == 1 or (max_failures is not None and len(found.failed) >= max_failures):
                 break
+            raise_if_requested()
     except KeyboardInterrupt as error:
-        error.add_note(f"{found.seeds} of {seeds} seeds were evaluated, {len(found.failed)} failed")
+        error.add_note(f"{found.seeds}{f' of {seeds}' if seeds else ''} seeds were evaluated, {len(found.failed)} failed")
         error.found = found  # type: ignore[attr-defined]
         raise
-    return found
-
-
-def _run_in_process(generator: TrialGenerator, first: int, seeds: int, coverage: bool) -> Iterator[Finding]:
-    for seed in range(first, first + seeds):
-        raise_if_requested()
-        yield evaluate_trial(generator, generator.trial(seed), coverage=coverage)
-
-
-def _run_in_workers(generator: TrialGenerator, first: int, seeds: int, jobs: int, coverage: bool) -> Iterator[Finding]:
-    loaded = generator.loaded
-    size = max(1, min(_BATCH, seeds // (_BATCHES_OF_A_WORKER * jobs)))
-    batches = [(start, min(size, first + seeds - start)) for start in range(first, first + seeds, size)]
-    pools = [one_process() for _ in range(min(jobs, len(batches)))]
-    running: dict[Future[Any], ProcessPoolExecutor] = {}
-    waiting = iter(batches)
-
-    def launch(pool: ProcessPoolExecutor) -> None:
-        batch = next(waiting, None)
-        if batch is not None:
-            running[pool.submit(evaluate_batch, loaded.origin, loaded.overrides, generator.profile, *batch, coverage)] = (
-                pool
-            )
-
-    try:
-        for pool in pools:
-            launch(pool)
-        while running:
-            done, _ = wait(running, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
-            raise_if_requested()
-            for future in done:
-                pool = running.pop(future)
-                findings = future.result()
-                launch(pool)
-                yield from findings
     finally:
         for pool in pools:
             pool.shutdown(wait=False, cancel_futures=True)
+    return found
+
+
+def _evaluate(generator: TrialGenerator, task: Task, coverage: bool) -> Finding:
+    seed, mutated = task
+    finding = evaluate_trial(generator, mutated or generator.trial(seed), coverage=coverage, behaviours=True)
+    return replace(finding, seed=seed, mutated=mutated)
+
+
+def _run_in_workers(
+    generator: TrialGenerator, tasks: Iterator[Task], pools: list[ProcessPoolExecutor], size: int, coverage: bool
+) -> Iterator[Finding]:
+    """Yield the findings in the order of ``tasks``, so that a search that ends early does not depend on timing."""
+    loaded = generator.loaded
+    running: dict[Future[list[Finding]], ProcessPoolExecutor] = {}
+    in_order: deque[Future[list[Finding]]] = deque()
+
+    def launch(pool: ProcessPoolExecutor) -> None:
+        if batch := list(islice(tasks, size)):
+            in_order.append(
+                pool.submit(evaluate_batch, loaded.origin, loaded.overrides, generator.profile, batch, coverage)
+            )
+            running[in_order[-1]] = pool
+
+    for pool in pools:
+        launch(pool)
+    while running:
+        done, _ = wait(running, timeout=_CHECK_EVERY_S, return_when=FIRST_COMPLETED)
+        raise_if_requested()
+        for future in done:
+            # Raises the error of a worker at once.
+            future.result()
+            launch(running.pop(future))
+        while in_order and in_order[0] not in running:
+            yield from in_order.popleft().result()
 
 
 @cache
@@ -159,11 +190,11 @@ def _generator(path: Origin, overrides: tuple[str, ...], profile: str) -> TrialG
 
 
 def evaluate_batch(
-    path: Origin, overrides: tuple[str, ...], profile: str, first: int, seeds: int, coverage: bool
+    path: Origin, overrides: tuple[str, ...], profile: str, tasks: list[Task], coverage: bool
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
     generator = _generator(path, overrides, profile)
-    return [evaluate_trial(generator, generator.trial(seed), coverage=coverage) for seed in range(first, first + seeds)]
+    return [_evaluate(generator, task, coverage) for task in tasks]
 
 
 def remedies(generator: TrialGenerator, unevaluated: Collection[str]) -> dict[str, tuple[str, str]]:
