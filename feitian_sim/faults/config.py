@@ -32,6 +32,7 @@ FaultConfig = Annotated[
     | processes.ProcessKill
     | processes.ProcessPause
     | processes.ProcessCrashAt
+    | processes.ProcessReplyLoss
     | processes.ProcessSlow
     | processes.ProcessRunaway
     | processes.MemoryLeak

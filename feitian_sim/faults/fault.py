@@ -1,6 +1,6 @@
 """The base classes for faults, each of which has a trigger, a target and an effect.
 
-The trigger is ``at``, ``every``, ``rate``, ``distribution`` or ``trace``.
+The trigger is ``at``, ``every``, ``rate``, ``distribution``, ``trace`` or ``when``.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 #: The kind of part that a fault targets.
 Unit = Literal["machine", "disk", "rack", "zone", "switch", "link", "role", "groups"]
 
-_TRIGGERS = ("at", "every", "rate", "distribution", "trace")
+_TRIGGERS = ("at", "every", "rate", "distribution", "trace", "when")
 _HARDLY_SURVIVED = 1 - 1e-9
 
 
@@ -53,6 +53,56 @@ def _read_amount(value: Any) -> Any:
     return value
 
 
+class When(StrictModel):
+    """A trigger that waits for a fact or a message. What occurs while its fault is pending or active is not counted."""
+
+    fact: str | None = Field(default=None, description="Wait for a fact of this kind: rds.standby_left.")
+    message: str | None = Field(
+        default=None,
+        description="Wait for a request or one-way message of this class to arrive: pangu.Heartbeat. Elided heartbeats "
+        "do not count.",
+    )
+    reply: str | None = Field(default=None, description="Wait for a server to answer a request of this class.")
+    nth: int = Field(
+        default=1, ge=1, description="At which occurrence after the fault's start it fires (count); default 1."
+    )
+    every: int | None = Field(
+        default=None, ge=1, description="It fires again after this many more occurrences (count). Default: only once."
+    )
+    times: int | None = Field(
+        default=None, ge=1, description="With every: how often it fires at most (count). Default: no limit."
+    )
+    delay: Duration = Field(
+        default=written("0s"),
+        description="Time from the occurrence to the injection. Default 0s: as soon as the process has finished its step.",
+    )
+
+    @model_validator(mode="after")
+    def _one_occurrence(self) -> When:
+        if sum(name is not None for name in (self.fact, self.message, self.reply)) != 1:
+            raise ValueError("exactly one of fact, message, reply says what to wait for: {fact: rds.standby_left}")
+        if self.times is not None and self.every is None:
+            raise ValueError("times limits the repeats that every asks for: add every: 1, or leave times out")
+        return self
+
+    @property
+    def key(self) -> str:
+        """What it waits for: ``fact``, ``message`` or ``reply``."""
+        return "fact" if self.fact is not None else "message" if self.message is not None else "reply"
+
+    @property
+    def name(self) -> str:
+        """The kind of fact or the class of message that it waits for."""
+        return str(getattr(self, self.key))
+
+    def fires_at(self, occurrence: int) -> bool:
+        """Whether it fires at this occurrence, counted from 1."""
+        if self.every is None or occurrence < self.nth:
+            return occurrence == self.nth
+        repeats, rest = divmod(occurrence - self.nth, self.every)
+        return not rest and (self.times is None or repeats < self.times)
+
+
 class Target(StrictModel):
     """Selects parts of the cluster: all given conditions must hold, and ``mode`` picks among the matches."""
 
@@ -67,6 +117,11 @@ class Target(StrictModel):
         default=None,
         description="Machines that run a worker of this Fuxi service or job when the fault is injected: ots (the "
         "value of ots.instance), or the name of your own.",
+    )
+    party: Literal["emitter", "peer"] | None = Field(
+        default=None,
+        description="With the trigger when. emitter: the server process that emitted the fact or sent the message or "
+        "reply, or its machine. peer: the one that receives it, or another machine that the fact names.",
     )
     zone: Names | None = Field(default=None, description="In these zones: z0, or as cluster.machine_list names them.")
     rack: Names | None = Field(default=None, description="In these racks: r3, or [r3, r4].")
@@ -94,8 +149,8 @@ class Target(StrictModel):
 
     @model_validator(mode="before")
     @classmethod
-    def _one_follower(cls, data: Any) -> Any:
-        if isinstance(data, dict) and data.get("follower") and data.get("mode") is None:
+    def _one_by_default(cls, data: Any) -> Any:
+        if isinstance(data, dict) and (data.get("follower") or data.get("party")) and data.get("mode") is None:
             return {**data, "mode": "one"}
         return data
 
@@ -123,6 +178,8 @@ class Fault(StrictModel):
     #: Whether the master of the file system counts the replicas on a target as lost and has them copied again. The
     #: estimate of a run's cost reads it.
     loses_replicas: ClassVar[bool] = False
+    #: Whether it acts on replies as they are sent. Without a delay, ``when`` injects it within the step that fires it.
+    intercepts_replies: ClassVar[bool] = False
 
     name: str | None = Field(
         default=None, description="Identity in facts and draws; default f<position>-<kind>.", min_length=1
@@ -136,6 +193,7 @@ class Fault(StrictModel):
     distribution: IntervalDistribution | None = Field(
         default=None, description="Trigger: the time in service of each target between failures."
     )
+    when: When | None = Field(default=None, description="Trigger: inject after a fact or a message.")
     together: bool = Field(
         default=False,
         description="rate, distribution: they count bursts, and each burst hits at once the targets that the mode "
@@ -146,9 +204,9 @@ class Fault(StrictModel):
         description="distribution: how long each target has been in service without a failure when the fault starts; "
         "its successors are new. Default 0s.",
     )
-    start: Duration = Field(default=written("0s"), description="every, rate, distribution: not before. Default 0s.")
+    start: Duration = Field(default=written("0s"), description="every, rate, distribution, when: not before. Default 0s.")
     until: Duration | None = Field(
-        default=None, description="every, rate, distribution: no injection after this time. Default: the end."
+        default=None, description="every, rate, distribution, when: no injection after this time. Default: the end."
     )
     jitter: Duration = Field(
         default=written("0s"),
@@ -166,7 +224,9 @@ class Fault(StrictModel):
         if self.jitter and trigger not in ("at", "every"):
             raise ValueError(f"jitter goes with at or every, not with {trigger}")
         if trigger in ("at", "trace") and (self.start or self.until is not None):
-            raise ValueError(f"start and until go with every, rate or distribution, not with {trigger}")
+            raise ValueError(f"start and until go with every, rate, distribution or when, not with {trigger}")
+        if self.when is None and getattr(getattr(self, "target", None), "party", None):
+            raise ValueError(f"target.party is a party to what the trigger when waits for: it does not go with {trigger}")
         if self.together and trigger not in ("rate", "distribution"):
             raise ValueError(f"together goes with rate or distribution, not with {trigger}")
         if self.age and self.distribution is None:

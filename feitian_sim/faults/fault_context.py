@@ -11,6 +11,7 @@ from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.overlapping_faults import Holds, Stack
 from feitian_sim.hardware import Daemon, DataCenter, Disk, Machine
 from feitian_sim.kernel import Simulation
+from feitian_sim.kuafu.rpc import Kuafu
 
 Undo = Callable[[], None]
 
@@ -41,6 +42,8 @@ class FaultContext:
     workers: Callable[[], Mapping[str, Collection[str]]] = dict
     #: For roles whose followers are not simply their other processes: the machines of the followers now.
     standbys: Mapping[str, Callable[[], Collection[str]]] = field(default_factory=dict)
+    #: None in the batched model, which has no messages.
+    kuafu: Kuafu | None = None
     holds: Holds = field(default_factory=Holds)
     #: Of machines, disks and processes, by name.
     slow_factors: Stack[float] = field(default_factory=Stack)

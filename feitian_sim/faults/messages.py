@@ -18,7 +18,7 @@ from feitian_sim.faults.targets import unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
 
-_TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "start", "jitter")
+_TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "when", "start", "jitter")
 _NAMED = (
     "Whether all messages of the run are explicit and numbered, elided heartbeats too, so that each that is "
     "hit can be named (network-message); default false. Implied wherever another fault targets single messages."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Annotated, ClassVar, Literal, Self
 
 from annotated_types import Gt
@@ -25,7 +26,7 @@ class ProcessFault(Fault):
 
     @model_validator(mode="after")
     def _names_a_process(self) -> Self:
-        if self._role is None:
+        if self._role is None and getattr(getattr(self, "target", None), "party", None) is None:
             kind = getattr(self, "kind", type(self).__name__)
             raise ValueError(f"{kind} needs target.role or target.leader or target.follower: which process it hits")
         return self
@@ -57,7 +58,7 @@ class ProcessKill(ProcessFault):
     """A process dies; its machine stays up, so peers notice at once (connection reset)."""
 
     kind: Literal["process-kill"]
-    target: Target = Field(description="Whose process: needs role, leader or follower.")
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     restart_after: DurationDistribution | None = Field(
         default=None, description="When it is started again. Default: not before its machine restarts."
     )
@@ -87,7 +88,7 @@ class ProcessPause(ProcessFault):
     """
 
     kind: Literal["process-pause"]
-    target: Target = Field(description="Whose process: needs role, leader or follower.")
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
@@ -110,7 +111,7 @@ class ProcessCrashAt(ProcessFault):
     """
 
     kind: Literal["process-crash-at"]
-    target: Target = Field(description="Whose process: needs role, leader or follower.")
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     point: Literal["before-sync", "after-sync"] = Field(description="Right before the write is durable, or right after.")
     count: int = Field(
         default=1, ge=1, description="At which sync of the process after the injection (count); default 1."
@@ -164,6 +165,24 @@ class ProcessCrashAt(ProcessFault):
         return stop
 
 
+class ProcessReplyLoss(ProcessFault):
+    """A process executes requests, but its replies are lost: each caller gets a connection reset and may retry."""
+
+    loses_replicas: ClassVar[bool] = False
+    intercepts_replies: ClassVar[bool] = True
+    kind: Literal["process-reply-loss"]
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
+    duration: DurationDistribution | None = Field(
+        default=None, description=f"{FOREVER} With when: {{reply: ...}}, 0s loses that reply and those of its instant."
+    )
+
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
+        """Lose the replies of the process and of those that run under it, also after restarts."""
+        assert context.kuafu is not None, "replies are lost in a run without RPC"
+        context.kuafu.losing_replies.append(process := _process(context, target))
+        return partial(context.kuafu.losing_replies.remove, process)
+
+
 class ProcessSlow(ProcessFault):
     """A process is starved of CPU: all its computing takes ``factor`` times as long, also after restarts.
 
@@ -172,7 +191,7 @@ class ProcessSlow(ProcessFault):
 
     loses_replicas: ClassVar[bool] = False
     kind: Literal["process-slow"]
-    target: Target = Field(description="Whose process: needs role, leader or follower.")
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     factor: Annotated[float, Gt(1), DRAWN] = Field(description="How many times slower.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
@@ -193,7 +212,7 @@ class ProcessRunaway(ProcessFault):
 
     loses_replicas: ClassVar[bool] = False
     kind: Literal["process-runaway"]
-    target: Target = Field(description="Whose process: needs role, leader or follower.")
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     cores: int = Field(
         default=1,
         ge=1,
@@ -231,7 +250,7 @@ class MemoryLeak(ProcessFault):
 
     loses_replicas: ClassVar[bool] = False
     kind: Literal["memory-leak"]
-    target: Target = Field(description="Whose process: needs role, leader or follower.")
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     leak_rate: Annotated[Bandwidth, Gt(0), DRAWN] = Field(
         description="Memory that it takes for each unit of time: 50MB/s, 300kB/s."
     )
@@ -258,7 +277,7 @@ class ProcessRestartStorm(ProcessFault):
     """
 
     kind: Literal["process-restart-storm"]
-    target: Target = Field(description="Whose process: needs role, leader or follower.")
+    target: Target = Field(description="Whose process: needs role, leader, follower or party.")
     interval: Duration = Field(
         default=written("500ms"),
         gt=0,

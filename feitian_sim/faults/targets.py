@@ -162,7 +162,7 @@ def _switch_fits(target: Target, switch: str, where: Places) -> bool:
 def _links(target: Target, where: Places, leader: str | None) -> tuple[str, ...]:
     if target.link is not None:
         return tuple(name for name in where.links if _called(target.link, name, where))
-    if all(getattr(target, key) is None for key in ("machine", "machine_kind", "role", "leader", "follower")):
+    if all(getattr(target, key) is None for key in ("machine", "machine_kind", "role", "leader", "follower", "party")):
         if target.rack is None:
             return tuple(f"{zone}/uplink" for zone in candidates(target, "zone", where))
         return tuple(
@@ -184,6 +184,10 @@ def _key_problems(fault: Fault, target: Target) -> list[str]:
         given.append("application")
         if fault.unit not in ("machine", "disk", "role") or not hasattr(fault, "inject"):
             wrong.append(f"target.application does not go with {kind}: say {' or '.join(allowed)}")
+    if target.party is not None:
+        given.append("party")
+        if "machine" not in allowed or not hasattr(fault, "inject"):
+            wrong.append(f"target.party does not go with {kind}: say {' or '.join(allowed)}")
     if target.follower is not None and not hasattr(fault, "inject"):
         wrong.append(f"target.follower does not go with {kind}, whose machines are chosen before the run: say machine")
     if target.follower is not None and target.follower == target.leader:

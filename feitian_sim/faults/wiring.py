@@ -4,20 +4,23 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
-from feitian_sim.faults.cluster_names import machine_of
+from feitian_sim.faults.cluster_names import machine_of, process_name
 from feitian_sim.faults.facts import FaultAbsorbed, FaultEnded, FaultStarted, SeverityDrawn, TraceDropped, TraceRead
-from feitian_sim.faults.fault import Fault, Target
+from feitian_sim.faults.fault import Fault, Target, When
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.messages import MessageFault
 from feitian_sim.faults.targets import candidates
 from feitian_sim.faults.timing import fixed_injection_ns, lasting_ns, time_in_service_ns
 from feitian_sim.faults.traces import TraceInjection, read_trace
+from feitian_sim.faults.triggers import Party, parties, watch
 from feitian_sim.hardware import Daemon, DataCenter
-from feitian_sim.kernel import Simulation, Stream
+from feitian_sim.kernel import Fact, Simulation, Stream
 from feitian_sim.kernel.distributions import Constant
+from feitian_sim.kuafu.rpc import Kuafu
 
 
 def install(
@@ -33,6 +36,7 @@ def install(
     margin_ns: int | None = None,
     workers: Callable[[], Mapping[str, Collection[str]]] = dict,
     standbys: Mapping[str, Callable[[], Collection[str]]] | None = None,
+    kuafu: Kuafu | None = None,
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
@@ -42,7 +46,7 @@ def install(
     ``explicit_until_ns``, elision resumes then; with ``margin_ns``, it is off only during each fault and that margin
     around it.
     """
-    context = FaultContext(sim, datacenter, daemons, leaders or {}, workers, standbys or {})
+    context = FaultContext(sim, datacenter, daemons, leaders or {}, workers, standbys or {}, kuafu)
     if any(fault.affects_messages for fault in faults):
         context.injector = injector = FaultyMessages(sim)
         datacenter.network.install_injector(injector, -1)
@@ -107,6 +111,9 @@ class InstalledFault:
         self._key = key
         #: Identity in facts.
         self.id = fault_id
+        # Of the trigger ``when``: the occurrences that it has counted, and its pending and active injections.
+        self._occurrences = 0
+        self._under_way = 0
 
     def start(self, data_dirs: Sequence[Path], base_dir: Path | None, duration_ns: int | None) -> None:
         """Schedule the first injections."""
@@ -115,6 +122,11 @@ class InstalledFault:
                 self._schedule_fixed(0)
             case "trace":
                 self._schedule_trace(data_dirs, base_dir, duration_ns)
+            case "when":
+                when = self._fault.when
+                assert when is not None
+                watch(self._sim.facts, when, partial(self._occurred, when))
+                self._sim.final_probes.append(partial(self._report_if_unfired, when))
             case "message":
                 # It takes effect when the message is sent, and emits its facts then.
                 self._context.injecting = self.id
@@ -169,9 +181,43 @@ class InstalledFault:
     def _inject_traced(self, injection: TraceInjection) -> None:
         self._inject(injection.target, injection.duration_ns)
 
+    def _occurred(self, when: When, fact: Fact) -> None:
+        fault, now_ns = self._fault, self._sim.now
+        is_late = fault.until is not None and now_ns + when.delay > fault.until
+        # Nothing can be scheduled for what a dead process emits while its generators are closed.
+        if self._under_way or now_ns < fault.start or is_late or self._sim.is_suppressed:
+            return
+        self._occurrences += 1
+        if not when.fires_at(self._occurrences):
+            return
+        self._under_way = 1
+        party = getattr(getattr(fault, "target", None), "party", None)
+        found = parties(fact, party, self._context.daemons) if party else []
+        if fault.intercepts_replies and not when.delay:
+            self._inject_triggered(found)
+        else:
+            self._sim.call_later(when.delay, self._inject_triggered, found)
+
+    def _inject_triggered(self, found: Sequence[Party]) -> None:
+        ends = self._fault.lasting is not None
+        for target in self._targets(found):
+            self._under_way += ends
+            self._inject(target, None, self._one_over if ends else None)
+        self._one_over()
+
+    def _one_over(self) -> None:
+        self._under_way -= 1
+
+    def _report_if_unfired(self, when: When) -> None:
+        if self._occurrences < when.nth:
+            reason = (
+                f"it never fired: it waited for occurrence {when.nth} of this {when.key}, and saw {self._occurrences}"
+            )
+            self._sim.emit(FaultAbsorbed(self.id, self._kind, when.name, reason))
+
     # --- where ------------------------------------------------------------------------------------
 
-    def _targets(self) -> tuple[str, ...]:
+    def _targets(self, found: Sequence[Party] = ()) -> tuple[str, ...]:
         fault, context = self._fault, self._context
         where = context.places()
         target: Target | None = getattr(fault, "target", None)
@@ -180,6 +226,18 @@ class InstalledFault:
             # Without a leader at this moment there is no target.
             return ()
         names = where.servers if target is None else candidates(target, fault.unit, where, leader)
+        if target is not None and target.party is not None:
+            needs_role = fault.unit == "role" and target.named_role is None
+            roles = {
+                one.machine: one.role for one in found if one.machine in where.servers and (one.role or not needs_role)
+            }
+            names = tuple(name for name in names if name in roles or name.rpartition("/")[0] in roles)
+            if not names:
+                reason = f"no matching {'process of a ' if needs_role else ''}server was that party"
+                self._sim.emit(FaultAbsorbed(self.id, self._kind, f"the {target.party}", reason))
+                return ()
+            if needs_role:
+                return tuple(process_name(roles[name], name) for name in names)
         if target is not None and target.follower is not None:
             followers = context.followers(target.follower)
             names = tuple(name for name in names if name in followers or name.rpartition("/")[0] in followers)

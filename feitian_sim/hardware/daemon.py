@@ -172,6 +172,11 @@ class Daemon:
         """Whether ``owner`` is its latest incarnation."""
         return owner is self._owner
 
+    def hosts(self, owner: Owner) -> bool:
+        """Whether ``owner`` is its latest incarnation, a live process that runs under it, or a part of either."""
+        process = owner.whole or owner
+        return process is self._owner or any(child is process for _, child in self.children())
+
     def start_again(self) -> None:
         """Restart the daemon with exponential backoff after it stopped itself, unless it is started earlier."""
         sim = self.machine.sim

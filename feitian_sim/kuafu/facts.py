@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel import Fact, fact
+from feitian_sim.kernel import Fact, Owner, fact
 
 
 @fact("kuafu.connection_opened", canonical=False, detail=True)
@@ -241,9 +241,24 @@ class MessageServed(Fact):
 
 @fact("kuafu.message_came", canonical=False, detail=True)
 class MessageReceived(Fact):
-    """A request or one-way message of ``message_class`` has arrived and passed authorization."""
+    """A request or one-way message of ``message_class`` has arrived and passed authorization.
+
+    ``payload_class``: the class of the message that it carries for a service on Fuxi; else its own.
+    """
 
     message_class: type
+    payload_class: type
+    sender: Owner
+    receiver: Owner
+
+
+@fact("kuafu.reply_sent", canonical=False, detail=True)
+class ReplySent(Fact):
+    """A server is about to send its reply to a request of ``payload_class``."""
+
+    payload_class: type
+    sender: Owner
+    receiver: Owner
 
 
 @fact("kuafu.message_denied", canonical=False, detail=True)

@@ -1,14 +1,19 @@
 """Message tracing: emits facts about the message classes that ports serve and receive.
 
-These endpoints are used only if :class:`MessageReceived` has a subscriber, so other runs have no overhead.
+These endpoints are used only if :class:`MessageReceived` or :class:`ReplySent` has a subscriber, so other runs have no
+overhead. They also lose the replies that a fault asks for.
 """
 
 from __future__ import annotations
 
 from feitian_sim.kuafu.call import CallError, Request
 from feitian_sim.kuafu.endpoint import Endpoint
-from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ResultReceived
+from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServed, ReplySent, ResultReceived
 from feitian_sim.kuafu.guard import Need
+
+
+def _payload(request: Request) -> type:
+    return getattr(request.message, "payload_type", type(request.message))
 
 
 class MessageTracingEndpoint(Endpoint):
@@ -21,8 +26,17 @@ class MessageTracingEndpoint(Endpoint):
         super()._need(message_class, needs)
 
     def _admit(self, request: Request) -> None:
-        self.sim.emit(MessageReceived(type(request.message)))
+        if self.sim.facts.wants(MessageReceived):
+            self.sim.emit(MessageReceived(type(request.message), _payload(request), request.caller.owner, self.owner))
         super()._admit(request)
+
+    def _respond(self, request: Request, message: object, error: CallError | None) -> None:
+        if error is None:
+            self.sim.trace(ReplySent, _payload(request), self.owner, request.caller.owner)
+            losing = self._kuafu.losing_replies
+            if losing and any(daemon.hosts(self.owner) for daemon in losing):
+                message, error = None, CallError("reset", self.address)
+        super()._respond(request, message, error)
 
     def _deny(self, request: Request, reason: str) -> None:
         self.sim.emit(MessageDenied(reason))
@@ -30,6 +44,6 @@ class MessageTracingEndpoint(Endpoint):
 
     def returned(self, number: int, message: object, error: CallError | None) -> None:
         """See :class:`Endpoint`."""
-        if number in self.calls and self.owner.deferred is None:
+        if number in self.calls and self.owner.deferred is None and self.sim.facts.wants(ResultReceived):
             self.sim.emit(ResultReceived(message, "" if error is None else error.kind))
         super().returned(number, message, error)

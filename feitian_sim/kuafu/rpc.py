@@ -26,6 +26,7 @@ from feitian_sim.kuafu.facts import (
     MessageReceived,
     MethodTotals,
     ReleaseTotals,
+    ReplySent,
     RequestAdmitted,
     ServiceTotals,
 )
@@ -82,7 +83,7 @@ class Kuafu:
             sim.final_probes.append(self._explain_open_calls)
         if sim.facts.wants(CallMade):
             self._endpoint_class = _with_mixin(CallTracingEndpoint, self._endpoint_class)
-        if sim.facts.wants(MessageReceived):
+        if sim.facts.wants(MessageReceived) or sim.facts.wants(ReplySent):
             self._endpoint_class = _with_mixin(MessageTracingEndpoint, self._endpoint_class)
         self._faulty_class = _with_mixin(FaultyEndpoint, self._endpoint_class)
         datacenter.network.connection_owners.append(self)
@@ -91,6 +92,8 @@ class Kuafu:
         #: The permission that each message class needs, as stated by its servers.
         self.needs: dict[type, Need] = {}
         self.proxies_by_address: dict[str, Proxy] = {}
+        #: The processes whose replies are lost, once for each fault on them.
+        self.losing_replies: list[Daemon] = []
         self.last_number = 0
         self._incarnations = 0
         self._endpoints: dict[str, Endpoint] = {}

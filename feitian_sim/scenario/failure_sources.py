@@ -179,6 +179,8 @@ def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | Non
 
 def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, stream: Stream) -> list[Source] | str:
     """Return the failure sources of one fault, or a string that explains why it cannot be modelled."""
+    if fault.when is not None:
+        return "it waits for a fact or a message"
     names = candidates(fault.target, fault.unit, where)
     unit = _unit(fault, names)
     if unit is None or (unit == "rack" and any(rack_of(unit_name) not in where.racks for unit_name in names)):

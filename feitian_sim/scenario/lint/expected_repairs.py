@@ -99,6 +99,8 @@ def bytes_of(names: tuple[str, ...], unit: str, cluster: ClusterConfig) -> float
 
 def injections(fault: Any, duration_s: float) -> float:
     """Return how often a recurring fault is expected to hit one target in ``duration_s``."""
+    if fault.when is not None:
+        return float(fault.when.times or 1)
     if fault.every is not None:
         return duration_s / float(fault.every / SECOND)
     if fault.rate is not None:

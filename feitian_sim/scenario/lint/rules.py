@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Sequence
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.targets import check_target
 from feitian_sim.faults.traces import check_trace
+from feitian_sim.faults.triggers import name_problem
 from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel import ScenarioError
@@ -54,6 +55,7 @@ from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
 from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS
 from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 _MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_per_rack"))
 #: The keys that describe the parts and the kinds of machines.
@@ -279,6 +281,16 @@ def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
     for path, fault in draft.items("faults"):
         for message in check_target(fault, cluster, known) if draft.is_valid(*_target_depends_on(fault)) else ():
             yield draft.problem(_target_path(draft, path, message), message)
+
+
+def triggers_exist(draft: PartialScenario) -> Iterator[Problem]:
+    """Check that every ``when`` waits for a fact or a message that exists."""
+    own = [subsystem.name for subsystem in draft.scenario.subsystems if subsystem not in SUBSYSTEMS]
+    for path, fault in draft.items("faults"):
+        if draft.is_valid(("pangu",)) and draft.scenario.is_batched and (fault.when or fault.intercepts_replies):
+            yield draft.problem(path, "the batched model has no messages and few facts: set pangu.model: explicit")
+        elif fault.when is not None and (message := name_problem(fault.when, own)):
+            yield draft.problem((*path, "when", fault.when.key), message)
 
 
 def worker_faults_hit_workers(draft: PartialScenario) -> Iterator[Problem]:
@@ -630,6 +642,7 @@ CHECKS: tuple[Check, ...] = (
 WARNINGS: tuple[Check, ...] = (
     renamed_metrics,
     faults_start_in_time,
+    triggers_exist,
     loads_start_in_time,
     ramps_end_in_time,
     racks_are_to_spare,

@@ -19,6 +19,7 @@ from feitian_sim.authority.renewal import Renewals
 from feitian_sim.checking.checker import Checker
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.dayu.subsystem import DAYU
+from feitian_sim.faults import triggers
 from feitian_sim.faults import wiring as faults
 from feitian_sim.faults.metrics import ineffective_faults
 from feitian_sim.hardware import Daemon, DataCenter, Machine
@@ -170,6 +171,7 @@ class Platform:
         self.facts = FactTables(self.sim.facts, keep_rows=causes is not None) if tables else None
         if subscribe is not None:
             subscribe(self.sim.facts)
+        triggers.prepare(self.sim.facts, scenario.faults)
         configs = scenario.configured()
         measured = any(subsystem.reads_accounts for subsystem in scenario.subsystems if subsystem.name in configs)
         self.datacenter = DataCenter(self.sim, scenario.cluster, measured=measured)
@@ -239,6 +241,7 @@ class Platform:
             leaders=self.context.leaders,
             workers=self.context.workers,
             standbys=self.context.standbys,
+            kuafu=self.kuafu,
             explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
             margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
         )

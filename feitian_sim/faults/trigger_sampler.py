@@ -1,0 +1,137 @@
+"""Random faults for ``feitian check`` that follow facts and messages instead of the clock.
+
+Many bugs need a fault between two steps of a protocol, a window that a random time hardly ever hits. So each fault here
+waits for something that a server does, and strikes right after it (Lu et al., "CrashTuner", SOSP 2019; Gunawi et al.,
+"FATE and DESTINI", NSDI 2011). Like all faults of the first phase they lose no disk, and are over when that phase ends.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Sequence
+from dataclasses import dataclass
+from itertools import accumulate
+
+from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
+from feitian_sim.kernel import Stream
+
+#: The kinds of faults that are drawn here.
+TRIGGERED_KINDS = ("machine-crash", "network-partition", "process-kill", "process-pause", "process-reply-loss")
+#: The profiles that draw them. The others stand for particular kinds of faults.
+TRIGGERED_PROFILES = ("swarm", "crash-heavy", "races", "leader-conflicts")
+#: Share of the seeds without triggers, and the most triggers of a seed.
+_WITHOUT, _MOST = 0.25, 8
+#: Share of the triggers that wait for the systems under check.
+_IN_FOCUS = 0.75
+#: The longest fault, as a share of the first phase.
+_LONGEST = 0.45
+
+
+@dataclass(frozen=True, slots=True)
+class Occurrence:
+    """A kind of fact or message that a trigger can wait for."""
+
+    #: The key of ``when`` (fact, message or reply) and its value.
+    key: str
+    name: str
+    #: How often it occurs in the first phase of a run; 0 if it is only declared.
+    count: int = 0
+    #: Whether it belongs to a system under check.
+    in_focus: bool = False
+    #: The values of ``target.party`` that are server processes.
+    processes: tuple[str, ...] = ("emitter",)
+    #: Whether it names other machines.
+    has_peer: bool = False
+    #: The role of the server at which it occurs; empty if unknown.
+    role: str = ""
+    #: Whether it was seen only in a run with faults.
+    follows_faults: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class TriggerKinds:
+    """What triggers are drawn from: the occurrences, the cluster, and the end of the first phase in nanoseconds."""
+
+    occurrences: tuple[Occurrence, ...]
+    targets: FaultTargets
+    until_ns: int
+
+
+def draw_triggers(stream: Stream, kinds: TriggerKinds) -> list[Line]:
+    """Draw the triggered faults of one seed."""
+    if not kinds.occurrences or stream.uniform() < _WITHOUT:
+        return []
+    return [draw_trigger(stream, kinds) for _ in range(1 + stream.integer(_MOST))]
+
+
+def draw_trigger(stream: Stream, kinds: TriggerKinds) -> Line:
+    """Draw one fault that waits for one of ``kinds.occurrences``, which must not be empty. It ends by ``until_ns``."""
+    draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
+    awaited = _awaited(draw, kinds.occurrences)
+    phase_us, timeout_us = kinds.until_ns // 1000, kinds.targets.timeout_ms * 1000
+    longest_us = max(1.0, _LONGEST * phase_us)
+    line = _action(draw, awaited)
+    is_reply_loss = line["kind"] == "process-reply-loss"
+    # At once; or within the next round trips and syncs; or while a timeout runs.
+    delay = draw.of(((), (), (1, 100), (20, 1000), (300, 10_000), (timeout_us / 10, 2 * timeout_us)))
+    delay_us = int(min(draw.between(*delay), phase_us / 10)) if delay and not is_reply_loss else 0
+    if is_reply_loss:
+        lasts_us = 0.0 if awaited.key == "reply" and draw.chance(0.6) else draw.between(1000, timeout_us)
+    elif draw.chance(0.4 if line["kind"] in ("process-kill", "machine-crash") else 0.15):
+        # Back before anyone takes over.
+        lasts_us = draw.between(1000, timeout_us)
+    else:
+        lasts_us = draw.between(min(max(timeout_us, longest_us / 10), longest_us), longest_us)
+    lasts_us = int(min(lasts_us, longest_us))
+    until_us = phase_us - lasts_us
+    # What is rare is awaited from the start, unless that may be only the start-up. What is frequent, from any time.
+    from_start = draw.chance(0.8 if awaited.follows_faults or not awaited.count else 0.5 if awaited.count < 10 else 0.1)
+    start_us = 0 if from_start else int(stream.uniform() * (0.3 if awaited.count < 10 else 0.8) * until_us)
+    when: Line = {awaited.key: awaited.name, "nth": int(draw.between(1, 1.5 + min(awaited.count, 16) / 2))}
+    if from_start and awaited.count:
+        when["nth"] = 1 + stream.integer(awaited.count if not awaited.follows_faults else when["nth"])
+    if delay_us:
+        when["delay"] = f"{delay_us}us"
+    # Repeats leave most of the phase free, so that the clients still make progress.
+    times = min(2 + stream.integer(20 if is_reply_loss else 5), int(longest_us / max(lasts_us, 1)))
+    if times > 1 and draw.chance(0.6):
+        when |= {"every": int(draw.between(1, 1.5 + awaited.count / times)), "times": times}
+    lasting = "restart_after" if line["kind"] == "process-kill" else "duration"
+    return line | {"when": when, "start": f"{start_us}us", "until": f"{until_us}us", lasting: f"{lasts_us}us"}
+
+
+def _awaited(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrence:
+    """Pick what to wait for: mostly of the systems under check, and with a weight of 1 / log(count)."""
+    focus = [one for one in occurrences if one.in_focus]
+    among = focus if focus and draw.chance(_IN_FOCUS) else occurrences
+    # A message and its reply share one weight. A kind that was never seen may not occur at all.
+    weights = [(1.0 if one.key == "fact" else 0.5) / (one.count + 1).bit_length() if one.count else 0.15 for one in among]
+    bounds = list(accumulate(weights))
+    return among[min(bisect_right(bounds, draw.stream.uniform() * bounds[-1]), len(among) - 1)]
+
+
+def _action(draw: FaultSampler, awaited: Occurrence) -> Line:
+    """Pick the kind of fault and its victim: mostly the server concerned, else a peer, or a leader or follower."""
+    serving = "peer" if awaited.key == "message" else "emitter"
+    if serving in awaited.processes and draw.chance(0.4 if awaited.key == "reply" else 0.1):
+        return {"kind": "process-reply-loss", "target": {"party": serving}}
+    kind = draw.of(("process-kill",) * 3 + ("machine-crash", "process-pause", "network-partition") * 2)
+    groups, victim = draw.targets.groups, draw.stream.uniform()
+    target: Line = {"party": serving if serving in awaited.processes else awaited.processes[0]}
+    if victim < 0.2 and groups:
+        system = awaited.name.partition(".")[0]
+        near = [role for role in groups if role == awaited.role or role.partition(".")[0] == system]
+        role = draw.of(near if near and draw.chance(0.7) else groups)
+        has_followers = len(draw.targets.roles[role]) > 1
+        target = {"follower" if has_followers and kind != "network-partition" and draw.chance(0.3) else "leader": role}
+    elif victim < 0.4 and len(awaited.processes) > 1:
+        target = {"party": draw.of(awaited.processes)}
+    elif victim < 0.4 and awaited.has_peer:
+        # A fact names machines, not their processes.
+        target, kind = {"party": "peer"}, draw.of(("machine-crash", "network-partition"))
+    elif victim > 0.85 and draw.targets.crowds and kind in ("process-kill", "process-pause"):
+        # The process that asked for the step is often not the one that took it.
+        target = {"role": draw.of(draw.targets.crowds), "mode": "percent", "value": draw.of((50, 100))}
+    if kind == "network-partition":
+        return {"kind": kind, "split": "one", "direction": draw.of(("both", "both", "in", "out")), "target": target}
+    return {"kind": kind, "target": target}

@@ -1,0 +1,130 @@
+"""The trigger ``when``: waits for a fact or a message, and finds the processes and machines that took part in it.
+
+Facts do not say which process emitted them, and tracking the running process would slow down every run. A subscriber is
+called by the code that emits the fact, so the emitter is read from the call stack, and only when a trigger fires.
+"""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Callable, Iterator, Sequence
+from functools import cache
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from feitian_sim.faults.fault import Fault, When
+from feitian_sim.faults.targets import unknown
+from feitian_sim.hardware import Daemon
+from feitian_sim.kernel import Fact, FactBus, Owner, noop
+from feitian_sim.kuafu.facts import MessageReceived, ReplySent
+from feitian_sim.kuafu.method_stats import method_name
+
+_PACKAGE = Path(__file__).parents[1]
+#: The attributes through which the objects of a server refer to their process.
+_TO_OWNER = ("owner", "_owner", "endpoint", "_endpoint", "process", "_process")
+#: The facts behind the two triggers on messages.
+MESSAGE_FACTS: dict[str, type[Fact]] = {"message": MessageReceived, "reply": ReplySent}
+
+
+class Party(NamedTuple):
+    """A machine that took part in a fact or a message; ``role`` is that of its process, empty if unknown."""
+
+    machine: str
+    role: str = ""
+
+
+def prepare(facts: FactBus, faults: Sequence[Fault]) -> None:
+    """Request the facts that ``faults`` need. Call it before the platform is built, which decides what it traces."""
+    for fault in faults:
+        if fault.intercepts_replies:
+            facts.subscribe(ReplySent, noop)
+        if fault.when is not None:
+            facts.subscribe(fault.when.fact or MESSAGE_FACTS[fault.when.key], noop)
+
+
+def watch(facts: FactBus, when: When, occurred: Callable[[Fact], None]) -> None:
+    """Call ``occurred(fact)`` at each occurrence of what ``when`` waits for."""
+
+    def passed(_: int, fact: MessageReceived | ReplySent) -> None:
+        if method_name(fact.payload_class) == when.name:
+            occurred(fact)
+
+    if when.fact is not None:
+        facts.subscribe(when.fact, lambda _, fact: occurred(fact))
+    else:
+        facts.subscribe(MESSAGE_FACTS[when.key], passed)
+
+
+def parties(fact: Fact, party: str, daemons: Sequence[Daemon]) -> list[Party]:
+    """Return the ``emitter`` or the ``peer`` parties of a fact. Call it only while the fact is being published."""
+    if isinstance(fact, MessageReceived | ReplySent):
+        return _first_process(iter([fact.sender if party == "emitter" else fact.receiver]), daemons)
+    emitter = _first_process(_running(), daemons)
+    if emitter and party == "emitter":
+        return emitter
+    # Machines are named alone (r0/m1), with a process (role@r0/m1), a part (r0/m1/d0) or a port (tcp://r0/m1:80).
+    text = " ".join(value for value in type(fact).values(fact) if isinstance(value, str))
+    named = dict.fromkeys(re.findall(r"\w+/\w+", text))
+    machines = {daemon.machine.name for daemon in daemons} - {found.machine for found in emitter}
+    others = [Party(name) for name in named if name in machines]
+    # What no process emitted, such as a fact of the hardware, belongs to the first machine that it names.
+    return others[:1] if party == "emitter" else others
+
+
+def _running() -> Iterator[Owner]:
+    """Yield the owners of the objects whose methods are on the call stack, innermost first."""
+    frame = inspect.currentframe()
+    while frame is not None:
+        if frame.f_code.co_varnames[:1] == ("self",):
+            yield from _owners_of(frame.f_locals.get("self"), 2)
+        frame = frame.f_back
+
+
+def _owners_of(part: Any, depth: int) -> Iterator[Owner]:
+    if isinstance(part, Owner):
+        yield part
+    elif depth and part is not None:
+        for name in _TO_OWNER:
+            # A property may assert that its process runs.
+            if not isinstance(getattr(type(part), name, None), property):
+                yield from _owners_of(getattr(part, name, None), depth - 1)
+
+
+def _first_process(owners: Iterator[Owner], daemons: Sequence[Daemon]) -> list[Party]:
+    for owner in owners:
+        for daemon in daemons:
+            if daemon.hosts(owner):
+                return [Party(daemon.machine.name, daemon.role)]
+    return []
+
+
+@cache
+def declared_facts() -> dict[str, bool]:
+    """Map each kind of fact of this package to whether it is canonical.
+
+    The source is searched, because importing every subsystem would take seconds.
+    """
+    files = sorted([*_PACKAGE.rglob("*facts.py"), *_PACKAGE.glob("kernel/*.py")])
+    found = (re.findall(r'^@fact\(\s*"([\w.]+)"([^)]*)', file.read_text("utf-8"), re.MULTILINE) for file in files)
+    return {kind: "canonical=False" not in options for of_file in found for kind, options in of_file}
+
+
+def name_problem(when: When, own_parts: Sequence[str]) -> str:
+    """Return an error if ``when`` names no fact or message; "" if it does or belongs to the user's ``own_parts``."""
+    part = when.name.partition(".")[0]
+    if part in own_parts:
+        return ""
+    if when.fact is not None:
+        names = [*declared_facts(), *(getattr(kind, "kind", "") for kind in Fact.__subclasses__())]
+    else:
+        folders = [found for found in (*_PACKAGE.iterdir(), *_PACKAGE.glob("services/*")) if found.name == part]
+        if not folders:
+            return f"there is no message {when.name!r}: write its subsystem and its class, such as pangu.Heartbeat"
+        sources = (file.read_text("utf-8") for file in folders[0].rglob("*.py"))
+        declared = (re.findall(r"^@(?:record|dataclass).*\nclass (\w+)", text, re.MULTILINE) for text in sources)
+        names = [f"{part}.{name}" for of_file in declared for name in of_file]
+    if when.name in names:
+        return ""
+    alike = sorted({name for name in names if name.startswith(f"{part}.")} or set(filter(None, names)))
+    return unknown("fact" if when.fact else "message", when.name, tuple(alike))
