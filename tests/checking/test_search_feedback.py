@@ -43,7 +43,7 @@ def _lasting(trial: Trial, until_ns: int) -> list[object]:
 
 @pytest.mark.slow
 def test_descendants_keep_the_losses_the_permanent_faults_and_the_core():
-    generator = TrialGenerator(load(_CHECKS / "chunks.yaml", ["check.budget.disks_lost=1"]))
+    generator = TrialGenerator(load(_CHECKS / "chunks.yaml", ["check.budget.disk_loss_probability=1"]))
     until_ns = generator.check.faults_until
     # Just before the end of the phase, where a moved fault would overrun it.
     aims = {("pair", "nuwa.session_lost", ""): until_ns - 1}
