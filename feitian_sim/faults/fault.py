@@ -74,7 +74,7 @@ class When(StrictModel):
     )
     delay: Duration = Field(
         default=written("0s"),
-        description="Time from the occurrence to the injection. Default 0s: as soon as the process has finished its step.",
+        description="Time from the occurrence to the injection. Default 0s: as soon as the current step is over.",
     )
 
     @model_validator(mode="after")

@@ -21,8 +21,8 @@ TRIGGERED_KINDS = ("machine-crash", "network-partition", "process-kill", "proces
 TRIGGERED_PROFILES = ("swarm", "crash-heavy", "races", "leader-conflicts")
 #: Share of the seeds without triggers, and the most triggers of a seed.
 _WITHOUT, _MOST = 0.25, 8
-#: Share of the triggers that wait for the systems under check.
-_IN_FOCUS = 0.75
+#: Shares of the triggers that wait for the systems under check, and for anything in their processes.
+_IN_FOCUS, _HOSTED = 0.55, 0.25
 #: The longest fault, as a share of the first phase.
 _LONGEST = 0.45
 
@@ -38,7 +38,7 @@ class Occurrence:
     count: int = 0
     #: Whether it belongs to a system under check.
     in_focus: bool = False
-    #: The values of ``target.party`` that are server processes.
+    #: The values of ``target.party`` that are server processes, the usual victim first.
     processes: tuple[str, ...] = ("emitter",)
     #: Whether it names other machines.
     has_peer: bool = False
@@ -46,6 +46,8 @@ class Occurrence:
     role: str = ""
     #: Whether it was seen only in a run with faults.
     follows_faults: bool = False
+    #: Whether it occurs in a process of a system under check, as do the calls of that system to others.
+    is_hosted: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,8 +104,9 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds) -> Line:
 
 def _awaited(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrence:
     """Pick what to wait for: mostly of the systems under check, and with a weight of 1 / log(count)."""
-    focus = [one for one in occurrences if one.in_focus]
-    among = focus if focus and draw.chance(_IN_FOCUS) else occurrences
+    circle = draw.stream.uniform()
+    focus = [one for one in occurrences if (one.in_focus if circle < _IN_FOCUS else one.is_hosted)]
+    among = focus if focus and circle < _IN_FOCUS + _HOSTED else occurrences
     # A message and its reply share one weight. A kind that was never seen may not occur at all.
     weights = [(1.0 if one.key == "fact" else 0.5) / (one.count + 1).bit_length() if one.count else 0.15 for one in among]
     bounds = list(accumulate(weights))
@@ -117,7 +120,7 @@ def _action(draw: FaultSampler, awaited: Occurrence) -> Line:
         return {"kind": "process-reply-loss", "target": {"party": serving}}
     kind = draw.of(("process-kill",) * 3 + ("machine-crash", "process-pause", "network-partition") * 2)
     groups, victim = draw.targets.groups, draw.stream.uniform()
-    target: Line = {"party": serving if serving in awaited.processes else awaited.processes[0]}
+    target: Line = {"party": awaited.processes[0]}
     if victim < 0.2 and groups:
         system = awaited.name.partition(".")[0]
         near = [role for role in groups if role == awaited.role or role.partition(".")[0] == system]

@@ -210,9 +210,7 @@ class InstalledFault:
 
     def _report_if_unfired(self, when: When) -> None:
         if self._occurrences < when.nth:
-            reason = (
-                f"it never fired: it waited for occurrence {when.nth} of this {when.key}, and saw {self._occurrences}"
-            )
+            reason = f"it never fired: it awaited occurrence {when.nth} of this {when.key}, and saw {self._occurrences}"
             self._sim.emit(FaultAbsorbed(self.id, self._kind, when.name, reason))
 
     # --- where ------------------------------------------------------------------------------------
@@ -228,9 +226,7 @@ class InstalledFault:
         names = where.servers if target is None else candidates(target, fault.unit, where, leader)
         if target is not None and target.party is not None:
             needs_role = fault.unit == "role" and target.named_role is None
-            roles = {
-                one.machine: one.role for one in found if one.machine in where.servers and (one.role or not needs_role)
-            }
+            roles = {machine: role for machine, role in found if machine in where.servers and (role or not needs_role)}
             names = tuple(name for name in names if name in roles or name.rpartition("/")[0] in roles)
             if not names:
                 reason = f"no matching {'process of a ' if needs_role else ''}server was that party"

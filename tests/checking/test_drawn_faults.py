@@ -104,12 +104,12 @@ def test_a_budget_that_leaves_no_majority_is_rejected_with_one_that_does(budget:
     _cell(f"{{{right}}}")
 
 
-def _assert_valid_draws(loaded: Loaded, seeds: range) -> None:
+def _assert_valid_draws(loaded: Loaded, seeds: range, *, triggers: bool = True) -> None:
     """The faults of these seeds parse, and pass the check of targets that a scenario file gets, under every profile."""
     generator, source = TrialGenerator(loaded), parse("{}", "drawn")[0]
     for generator.profile in PROFILES:
         for seed in seeds:
-            scenario = generator.scenario(generator.trial(seed)).scenario
+            scenario = generator.scenario(generator.trial(seed, triggers=triggers)).scenario
             assert [problem.message for problem in targets_exist(PartialScenario(scenario, source))] == [], (
                 generator.profile,
                 seed,
@@ -120,7 +120,7 @@ def _assert_valid_draws(loaded: Loaded, seeds: range) -> None:
 @pytest.mark.parametrize(("number", "name"), list(enumerate(sorted(path.name for path in _CHECKS.glob("*.yaml")))))
 def test_the_draws_on_a_shipped_check_are_valid(number: int, name: str):
     """Each check gets seeds of its own, since many have similar clusters."""
-    _assert_valid_draws(load(_CHECKS / name), range(4 * number, 4 * number + 4))
+    _assert_valid_draws(load(_CHECKS / name), range(4 * number, 4 * number + 4), triggers=False)
 
 
 @pytest.mark.slow

@@ -49,7 +49,7 @@ def test_each_trigger_alone_is_enough(timing: dict[str, Any]) -> None:
 
 def test_two_triggers_are_rejected_by_name() -> None:
     message = rejected(kind="machine-crash", target=RACK, at="1s", rate="1/day")
-    assert "exactly one of at, every, rate, distribution, trace says when" in message
+    assert "exactly one of at, every, rate, distribution, trace, when says when" in message
     assert "at and rate are given" in message
 
 

@@ -153,7 +153,7 @@ def test_a_zone_stays_out_only_within_the_budget(overrides: list[str], stays_out
     drawn = {
         (line["kind"], "duration" not in line, line["target"]["zone"])
         for seed in range(60)
-        for line in generator.trial(seed).faults
+        for line in generator.trial(seed, triggers=False).faults
         if line["kind"].startswith("zone-")
     }
     assert len({(kind, zone) for kind, is_permanent, zone in drawn if not is_permanent}) == 6

@@ -144,7 +144,7 @@ def test_odps_rejects_statements_and_gives_up_at_its_deadline(config, codes):
 
 def test_the_file_of_a_trial_has_the_policies_that_were_drawn_inside_a_list(tmp_path):
     generator = TrialGenerator(load(Path(__file__).parents[2] / "scenarios" / "check" / "pages.yaml"))
-    trials = [generator.trial(seed) for seed in range(6)]
+    trials = [generator.trial(seed, triggers=False) for seed in range(6)]
     drawn = [generator.scenario(trial).scenario for trial in trials]
     assert len({scenario.ace.applications[0].admission.order for scenario in drawn}) == 2
     for trial, scenario in zip(trials, drawn, strict=True):

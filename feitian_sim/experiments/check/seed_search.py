@@ -21,6 +21,7 @@ from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.executors import one_process
+from feitian_sim.faults.trigger_sampler import TRIGGERED_PROFILES, TriggerKinds
 from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.invariants import known_invariants
@@ -129,13 +130,14 @@ def _run_in_workers(generator: TrialGenerator, first: int, seeds: int, jobs: int
     pools = [one_process() for _ in range(min(jobs, len(batches)))]
     running: dict[Future[Any], ProcessPoolExecutor] = {}
     waiting = iter(batches)
+    # Taken once here, and not by every worker.
+    kinds = generator.trigger_kinds if generator.profile in TRIGGERED_PROFILES else None
 
     def launch(pool: ProcessPoolExecutor) -> None:
         batch = next(waiting, None)
         if batch is not None:
-            running[pool.submit(evaluate_batch, loaded.origin, loaded.overrides, generator.profile, *batch, coverage)] = (
-                pool
-            )
+            check = loaded.origin, loaded.overrides, generator.profile
+            running[pool.submit(evaluate_batch, *check, *batch, coverage, kinds)] = pool
 
     try:
         for pool in pools:
@@ -159,10 +161,18 @@ def _generator(path: Origin, overrides: tuple[str, ...], profile: str) -> TrialG
 
 
 def evaluate_batch(
-    path: Origin, overrides: tuple[str, ...], profile: str, first: int, seeds: int, coverage: bool
+    path: Origin,
+    overrides: tuple[str, ...],
+    profile: str,
+    first: int,
+    seeds: int,
+    coverage: bool,
+    kinds: TriggerKinds | None = None,
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
     generator = _generator(path, overrides, profile)
+    if kinds is not None:
+        generator.trigger_kinds = kinds
     return [evaluate_trial(generator, generator.trial(seed), coverage=coverage) for seed in range(first, first + seeds)]
 
 
@@ -195,7 +205,8 @@ def reject_idle_invariants(generator: TrialGenerator) -> None:
 
 def _invariants(generator: TrialGenerator) -> list[Invariant]:
     """The invariants that apply to the scenario with all its loads; a single trial may have fewer."""
-    whole = generator.scenario(generator.trial(0)).scenario.model_copy(update={"load": generator.loaded.scenario.load})
+    whole = generator.scenario(generator.trial(0, triggers=False)).scenario
+    whole = whole.model_copy(update={"load": generator.loaded.scenario.load})
     checker = checker_of(whole, FactBus(lambda: 0))
     assert checker is not None
     return checker.invariants

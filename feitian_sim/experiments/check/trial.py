@@ -18,12 +18,14 @@ from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import NODE_ROLE
+from feitian_sim.experiments.check.census import census
 from feitian_sim.experiments.check.timeouts import fitted
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault_sampler import FaultTargets
 from feitian_sim.faults.swarm import PROFILES, draw_core, draw_faults, draw_losses, kinds_of_budget, kinds_of_faults
 from feitian_sim.faults.targets import target_problems
+from feitian_sim.faults.trigger_sampler import TRIGGERED_KINDS, TRIGGERED_PROFILES, TriggerKinds, draw_triggers
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
@@ -132,7 +134,14 @@ class TrialGenerator:
         kinds = kinds_of_faults(self.profile, self.targets, self.check.faults_until)
         for budget in map(self._budget, self._trades):
             kinds |= kinds_of_budget(self.targets, budget.down_of, budget.disks_lost)
-        return tuple(sorted(kinds))
+        return tuple(sorted(kinds.union(TRIGGERED_KINDS if self.profile in TRIGGERED_PROFILES else ())))
+
+    @cached_property
+    def trigger_kinds(self) -> TriggerKinds:
+        """What triggered faults are drawn from. The first use runs the first phase twice (:mod:`.census`)."""
+        calm = Trial(0, (), self._loads, after=f"{self.check.faults_until // 1000}us", invariants=(), elide=True)
+        found = census(lambda faults: self.scenario(replace(calm, faults=tuple(faults))), self.targets)
+        return TriggerKinds(found, self.targets, self.check.faults_until)
 
     @property
     def _trades(self) -> range:
@@ -154,11 +163,12 @@ class TrialGenerator:
         traded = {"servers_down": self._down - lost_instead, "disks_lost": budget.disks_lost + lost_instead}
         return budget.model_copy(update=traded) if lost_instead else budget
 
-    def trial(self, seed: int) -> Trial:
+    def trial(self, seed: int, *, triggers: bool = True) -> Trial:
         """Generate the random faults and settings for this seed.
 
         A fault that would be invalid in a scenario file is dropped, such as a three-way partition of two servers or a
-        disk fault on a machine without disks. This does not affect the other random choices.
+        disk fault on a machine without disks. This does not affect the other random choices. Without ``triggers``,
+        the faults that wait for facts and messages are left out, and nothing is run to draw them.
         """
 
         def stream(purpose: str) -> Stream:
@@ -171,6 +181,10 @@ class TrialGenerator:
         faults = draw_faults(self.profile, self.targets, stream, until_ns)
         if self.check.keep_faults:
             faults += map(_plain, self.loaded.data.get("faults", ()))
+        if triggers and self.profile in TRIGGERED_PROFILES:
+            triggered = draw_triggers(stream("triggers"), self.trigger_kinds)
+        else:
+            triggered = []
         lost = budget.disks_lost if self.profile != "none" else 0
         if lost and self.targets.has_disks:
             faults += draw_losses(self.targets, stream("losses"), until_ns, lost)
@@ -200,7 +214,7 @@ class TrialGenerator:
         elision, margin_ns = stream("elide").uniform(), round(_MARGIN * self.targets.timeout_ms) * 1_000_000
         return Trial(
             seed,
-            tuple(line for line in faults + outside if _is_valid(line, where)),
+            tuple(line for line in faults + outside + triggered if _is_valid(line, where)),
             loads,
             knobs,
             f"{until_ns // 1000}us",

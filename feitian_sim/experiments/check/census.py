@@ -1,0 +1,112 @@
+"""The census of a check: which facts and messages occur in its first phase, how often, and at which servers.
+
+Triggers are drawn from it (:mod:`feitian_sim.faults.trigger_sampler`). It takes two runs of the first phase, without
+invariants: one without faults, and one with fixed faults that shows what follows a failure. It depends only on the
+scenario, so a seed gives the same trial in every process.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from feitian_sim.experiments.check.aim import focus_roles
+from feitian_sim.faults.fault_sampler import FaultTargets, Line
+from feitian_sim.faults.trigger_sampler import Occurrence
+from feitian_sim.faults.triggers import MESSAGE_FACTS, declared_facts, parties
+from feitian_sim.kernel import FactBus, no_collection
+from feitian_sim.kuafu.method_stats import method_name
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.platform.wiring import Platform
+
+#: Parts whose facts are no steps of a protocol, or accompany every message.
+_NO_STEPS = ("faults", "hardware", "history", "kernel", "kuafu", "run", "workloads", "zhongkui")
+#: The parties of a kind are looked up at this many of its occurrences, until one is a server.
+_LOOKUPS = 20
+
+
+def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTargets) -> tuple[Occurrence, ...]:
+    """Return what triggers can wait for, sorted. ``with_faults(lines)`` is the checked scenario with these faults."""
+    calm = with_faults(())
+    assert calm.scenario.check is not None
+    until_ns, focus = calm.scenario.check.faults_until, focus_roles(calm.scenario)
+    roles = [role for of_system in focus.values() for role in of_system if role in targets.restartable]
+    found = _seen(calm, targets, roles, until_ns)
+    for key, one in _seen(with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns).items():
+        found.setdefault(key, replace(one, follows_faults=True))
+    for kind, is_canonical in declared_facts().items():
+        if is_canonical and kind.partition(".")[0] in focus:
+            found.setdefault(("fact", kind), Occurrence("fact", kind))
+    return tuple(
+        replace(one, in_focus=one.name.partition(".")[0] in focus) for _, one in sorted(found.items()) if one.processes
+    )
+
+
+def _failures(targets: FaultTargets, roles: Collection[str], until_ns: int) -> list[Line]:
+    """Crash the machine of a follower and then of the leader of each group under check, and kill its other roles."""
+
+    def crash(percent: int, target: Line) -> Line:
+        at_us = until_ns * percent // 100_000
+        return {"kind": "machine-crash", "at": f"{at_us}us", "duration": f"{until_ns // 5000}us", "target": target}
+
+    groups = [role for role in targets.groups if role in roles] or targets.groups[:1]
+    lines = [crash(25, {"follower": role}) for role in groups] + [crash(55, {"leader": role}) for role in groups]
+    timing = {"at": f"{until_ns // 2500}us", "restart_after": f"{until_ns // 4000}us"}
+    half = {"mode": "percent", "value": 50}
+    return lines + [
+        {"kind": "process-kill", **timing, "target": {"role": role, **half}} for role in roles if role not in groups
+    ]
+
+
+def _seen(
+    loaded: Loaded, targets: FaultTargets, roles: Collection[str], until_ns: int
+) -> dict[tuple[str, str], Occurrence]:
+    """Run the first phase, and return what occurred by the key of ``when`` and its value."""
+    counts: Counter[tuple[str, str]] = Counter()
+    found: dict[tuple[str, str], Occurrence] = {}
+    platform: Platform | None = None
+
+    def note(key: str, _: int, fact: Any) -> None:
+        if platform is None:
+            return
+        which = key, fact.kind if key == "fact" else method_name(fact.payload_class)
+        counts[which] += 1
+        if counts[which] <= _LOOKUPS and not (which in found and found[which].processes):
+            of_fact = {party: parties(fact, party, platform.daemons) for party in ("emitter", "peer")}
+            found[which] = _described(*which, of_fact, targets, roles)
+
+    def subscribe(facts: FactBus) -> None:
+        for kind in declared_facts():
+            if kind.partition(".")[0] not in _NO_STEPS or (kind.startswith("zhongkui.") and declared_facts()[kind]):
+                facts.subscribe(kind, partial(note, "fact"))
+        for key, fact_class in MESSAGE_FACTS.items():
+            facts.subscribe(fact_class, partial(note, key))
+
+    # An error here is a finding, and the seeds of the check are there to report it.
+    with suppress(Exception), no_collection():
+        platform = Platform(loaded, 0, tables=False, subscribe=subscribe)
+        platform.sim.run_until(until_ns)
+    ended, platform = platform, None
+    if ended is not None:
+        ended.dissolve()
+    return {which: replace(one, count=counts[which]) for which, one in found.items()}
+
+
+def _described(
+    key: str, name: str, of_fact: Mapping[str, Sequence[Any]], targets: FaultTargets, roles: Collection[str]
+) -> Occurrence:
+    role_of = {
+        party: one.role
+        for party in (("peer", "emitter") if key == "message" else ("emitter", "peer"))
+        for one in of_fact[party]
+        if one.role in targets.restartable and one.machine in targets.servers
+    }
+    # The party under check comes first; else the one that serves.
+    processes = tuple(sorted(role_of, key=lambda party: role_of[party] not in roles))
+    role = role_of[processes[0]] if processes else ""
+    has_peer = key == "fact" and bool(of_fact["peer"])
+    return Occurrence(key, name, processes=processes, has_peer=has_peer, role=role, is_hosted=role in roles)

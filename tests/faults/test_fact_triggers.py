@@ -1,0 +1,137 @@
+"""Faults that wait for a fact or a message: when they fire, whom they hit, and how a check draws them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from feitian_sim.experiments.check.failure_scenario import scenario_text
+from feitian_sim.experiments.check.run_trial import evaluate_trial
+from feitian_sim.experiments.check.trial import TrialGenerator
+from feitian_sim.faults.trigger_sampler import TRIGGERED_KINDS, Occurrence, draw_trigger
+from feitian_sim.hardware import Daemon
+from feitian_sim.kernel import SECOND, Fact, Owner, ScenarioError, Stream, fact
+from feitian_sim.scenario import load, load_text
+from feitian_sim.scenario.platform.wiring import Platform
+from tests.faults.process_bench import FAULT, Bench, one
+
+_NUWA = Path(__file__).parents[2] / "scenarios" / "check" / "nuwa.yaml"
+
+
+@fact("bench.stepped")
+class Stepped(Fact):
+    address: str
+
+
+class Stepper:
+    """The second process of r0/m0 emits a fact a second after its start, and every second from then on."""
+
+    def __init__(self, daemon: Daemon, owner: Owner) -> None:
+        self._owner, self._sim = owner, daemon.machine.sim
+        if daemon.role == "other":
+            owner.timer(SECOND, self._step)
+
+    def _step(self) -> None:
+        self._sim.emit(Stepped("tcp://r1/m2:80"))
+        self._owner.timer(SECOND, self._step)
+
+
+def _deaths(when: dict[str, Any], **keys: Any) -> list[tuple[float, str]]:
+    fault = {"kind": "process-kill", "when": {"fact": "bench.stepped", **when}, "target": {"party": "emitter"}, **keys}
+    return Bench(fault, boot=Stepper).until(12).died
+
+
+def test_the_emitter_dies_after_the_nth_fact_and_no_other_process_of_its_machine():
+    assert _deaths({"nth": 3, "delay": "250ms"}) == [(3.25, "other@r0/m0")]
+
+
+def test_it_repeats_as_often_as_asked_and_only_between_start_and_until():
+    # Facts at 1, 2 (dies), 3.5, 4.5, 5.5 (dies), 7, 8, 9 (dies), 10.5, 11.5.
+    assert [at for at, _ in _deaths({"nth": 2, "every": 3}, restart_after="500ms")] == [2, 5.5, 9]
+    assert [at for at, _ in _deaths({"nth": 2, "every": 3, "times": 2}, restart_after="500ms")] == [2, 5.5]
+    assert [at for at, _ in _deaths({"nth": 2}, start="4500ms")] == [6]
+    assert _deaths({"nth": 2, "delay": "500ms"}, until="2400ms") == []
+
+
+def test_facts_do_not_count_while_the_fault_is_active():
+    assert [at for at, _ in _deaths({"every": 1}, target=one(), restart_after="3500ms")] == [1, 5, 9]
+
+
+def test_the_peer_of_a_fact_is_the_machine_that_it_names():
+    assert _deaths({}, kind="machine-crash", target={"party": "peer"}) == [(1, "pangu.chunkserver@r1/m2")]
+
+
+def _scenario(fault: str) -> Any:
+    return load_text(
+        "name: t\nduration: 1s\ncluster: {racks: 3, machines_per_rack: 1}\nnuwa: {servers: 3}\n"
+        f"load: [{{kind: nuwa-history, clients: 1, operations: 20}}]\nfaults: [{fault}]\n"
+    )
+
+
+def test_a_lost_reply_is_a_reset_for_a_request_that_was_executed():
+    fault = "{kind: process-reply-loss, when: {reply: nuwa.Write}, duration: 0s, target: {party: emitter}}"
+    seen: list[str] = []
+
+    def subscribe(facts: Any) -> None:
+        facts.subscribe("nuwa.applied", lambda *_: seen.append("applied"))
+        facts.subscribe("kuafu.result_came", lambda _, result: seen.append(result.error))
+
+    Platform(_scenario(fault), 0, subscribe=subscribe).simulate()
+    assert seen.count("reset") == 1
+    assert "applied" in seen[: seen.index("reset")]
+
+
+def test_a_trigger_that_never_fires_gets_a_warning():
+    fault = "{kind: machine-crash, when: {message: nuwa.Write, nth: 999}, target: {party: peer}}"
+    assert any("never fired: it awaited occurrence 999" in text for text in Platform(_scenario(fault), 0).run().warnings)
+
+
+@pytest.mark.parametrize(
+    ("keys", "said"),
+    [
+        ("when: {fact: rds.standby_lef}", "did you mean rds.standby_left?"),
+        ("when: {reply: nuwa.Writ}", "did you mean nuwa.Write?"),
+        ("when: {message: Write}", "write its subsystem and its class"),
+        ("when: {nth: 2}", "exactly one of fact, message, reply"),
+        ("when: {fact: nuwa.elected, times: 2}", "add every: 1"),
+        ("at: 1ms", "it does not go with at"),
+    ],
+)
+def test_a_wrong_trigger_is_rejected(keys: str, said: str):
+    with pytest.raises(ScenarioError) as caught:
+        _scenario(f"{{kind: machine-crash, {keys}, target: {{party: peer}}}}")
+    assert said in str(caught.value)
+
+
+@pytest.fixture(scope="module")
+def generator() -> TrialGenerator:
+    return TrialGenerator(load(_NUWA))
+
+
+def test_the_census_knows_who_emits_and_what_follows_faults(generator: TrialGenerator):
+    found = {seen.name: seen for seen in generator.trigger_kinds.occurrences if seen.key == "fact"}
+    assert (found["replog.accepted"].role, found["replog.accepted"].follows_faults) == ("nuwa.server", False)
+    assert found["replog.member_recovered"].follows_faults
+    assert found["nuwa.server_replaced"].count == 0
+
+
+def test_drawn_triggers_end_with_the_first_phase_and_prefer_what_is_rare(generator: TrialGenerator):
+    two = Occurrence("fact", "a.rare", 1), Occurrence("fact", "a.frequent", 1000)
+    kinds, stream = replace(generator.trigger_kinds, occurrences=two), Stream(1)
+    faults = [FAULT.validate_python(draw_trigger(stream, kinds)) for _ in range(600)]
+    assert {fault.kind for fault in faults} == set(TRIGGERED_KINDS)
+    assert all(fault.start < fault.until <= kinds.until_ns - fault.lasting.value for fault in faults)
+    # Weights of 1/2 and 1/10: 500 are expected, with a standard deviation of 9.
+    assert 470 < sum(fault.when.name == "a.rare" for fault in faults) < 530
+
+
+def test_a_trial_with_triggers_replays_from_its_file(generator: TrialGenerator):
+    trial = max(map(generator.trial, range(10)), key=lambda trial: sum("when" in line for line in trial.faults))
+    trial = replace(trial, faults=tuple(line for line in trial.faults if "when" in line))
+    platform = Platform(load_text(scenario_text(generator.document(trial, "again", "?"))), 0)
+    result = platform.run()
+    assert result.tables.count("faults.started")
+    assert result.digest == evaluate_trial(generator, trial).digest
