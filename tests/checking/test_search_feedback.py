@@ -35,9 +35,7 @@ def _lasting(trial: Trial, until_ns: int) -> list[object]:
     return [
         fault
         for fault in trial.faults
-        if fault["kind"] in _DAMAGE
-        or end_ns(fault) > until_ns
-        or not {"duration", "restart_after", "until"} & set(fault)
+        if fault["kind"] in _DAMAGE or end_ns(fault) > until_ns or not {"duration", "restart_after", "until"} & set(fault)
     ]
 
 

@@ -42,7 +42,12 @@ def _hunted(mutant: Mutant, first: int, budget: int, way: str) -> dict[str, Any]
         if evaluate_trial(generator, failure.mutated or generator.trial(failure.seed)).failed:
             print(f"FAILS WITHOUT THE BUG: {mutant.scenario}, {mutant.profile}, {way} from {first}: seed {failure.seed}")
             return {"innocent": True}
-    return {"found": bool(found.failed), "seeds": found.seeds, "events": found.events, "behaviours": len(found.behaviours)}
+    return {
+        "found": bool(found.failed),
+        "seeds": found.seeds,
+        "events": found.events,
+        "behaviours": len(found.behaviours),
+    }
 
 
 def _pair(mutant: Mutant, first: int, budget: int) -> Pair:
@@ -55,7 +60,9 @@ def _pair(mutant: Mutant, first: int, budget: int) -> Pair:
 
 def _summary(pairs: list[Pair]) -> str:
     hard = [pair for pair in pairs if not pair["easy"] and not any("innocent" in pair[way] for way in _WAYS)]
-    lines = [f"{len(hard)} of {len(pairs)} pairs count; the others ended in the first generation or failed without the bug"]
+    lines = [
+        f"{len(hard)} of {len(pairs)} pairs count; the others ended in the first generation or failed without the bug"
+    ]
     missed = [pair for pair in hard if not any(pair[way]["found"] for way in _WAYS)]
     for way in _WAYS:
         found, events = (sum(pair[way][key] for pair in hard) for key in ("found", "events"))
@@ -66,7 +73,9 @@ def _summary(pairs: list[Pair]) -> str:
     costs = [[pair[way]["events"] if pair[way]["found"] else float("inf") for way in _WAYS] for pair in hard]
     wins, losses = sum(ours < plain for plain, ours in costs), sum(ours > plain for plain, ours in costs)
     chance = binomtest(wins, wins + losses).pvalue if wins + losses else 1.0
-    return "\n".join([*lines, f"feedback was faster in {wins} pairs and slower in {losses} (sign test: p = {chance:.2f})"])
+    return "\n".join(
+        [*lines, f"feedback was faster in {wins} pairs and slower in {losses} (sign test: p = {chance:.2f})"]
+    )
 
 
 def main() -> None:

@@ -21,6 +21,7 @@ from typing import Any
 from feitian_sim.experiments.check.run_trial import Finding
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.faults.fault_sampler import FaultSampler
+from feitian_sim.faults.trigger_sampler import TRIGGERED_PROFILES, draw_trigger
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import parse_duration
 
@@ -104,6 +105,8 @@ class Mutator:
             lambda: self._add(fresh),
             lambda: self._splice(other),
             lambda: self._splice(fresh),
+            self._trigger,
+            self._trigger,
             self._drop,
             lambda: self._change(self._retimed),
             lambda: self._change(self._retargeted),
@@ -111,7 +114,7 @@ class Mutator:
         for _ in range(1 + draw.stream.integer(_MOST_MUTATIONS)):
             draw.of(mutations)()
         most = max(_MOST_FAULTS, len(self._transient(self._trial)))
-        child = replace(self._trial, faults=(*self._faults[:most], *self._fixed))
+        child = self._generator.validated(replace(self._trial, faults=(*self._faults[:most], *self._fixed)))
         return child if child != self._trial and draw.chance(_SAME_SEED) else replace(child, seed=number)
 
     def _transient(self, trial: Trial) -> list[Fault]:
@@ -136,6 +139,17 @@ class Mutator:
     def _add(self, donor: Trial) -> None:
         if faults := self._transient(donor):
             self._faults.append(self._retimed(self._draw.of(faults)))
+
+    def _trigger(self) -> None:
+        """Add a fault that waits for a fact of the parent's rare behaviours, or else for anything."""
+        if self._generator.profile not in TRIGGERED_PROFILES:
+            return
+        # Only the census knows which facts come from servers, whose processes may be hit.
+        kinds, names = self._generator.trigger_kinds, {name for behaviour in self._aims for name in behaviour[1:]}
+        if rare := tuple(one for one in kinds.occurrences if one.key == "fact" and one.name in names):
+            kinds = replace(kinds, occurrences=rare)
+        if kinds.occurrences:
+            self._faults.append(draw_trigger(self._draw.stream, kinds))
 
     def _drop(self) -> None:
         if self._faults:

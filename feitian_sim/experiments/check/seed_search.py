@@ -23,6 +23,7 @@ from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.executors import one_process
+from feitian_sim.faults.trigger_sampler import TRIGGERED_PROFILES, TriggerKinds
 from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
 from feitian_sim.scenario.invariants import known_invariants
@@ -163,11 +164,13 @@ def _run_in_workers(
     loaded = generator.loaded
     running: dict[Future[list[Finding]], ProcessPoolExecutor] = {}
     in_order: deque[Future[list[Finding]]] = deque()
+    # Taken once here, and not by every worker.
+    kinds = generator.trigger_kinds if generator.profile in TRIGGERED_PROFILES else None
 
     def launch(pool: ProcessPoolExecutor) -> None:
         if batch := list(islice(tasks, size)):
             in_order.append(
-                pool.submit(evaluate_batch, loaded.origin, loaded.overrides, generator.profile, batch, coverage)
+                pool.submit(evaluate_batch, loaded.origin, loaded.overrides, generator.profile, batch, coverage, kinds)
             )
             running[in_order[-1]] = pool
 
@@ -190,10 +193,12 @@ def _generator(path: Origin, overrides: tuple[str, ...], profile: str) -> TrialG
 
 
 def evaluate_batch(
-    path: Origin, overrides: tuple[str, ...], profile: str, tasks: list[Task], coverage: bool
+    path: Origin, overrides: tuple[str, ...], profile: str, tasks: list[Task], coverage: bool, kinds: TriggerKinds | None
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
     generator = _generator(path, overrides, profile)
+    if kinds is not None:
+        generator.trigger_kinds = kinds
     return [_evaluate(generator, task, coverage) for task in tasks]
 
 
@@ -226,7 +231,8 @@ def reject_idle_invariants(generator: TrialGenerator) -> None:
 
 def _invariants(generator: TrialGenerator) -> list[Invariant]:
     """The invariants that apply to the scenario with all its loads; a single trial may have fewer."""
-    whole = generator.scenario(generator.trial(0)).scenario.model_copy(update={"load": generator.loaded.scenario.load})
+    whole = generator.scenario(generator.trial(0, triggers=False)).scenario
+    whole = whole.model_copy(update={"load": generator.loaded.scenario.load})
     checker = checker_of(whole, FactBus(lambda: 0))
     assert checker is not None
     return checker.invariants
