@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel.knobs import Times
 
 
 class ZhongkuiConfig(StrictModel):
@@ -46,17 +49,17 @@ class ZhongkuiConfig(StrictModel):
         description="By how much clocks may differ without a capability being rejected, in time units; default 5s. "
         "Source: above what NTP keeps in a data centre; Kerberos allows 5 minutes.",
     )
-    verify_cpu: Duration = Field(
+    verify_cpu: Annotated[Duration, Times(2, 8)] = Field(
         default=written("120us"),
         description="CPU time to verify one signature, in time units; default 120us. Source: 273,364 cycles for "
         "one Ed25519 signature (Bernstein et al., CHES 2011, single verification) at 2.3 GHz.",
     )
-    sign_cpu: Duration = Field(
+    sign_cpu: Annotated[Duration, Times(4, 16)] = Field(
         default=written("38us"),
         description="CPU time to make one signature, in time units; default 38us. Source: 87,548 cycles (CHES "
         "2011) at 2.3 GHz.",
     )
-    check_cpu: Duration = Field(
+    check_cpu: Annotated[Duration, Times(4, 16)] = Field(
         default=written("1us"),
         description="CPU time to look up a cached capability and match its patterns, in time units; default 1us. "
         "Source: a hash look-up and a few string comparisons.",

@@ -125,6 +125,11 @@ class CheckConfig(StrictModel):
         description="Dotted keys with values of which each seed draws one: {nuwa.log.window: [1, 4]}. null removes those "
         "of an extended scenario.",
     )
+    randomize: bool = Field(
+        default=True,
+        description="Whether seeds also change options within the ranges that these declare for checks; default true. "
+        "false checks only the settings as written, and those of knobs.",
+    )
     sometimes: dict[str, float] = Field(
         default={},
         description="Loads by name that only this share of seeds has: {locks: 0.4}. Default: all.",

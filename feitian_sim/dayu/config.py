@@ -8,6 +8,7 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
+from feitian_sim.kernel.knobs import OneOf, Times
 from feitian_sim.replog import ReplogConfig
 from feitian_sim.runtime.packages.config import OneSourceSpreadConfig, UnpackConfig
 from feitian_sim.runtime.releases import ReleaseConfig, Version
@@ -47,25 +48,25 @@ class PackageConfig(ReleaseConfig):
 class StrategyConfig(StrictModel):
     """The rollout strategy: canary, batch size, soak times, and the reaction to alarms."""
 
-    canary: int = Field(
+    canary: Annotated[int, OneOf(1, 2)] = Field(
         default=1,
         ge=0,
         description="Machines of each role that get a new version first; default 1. Others replace those that are "
         "unreachable or out of service. Source: own assumption, the minimum that shows anything.",
     )
-    canary_duration: Duration = Field(
+    canary_duration: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("5m"),
         description="How long they must serve with it, monitored and without interruption, before the gate opens, in "
         "time units; default 5m. Source: own assumption.",
     )
-    batch: Ratio = Field(
+    batch: Annotated[Ratio, Times(1.5, 2)] = Field(
         default=0.1,
         gt=0,
         description="The largest share of a role that is restarted at once, rounded down, at least one machine; default "
         "10%. A batch never goes beyond one rack, however large the share. Source: own assumption, below the 25% of "
         "Kubernetes' maxUnavailable, since machines hold data.",
     )
-    soak: Duration = Field(
+    soak: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("30s"),
         description="How long a batch runs before its gate, in time units; default 30s. Source: two periods of Shennong.",
     )
@@ -136,7 +137,7 @@ class DayuConfig(StrictModel):
         description="Timeout after which a silent machine is skipped; it gets its versions when it returns, in "
         "time units; default 1m. Source: own assumption, more than a restart of a process takes.",
     )
-    retry: Duration = Field(
+    retry: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("5s"),
         gt=0,
         description="Pause before retrying a machine or a service that did not answer, in time units; default 5s.",

@@ -18,12 +18,13 @@ All times are nanoseconds. An operation keeps only its deadline, its number of a
 from __future__ import annotations
 
 from collections import deque
-from typing import Any, Literal
+from typing import Annotated, Any, ClassVar, Literal, get_args
 
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, Ratio, Stream, StrictModel, written
 from feitian_sim.kernel.config_types import WithOwnPolicy
+from feitian_sim.kernel.knobs import GivingUp, OneOf, Times
 
 Jitter = Literal["none", "full", "equal", "decorrelated", "proportional"]
 
@@ -92,23 +93,30 @@ class CircuitBreakerConfig(StrictModel):
 class ClientPolicyConfig(WithOwnPolicy):
     """Deadline, retries and circuit breaker of a client. A service's subclass sets defaults with :func:`client_key`."""
 
+    #: Whether the invariants allow for these clients giving up early, so that checks may draw such a policy.
+    is_checked_giving_up: ClassVar[bool] = False
+
     deadline: Duration | None = client_key("deadline", None, "gRPC, where the caller sets it")
     attempt_timeout: Duration | None = client_key("attempt_timeout", None, "gRPC proposal A6")
-    attempts: int | None = client_key("attempts", None, "own assumption: the deadline ends the retries")
-    backoff: Duration = client_key("backoff", "100ms", "gRPC proposal A6")
+    attempts: Annotated[int | None, GivingUp(8, 12)] = client_key(
+        "attempts", None, "own assumption: the deadline ends the retries"
+    )
+    backoff: Annotated[Duration, Times(0.25, 0.5, 2)] = client_key("backoff", "100ms", "gRPC proposal A6")
     backoff_multiplier: float = client_key("backoff_multiplier", 2, "gRPC proposal A6")
-    backoff_max: Duration = client_key("backoff_max", "1s", "gRPC proposal A6")
-    jitter: Jitter = client_key(
+    backoff_max: Annotated[Duration, Times(0.5)] = client_key("backoff_max", "1s", "gRPC proposal A6")
+    jitter: Annotated[Jitter, OneOf(*get_args(Jitter))] = client_key(
         "jitter", "proportional", "Google's HTTP client; the others: Brooker, Exponential Backoff and Jitter, AWS 2015"
     )
-    retry_budget: Ratio | None = client_key("retry_budget", None, "Google's SRE book, ch. 21, which uses 10%")
+    retry_budget: Annotated[Ratio | None, GivingUp("50%")] = client_key(
+        "retry_budget", None, "Google's SRE book, ch. 21, which uses 10%"
+    )
     retry_reserve: int = Field(
         default=10,
         ge=1,
         description="With a retry_budget: the retries that a client starts with and can save up (count); default 10. "
         "Source: maxTokens in the example of gRPC proposal A6.",
     )
-    circuit_breaker: CircuitBreakerConfig | None = Field(
+    circuit_breaker: Annotated[CircuitBreakerConfig | None, GivingUp({"window": 6, "open_for": "200ms"})] = Field(
         default=None, description="A circuit breaker for each client, {} for the usual settings; default: none."
     )
 

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel.knobs import Interval, Threshold, Times
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
@@ -25,13 +28,13 @@ class KuafuConfig(StrictModel):
         description="Whether the processes of a machine share one proxy, and so one connection to each other machine; "
         "false: each pair of processes has its own; default true. Source: the platform's design.",
     )
-    cpu_per_message: Duration = Field(
+    cpu_per_message: Annotated[Duration, Times(2, 5)] = Field(
         default=written("20us"),
         description="CPU time to receive one message (interrupt, copy, decode, dispatch), by the proxy's one "
         "thread, in time units; default 20us. Source: about 20 us of one core for a small RPC over kernel TCP, the order "
         "found by published profiles of data-centre RPC stacks.",
     )
-    send_cpu: Duration = Field(
+    send_cpu: Annotated[Duration, Times(2, 10)] = Field(
         default=written("5us"),
         description="CPU time to send one message (encode, system call), by the proxy's sending thread, in time "
         "units; default 5us. Source: a quarter of receiving, as in profiles of kernel TCP, where no interrupt is taken.",
@@ -41,25 +44,25 @@ class KuafuConfig(StrictModel):
         description="From a process to its machine's proxy or back over a Unix socket, in time units; default 5us. "
         "Source: the order of lmbench's AF_UNIX latency (McVoy and Staelin, USENIX 1996) on today's machines.",
     )
-    window: Size = Field(
+    window: Annotated[Size, Times(0.25, 0.5, 2)] = Field(
         default=written("4MiB"),
         gt=0,
         description="Bytes of messages that one side of a connection may have sent and not been answered, in size units; "
         "default 4MiB. Source: the usual largest TCP window of Linux (net.ipv4.tcp_wmem).",
     )
-    inbox: Size = Field(
+    inbox: Annotated[Size, Times(0.25, 0.5, 2)] = Field(
         default=written("16MiB"),
         gt=0,
         description="Bytes of requests that a process holds unanswered before its proxy keeps the others back, in size "
         "units; default 16MiB. Source: four connections' windows.",
     )
-    quantum: Size = Field(
+    quantum: Annotated[Size, Times(0.25, 4)] = Field(
         default=written("4KiB"),
         gt=0,
         description="Bytes that each sender's turn adds where several wait for one window, in size units; default 4KiB. "
         "Source: above most messages, so that a turn sends one (Shreedhar and Varghese, SIGCOMM 1995).",
     )
-    bulk_above: Size = Field(
+    bulk_above: Annotated[Size, Threshold("4KiB", "256KiB")] = Field(
         default=written("256KiB"),
         gt=0,
         description="Messages above this go as bulk flows beside the windows, in size units; default 256KiB. Source: "
@@ -71,7 +74,7 @@ class KuafuConfig(StrictModel):
         description="A message above this is rejected at its sender, in size units; default 64MiB. Source: a chunk of "
         "Pangu, which goes in pieces or as a flow of its own.",
     )
-    idle: Duration = Field(
+    idle: Annotated[Duration, Interval()] = Field(
         default=written("5m"),
         gt=0,
         description="A connection that is idle for this long is closed, in time units; default 5m. Source: the "
@@ -82,7 +85,7 @@ class KuafuConfig(StrictModel):
         description="A check that takes no longer than this is part of taking a message in; a longer one waits for a "
         "core, in time units; default 5us. Source: above looking up a known capability, below verifying one.",
     )
-    retransmit: Duration = Field(
+    retransmit: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("200ms"),
         gt=0,
         description="A message lost on the way is sent again after this, then after twice as long and so on, in time "

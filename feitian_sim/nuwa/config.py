@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from itertools import accumulate
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel.knobs import Cost, Times
 from feitian_sim.replog import ReplogConfig
 
 
@@ -72,24 +73,24 @@ class NuwaConfig(StrictModel):
         description="Timeout after which a client tries another server, in time units; default 2s. Source: "
         "several elections of a leader; a third of ZooKeeper's usual session.",
     )
-    retry: Duration = Field(
+    retry: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("100ms"),
         gt=0,
         description="Backoff before a client retries a request that found no leader, in time units; default 100ms. "
         "Source: half of the time that an election takes.",
     )
-    backoff_max: Duration = Field(
+    backoff_max: Annotated[Duration, Times(0.5)] = Field(
         default=written("1s"),
         gt=0,
         description="Maximum of that backoff, which doubles each time, in time units; default 1s. Source: gRPC's retry "
         "design (proposal A6).",
     )
-    read_cpu: Duration = Field(
+    read_cpu: Annotated[Duration, Cost()] = Field(
         default=written("10us"),
         description="CPU time of a server for each read, beside its messages, in time units; default 10us. Source: "
         "the order of ZooKeeper's, ATC 2010, sec. 5.1: some 30,000 reads a second and server, messages included.",
     )
-    write_cpu: Duration = Field(
+    write_cpu: Annotated[Duration, Cost()] = Field(
         default=written("10us"),
         description="CPU time of a server for each write that it takes from a client, beside messages and the log, "
         "in time units; default 10us. Source: as read_cpu.",

@@ -3,17 +3,18 @@ dataset."""
 
 from __future__ import annotations
 
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 import numpy as np
 import numpy.typing as npt
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.replog import ReplogConfig
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 
 #: Default clones per two-disk server in the cluster, and the default drain bandwidth per disk in bits per second.
 _GFS_SHARE, _DRAIN_BPS_PER_DISK = 0.4, 400_000_000
@@ -31,7 +32,7 @@ def default_slots(disks: npt.NDArray[np.int64]) -> int:
 class HeartbeatConfig(StrictModel):
     """Heartbeats of chunk servers, and the timeout after which a server is declared dead."""
 
-    every: Duration = Field(
+    every: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: HDFS, MSST 2010, sec. 2."
     )
     timeout: Duration = Field(
@@ -40,7 +41,7 @@ class HeartbeatConfig(StrictModel):
         description="Silence after which a server is dead; default 15m. Source: Ford et al., OSDI 2010: GFS waits "
         "15 minutes, within which 90 % of outages end.",
     )
-    scan: Duration = Field(
+    scan: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1s"),
         gt=0,
         description="The master checks for silent servers at multiples of this; default 1s. Source: a fraction of the "
@@ -78,19 +79,19 @@ class SpreadConfig(StrictModel):
 class RepairConfig(StrictModel):
     """Repair: how missing replicas are restored, and how much load that may cause."""
 
-    order: Literal["priority", "fifo"] = Field(
+    order: Annotated[Literal["priority", "fifo"], OneOf("priority", "fifo")] = Field(
         default="priority",
         description="Which chunk first: fewest copies left, or longest waiting; default priority. Source: GFS, SOSP "
         "2003, sec. 4.3.",
     )
-    per_server: int | None = Field(
+    per_server: Annotated[int | None, OneOf(1, 8)] = Field(
         default=None,
         ge=1,
         description="Clones that a server may take part in at once, each in and out (count); where servers differ, of "
         "one with the mean number of disks, and of others in proportion to theirs; default: one per disk, at least 2. "
         "Source: osd_max_backfills of Ceph, 1 per disk; dfs.namenode.replication.max-streams of HDFS, 2 per server.",
     )
-    per_cluster: int | None = Field(
+    per_cluster: Annotated[int | None, OneOf(4, 32)] = Field(
         default=None,
         ge=1,
         description="Clones in the cluster at once (count); default: one per five disks of the live servers, which count "
@@ -103,7 +104,7 @@ class RepairConfig(StrictModel):
         description="per_cluster as a share of the live servers, whatever their disks (ratio); default: by disks, see "
         "per_cluster. Source: GFS allowed 40%, SOSP 2003, sec. 6.2.5.",
     )
-    rate: Bandwidth = Field(
+    rate: Annotated[Bandwidth, Times(2, 8)] = Field(
         default=written("50MB/s"),
         gt=0,
         description="Bandwidth limit of a clone, or of all reads that rebuild one piece of a stripe; default 50MB/s. "
@@ -116,7 +117,7 @@ class RepairConfig(StrictModel):
         "synced and reported; default 1.9s. Source: calibrated, the one free parameter, to the recovery of GFS, SOSP "
         "2003, sec. 6.2.5 (23.2 minutes where the limits alone allow 18.0).",
     )
-    delay: Duration = Field(
+    delay: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
         default=written("0s"),
         description="From finding that a replica is missing to restoring it, unless it was the last but one; in time "
         "units; default 0s. Source: the timer of 15 minutes of GFS (Ford et al., OSDI 2010) lies in heartbeat.timeout; "
@@ -129,17 +130,17 @@ class RepairConfig(StrictModel):
         "once fewer further losses than this destroy data (count); default: as soon as one is missing. Source: lazy "
         "recovery, Silberstein et al., SYSTOR 2014.",
     )
-    source: Literal["least-busy", "random", "same-rack"] = Field(
+    source: Annotated[Literal["least-busy", "random", "same-rack"], OneOf("least-busy", "random", "same-rack")] = Field(
         default="least-busy",
         description="From which copy: the server with the fewest clones, any, or one on the target's rack if there is "
         "one; default least-busy. Source: HDFS, chooseSourceDatanodes, prefers servers that are not busy.",
     )
-    target: Literal["policy", "same-rack"] = Field(
+    target: Annotated[Literal["policy", "same-rack"], OneOf("policy", "same-rack")] = Field(
         default="policy",
         description="Where to: as the placement chooses, or on a rack that has a copy where the rule of placement allows "
         "it, so that fewer bytes cross racks; default policy. Source: P10.",
     )
-    spread: Literal["random", "two-choices", "even"] = Field(
+    spread: Annotated[Literal["random", "two-choices", "even"], OneOf("random", "two-choices", "even")] = Field(
         default="even",
         description="Which of the servers that the placement allows gets a clone: one that it draws; of two drawn, that "
         "with fewer clones in this recovery (Mitzenmacher, IEEE TPDS 2001); or the emptiest of those with the fewest "
@@ -153,7 +154,7 @@ class RepairConfig(StrictModel):
         "weights of their classes come on top (cluster.sharing). Source: max-min fair sharing between equals; below 1 "
         "repair yields to the foreground.",
     )
-    retry_after: Duration = Field(
+    retry_after: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("30s"),
         gt=0,
         description="A chunk that could not be repaired is tried again after this; default 30s. Source: ten "
@@ -179,19 +180,19 @@ class RepairConfig(StrictModel):
 class CodingConfig(StrictModel):
     """Settings for background erasure coding of replicated chunks, used if ``pangu.redundancy`` is a code."""
 
-    delay: Duration = Field(
+    delay: Annotated[Duration, Times(0.25, 2)] = Field(
         default=written("5m"),
         description="How long a chunk stays replicated after it is sealed (of a log file: after the log is), in time "
         "units; default 5m. Source: own assumption: short-lived files are gone by then; Azure codes sealed extents "
         "lazily (Huang et al., ATC 2012).",
     )
-    per_cluster: int = Field(
+    per_cluster: Annotated[int, OneOf(4, 8)] = Field(
         default=32,
         ge=1,
         description="Stripes that are being coded at once (count); none starts while repairs run; default 32. Source: "
         "own assumption: about 1 GB/s of data at the default rate.",
     )
-    rate: Bandwidth = Field(
+    rate: Annotated[Bandwidth, Times(2, 8)] = Field(
         default=written("100MB/s"),
         gt=0,
         description="Bandwidth limit of all reads of one stripe, and then of its writes; default 100MB/s. Source: "
@@ -208,7 +209,7 @@ class DrainConfig(StrictModel):
         description="Bandwidth limit of all drain moves of one server, in and out; each gets 1/per_server of it; "
         "default: 50MB/s per disk, at least 100MB/s. Source: the default clones of a server at pangu.repair.rate.",
     )
-    per_server: int | None = Field(
+    per_server: Annotated[int | None, OneOf(1, 4)] = Field(
         default=None,
         ge=1,
         description="Drain moves that a server may take part in at once (count), by disks as pangu.repair.per_server; "
@@ -220,13 +221,13 @@ class DrainConfig(StrictModel):
         ge=1,
         description="Drain moves in the cluster at once (count); default 1000. Source: as pangu.rebalance.per_cluster.",
     )
-    retry_after: Duration = Field(
+    retry_after: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("30s"),
         gt=0,
         description="A chunk that could not be moved is retried after this; default 30s. Source: "
         "dfs.namenode.decommission.interval of HDFS.",
     )
-    linger: Duration = Field(
+    linger: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("60s"),
         description="A decommissioned machine is switched off this long after its last chunk has left, so that clients "
         "with cached locations get an error, not a timeout; default 60s. Source: pangu.client.location_cache_ttl.",
@@ -257,7 +258,7 @@ class DatasetConfig(StrictModel):
 class ScrubConfig(StrictModel):
     """Reading all replicas in the background, to find damage."""
 
-    every: Duration = Field(
+    every: Annotated[Duration, Times(0.5)] = Field(
         default=written("14d"),
         gt=0,
         description="Each replica is checked once in this time; default 14d. Source: HDFS, MSST 2010, sec. 5.",
@@ -289,17 +290,17 @@ class ClientConfig(ClientPolicyConfig):
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
         "slow but does not restart; default 60s. Source: a chunk at 1 MB/s; dfs.client.socket-timeout of HDFS.",
     )
-    avoid: Duration = Field(
+    avoid: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("60s"),
         description="A server that did not answer is excluded from writes and tried last in reads for this long; default "
         "60s. Source: a lease, within which the master finds it silent; HDFS-13571 for the mechanism.",
     )
-    location_cache_ttl: Duration = Field(
+    location_cache_ttl: Annotated[Duration, Interval()] = Field(
         default=written("60s"),
         description="How long a client caches the locations of a file's chunks; default 60s. Source: GFS, sec. "
         "2.3: until the information expires; for how long is not published, a lease's time is assumed.",
     )
-    hedge: Ratio | None = Field(
+    hedge: Annotated[Ratio | None, OneOf("50%", "90%")] = Field(
         default=None,
         gt=0,
         lt=1,
@@ -307,7 +308,7 @@ class ClientConfig(ClientPolicyConfig):
         "to a second replica (or decoded from its stripe), and the first answer counts; default: one replica is read at "
         "a time. Source: Dean and Barroso, The Tail at Scale, CACM 2013, who propose 95%.",
     )
-    tie: bool = Field(
+    tie: Annotated[bool, OneOf(True)] = Field(
         default=False,
         description="Whether each read is also sent to a second replica after two network round trips; the request "
         "that a disk starts first cancels the other. An erasure-coded chunk is tied to the reads that decode it, which "
@@ -321,12 +322,12 @@ class RequestConfig(StrictModel):
     It grows when the server or its machine is slow.
     """
 
-    read_cost: Duration = Field(
+    read_cost: Annotated[Duration, Cost()] = Field(
         default=written("0s"),
         description="Between a read request and the first byte, in time units; default 0s. Source: to be fitted to a "
         "system that is measured; about 80ms for 4 MB on the servers of GFS, SOSP 2003, sec. 6.1.",
     )
-    write_cost: Duration = Field(
+    write_cost: Annotated[Duration, Cost()] = Field(
         default=written("0s"),
         description="Of each write request at the primary, within its turn, so that requests for one chunk pay one "
         "after the other, in time units; default 0s. Source: as read_cost; about 75ms for 1 MB there.",
@@ -343,7 +344,7 @@ class LogFileConfig(StrictModel):
         "replica has it; default all. Source: Pangu returns after two of three where latency matters "
         "(Li et al., FAST 2023).",
     )
-    slow_after: Duration = Field(
+    slow_after: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("300ms"),
         gt=0,
         description="A replica with pending appends that is silent this long is dropped: the log continues in a new "
@@ -358,14 +359,14 @@ class LogFileConfig(StrictModel):
 class BlockFileConfig(StrictModel):
     """Random access files: reads and writes of blocks anywhere, by one client at a time."""
 
-    slow_after: Duration = Field(
+    slow_after: Annotated[Duration, Times(0.5)] = Field(
         default=written("1s"),
         gt=0,
         description="A replica that has not answered for this long is excluded and replaced; a flush has as long for "
         "each MiB; in time units; default 1s. Source: own assumption: above the queue of a busy disk, since a new "
         "replica costs a copy of the chunk.",
     )
-    unflushed: Size = Field(
+    unflushed: Annotated[Size, Threshold("4KiB", "256KiB")] = Field(
         default=written("16MiB"),
         gt=0,
         description="A client that has written this much to a chunk since the last flush flushes it itself, in size "
@@ -426,7 +427,7 @@ class MasterElectionConfig(StrictModel):
         description="Session timeout in Nuwa, after which a master is replaced; default 4s. Source: the shortest session "
         "of ZooKeeper at its usual tick (2s); Mesos, NSDI 2011, sec. 6.5, fails its masters over in 4 to 8s this way.",
     )
-    retry: Duration = Field(
+    retry: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1s"),
         gt=0,
         description="An elected master that does not lead the log yet tries again after this; default 1s. Source: "
@@ -444,26 +445,26 @@ class MasterElectionConfig(StrictModel):
 class HotConfig(StrictModel):
     """Settings for temporary copies of hot chunks: the read threshold and the maximum number of copies."""
 
-    copies: int = Field(
+    copies: Annotated[int, OneOf(1, 3)] = Field(
         default=10,
         ge=0,
         le=1000,
         description="Temporary copies of a chunk at most, beside its replicas (count); 0 leaves hot chunks alone; "
         "default 10. Source: mapreduce.client.submit.file.replication of Hadoop, for files that every task reads.",
     )
-    window: Duration = Field(
+    window: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("5s"),
         gt=0,
         description="A server counts the reads of a chunk over this, in time units; default 5s. Source: own assumption: "
         "some reads of a chunk one after the other, so that a burst of a few is none.",
     )
-    above: int = Field(
+    above: Annotated[int, OneOf(2, 4)] = Field(
         default=10,
         ge=1,
         description="A chunk with this many reads at one server within the window is hot there (count); default 10. "
         "Source: a disk of 150 MB/s reads 11 chunks of 64 MiB in 5s.",
     )
-    idle: Duration = Field(
+    idle: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("60s"),
         gt=0,
         description="A temporary copy that was not read for this long is dropped, in time units; default 60s. Source: "
@@ -521,7 +522,7 @@ class PanguConfig(StrictModel):
         examples=["replicas-3", "rs-6-3", "lrc-12-2-2"],
     )
     coding: CodingConfig = Field(default_factory=CodingConfig, description="Turning replicas into stripes.")
-    chunk_size: Size = Field(
+    chunk_size: Annotated[Size, Times(0.25, 0.5)] = Field(
         default=written("64MiB"), gt=0, description="Largest chunk, in size units; default 64MiB. Source: P8; GFS."
     )
     spread: SpreadConfig | None = Field(
@@ -536,12 +537,12 @@ class PanguConfig(StrictModel):
         "node-group, crush, rendezvous, cell, one with options as in {kind: copyset, scatter_width: 4}, or "
         "file.py:Class; default pangu. Source: P10.",
     )
-    lease: Duration = Field(
+    lease: Annotated[Duration, Times(0.5)] = Field(
         default=written("60s"),
         gt=0,
         description="How long a primary may order writes; default 60s. Source: GFS, sec. 3.1.",
     )
-    writer_lease: Duration = Field(
+    writer_lease: Annotated[Duration, Times(0.5)] = Field(
         default=written("2m"),
         gt=0,
         description="The exclusive writer of a file can lose it to another client when it has sent no request to "
@@ -554,7 +555,7 @@ class PanguConfig(StrictModel):
         "they are removed at once. Source: GFS, SOSP 2003, sec. 4.4.1, for the mechanism; it keeps them for three days.",
     )
     heartbeat: HeartbeatConfig = Field(default_factory=HeartbeatConfig, description="Detection of dead servers.")
-    report_every: Duration = Field(
+    report_every: Annotated[Duration, Interval()] = Field(
         default=written("1h"),
         gt=0,
         description="Between reports of a server about its replicas that have changed, in time units; default 1h. "
@@ -579,7 +580,7 @@ class PanguConfig(StrictModel):
         default_factory=BlockFileConfig, description="Random access files: blocks that can be overwritten."
     )
     request: RequestConfig = Field(default_factory=RequestConfig, description="Fixed cost of a read and a write.")
-    admission: HandlerAdmissionConfig | None = Field(
+    admission: Annotated[HandlerAdmissionConfig | None, OneOf(*REORDERING)] = Field(
         default=None,
         description="Admission control of each chunk server's reads; a rejected reader tries the next replica. Writes "
         "and background reads are exempt. Default: none, every read goes to its disk on arrival.",

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel.knobs import OneOf, Threshold, Times
 
 
 class PaxosConfig(StrictModel):
     """Timing and limits of one replicated log."""
 
-    heartbeat: Duration = Field(
+    heartbeat: Annotated[Duration, Times(0.5)] = Field(
         default=written("30ms"),
         gt=0,
         description="Between heartbeats of an idle leader, in time units; default 30ms. Source: a quarter of the "
@@ -22,7 +25,7 @@ class PaxosConfig(StrictModel):
         description="Shortest silence after which a member starts an election, in time units; default 120ms. Source: "
         "ZooKeeper, ATC 2010, sec. 5: less than 200 ms to elect a new leader; Ongaro and Ousterhout, ATC 2014, sec. 9.3.",
     )
-    election_spread: Duration = Field(
+    election_spread: Annotated[Duration, Times(0.25, 0.5, 2)] = Field(
         default=written("60ms"),
         description="By how much that silence differs between members at most, redrawn for each election, in time "
         "units; default 60ms. Source: ATC 2014, sec. 9.3: 50 ms of randomness make split votes rare.",
@@ -43,42 +46,42 @@ class PaxosConfig(StrictModel):
         description="By how much two clocks may differ over a lease, in time units; the leader's own lease is shorter by "
         "it; default 5ms. Source: NTP inside a data centre keeps within a few milliseconds (Mills, RFC 5905).",
     )
-    retry: Duration = Field(
+    retry: Annotated[Duration, Times(0.5)] = Field(
         default=written("300ms"),
         gt=0,
         description="Unanswered messages are resent after this, with exponential backoff (doubling), in time units; "
         "default 300ms. Source: above what a window of batches takes to twelve members over a NIC of 1 Gbit/s; the "
         "connections below lose nothing unless they break.",
     )
-    batch_commands: int = Field(
+    batch_commands: Annotated[int, OneOf(1, 2, 4)] = Field(
         default=256,
         ge=1,
         description="Maximum commands in one round (count); default 256. Source: enough for the outstanding requests of "
         "ZooKeeper's measurement (ATC 2010, sec. 5.1) over a few rounds.",
     )
-    batch_bytes: Size = Field(
+    batch_bytes: Annotated[Size, Threshold("256B", "16KiB")] = Field(
         default=written("1MiB"),
         gt=0,
         description="Maximum bytes in one round, a single larger command aside, in size units; default 1MiB. Source: "
         "etcd's default of the same (max-size-per-msg).",
     )
-    window: int = Field(
+    window: Annotated[int, OneOf(1, 2, 16)] = Field(
         default=4,
         ge=1,
         description="Rounds in flight at once (count); default 4. Source: a disk sync, a round trip and what arrives "
         "meanwhile overlap with two or three; Santos and Schiper, ICDCN 2012.",
     )
-    announce_after: Duration = Field(
+    announce_after: Annotated[Duration, OneOf("5ms", "30ms")] = Field(
         default=written("0s"),
         description="How soon members learn that a command is chosen, if no later round informs them, in time units; "
         "default 0s. Source: ZooKeeper's COMMIT message (Junqueira et al., DSN 2011) is sent at once.",
     )
-    catch_up_bytes: Size = Field(
+    catch_up_bytes: Annotated[Size, Threshold("1KiB", "16KiB")] = Field(
         default=written("4MiB"),
         gt=0,
         description="Maximum log bytes in one message to a member that lags, in size units; default 4MiB.",
     )
-    snapshot_every: int = Field(
+    snapshot_every: Annotated[int, OneOf(4, 16, 64)] = Field(
         default=10_000,
         ge=1,
         description="Slots between snapshots (count); default 10000. Source: etcd's default of the same (snapshot-count, "

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, written
+from feitian_sim.kernel.knobs import Cost
 from feitian_sim.paxos import PaxosConfig
 
 
@@ -16,22 +19,22 @@ class ReplogConfig(PaxosConfig):
         description="Whether heartbeats of an idle group that cannot be missed take no events; default true. Source: "
         "design rule 5.",
     )
-    propose_cpu: Duration = Field(
+    propose_cpu: Annotated[Duration, Cost()] = Field(
         default=written("10us"),
         description="CPU time of the leader for each command, excluding messages, in time units; default 10us. "
         "Source: the order of ZooKeeper's leader, ATC 2010, sec. 5.1: 21,000 writes a second with 3 servers.",
     )
-    send_cpu: Duration = Field(
+    send_cpu: Annotated[Duration, Cost()] = Field(
         default=written("1us"),
         description="CPU time of the leader for each command and other member, in time units; default 1us. Source: "
         "copying a kilobyte and a system call's share of a batch.",
     )
-    accept_cpu: Duration = Field(
+    accept_cpu: Annotated[Duration, Cost()] = Field(
         default=written("5us"),
         description="CPU time of a member for each command that it receives, in time units; default 5us. Source: "
         "decoding, checking and copying a kilobyte; half of the leader's work.",
     )
-    replay_cpu: Duration = Field(
+    replay_cpu: Annotated[Duration, Cost()] = Field(
         default=written("10us"),
         description="CPU time for each command of the log at a restart, in time units; default 10us. Source: GFS, "
         "SOSP 2003, sec. 6.2.6: some seconds for a few hundred thousand records.",

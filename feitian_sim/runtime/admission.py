@@ -26,6 +26,17 @@ Item = TypeVar("Item")
 #: Why a request was not served. Only with ``expired`` has the caller given up; the others need an error reply.
 Reason = Literal["expired", "predicted", "full", "codel", "policy"]
 _NEVER = 1 << 62
+#: Sections that checks draw: ones that change the order of service, and ones that reject requests under little load.
+REORDERING: tuple[dict[str, Any], ...] = (
+    {"order": "lifo", "drop_expired": "never"},
+    {"order": "adaptive-lifo", "lifo_after": "5ms"},
+)
+SHEDDING: tuple[dict[str, Any], ...] = (
+    {"max_queue": 1, "drop_expired": "predicted"},
+    {"order": "adaptive-lifo", "lifo_after": "5ms", "codel": {"target": "2ms", "interval": "20ms"}},
+)
+#: The same for a server that has threads only with such a section.
+FEW_THREADS = tuple({"threads": 2, **section} for section in (*REORDERING, *SHEDDING))
 
 
 class CodelConfig(StrictModel):

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import copy
 import os
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
+
+from pydantic import ValidationError
 
 from feitian_sim.hardware.added_machines import install_added
 from feitian_sim.hardware.machine_list import install_listed, problem_of_zones
@@ -16,7 +19,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.pangu.config import DatasetConfig
-from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, in_order
+from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
@@ -24,13 +27,13 @@ from feitian_sim.scenario.custom_load_code import named_by_loads
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.expectations import Expectation, parse_expectation
 from feitian_sim.scenario.inputs import data_file_names, input_hashes
-from feitian_sim.scenario.lint.rules import errors_of, warnings_of
+from feitian_sim.scenario.lint.rules import errors_of, errors_of_settings, warnings_of
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.source.extends import read_extended
 from feitian_sim.scenario.source.in_memory import NAME, InMemory, Origin, origin_of
-from feitian_sim.scenario.source.overrides import apply, put
+from feitian_sim.scenario.source.overrides import apply, key_path, put
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
@@ -188,6 +191,40 @@ def load_text(text: str, base_dir: Path = Path(), name: str = "scenario", **opti
         source, model, problems, options.pop("overrides", ()), options.pop("seed", None), options.pop("runs", None)
     )
     return replace(_checked(source, model, problems, Path(name), base_dir, options.pop("data", ())), own=own)
+
+
+def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenario:
+    """Return the scenario with these dotted keys set to plain values, without reading its files again.
+
+    Raises ScenarioError if the result is not valid.
+    """
+    source, model = Source(settings_written(loaded, settings), {}, {(): Position("settings")}), type(loaded.scenario)
+    try:
+        draft = PartialScenario(
+            model.model_validate(source.data), source, base_dir=loaded.base_dir, data_dirs=loaded.data_dirs
+        )
+    except ValidationError as error:
+        raise ScenarioError(str(error)) from None
+    draft, listed = _with_listed_machines(draft, loaded.base_dir, loaded.data_dirs)
+    draft, sized = _with_dataset_size(draft)
+    if problems := listed + sized + list(errors_of_settings(draft)):
+        raise ScenarioProblems(problems)
+    return draft.scenario
+
+
+def settings_written(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> dict[str, Any]:
+    """Return a copy of the scenario's plain data with these dotted keys set, as ``--set`` would."""
+    source = Source(copy.deepcopy(dict(loaded.data)))
+    for key, value in settings:
+        put(source, key_path(key) or (), copy.deepcopy(value), partial(_default_at, type(loaded.scenario)))
+    return source.data
+
+
+def _default_at(model: type[Scenario], path: KeyPath) -> Any:
+    return copy.deepcopy(_cached_default_at(model, path))
+
+
+_cached_default_at = cache(default_at)
 
 
 def data_dirs(given: Iterable[str | Path]) -> tuple[Path, ...]:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel.knobs import Interval, OneOf, Times
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.shennong.rules import RuleConfig
 
@@ -23,18 +26,18 @@ class AnalysisConfig(StrictModel):
         description="Metrics of which it keeps totals, percentiles and the maximum over time; default: CPU, "
         "memory, network, disks. Source: the first page of Ganglia and of Prometheus' node exporter.",
     )
-    period: Duration = Field(
+    period: Annotated[Duration, Times(0.5)] = Field(
         default=written("1m"),
         gt=0,
         description="How often it samples them, in time units; default 1m. Source: scrape_interval of Prometheus.",
     )
-    keep: Duration = Field(
+    keep: Annotated[Duration, Interval()] = Field(
         default=written("6h"),
         gt=0,
         description="How long it keeps them, in time units; default 6h. Source: own assumption: about 100 MB at 5,000 "
         "machines.",
     )
-    settle: Duration = Field(
+    settle: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("30s"),
         description="It names the part at fault when no alarm has changed for this long, in time units; default 30s. "
         "Source: group_wait of Prometheus' Alertmanager.",
@@ -57,7 +60,7 @@ class ShennongConfig(StrictModel):
         description="Session timeout after which another process of a service is elected, in time units; default 6s. "
         "Source: as for Pangu's masters.",
     )
-    inspect: Duration = Field(
+    inspect: Annotated[Duration, Times(0.5)] = Field(
         default=written("15s"),
         gt=0,
         description="How often the Inspector of a machine reads its metrics, in time units; default 15s. Source: the "
@@ -69,17 +72,17 @@ class ShennongConfig(StrictModel):
         description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time "
         "units; default 15s. Source: as `inspect`.",
     )
-    batched: bool = Field(
+    batched: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
         description="Whether samples of many machines are one event of the simulation where nothing can delay or lose "
         "them; default true. Source: alarms are the same either way, and thousands of machines take much less time.",
     )
-    read_cpu: Duration = Field(
+    read_cpu: Annotated[Duration, Times(4, 16)] = Field(
         default=written("2us"),
         description="CPU time to read one metric of a process or device, in time units; default 2us. Source: about "
         "20us for one file of /proc, which holds some ten of them.",
     )
-    evaluate_cpu: Duration = Field(
+    evaluate_cpu: Annotated[Duration, Times(10, 100)] = Field(
         default=written("100ns"),
         description="CPU time of the monitor to evaluate one subject by one rule, in time units; default 100ns. "
         "Source: a look-up and a few comparisons.",

@@ -89,4 +89,4 @@ load:
   - {kind: odps-queries, name: late-queries, clients: 1, start: 32s, limit: 1, queries: {count: SELECT count(*) AS shops FROM shops}}
   - {kind: nuwa-history, name: late-files, clients: 1, operations: 5, files: 1, think: 50ms, start: 32s, ratios: {watch: 8, create: 4}}
 
-check: {faults_until: 18s, converge: 14s, knobs: null}
+check: {faults_until: 18s, converge: 14s}

@@ -52,4 +52,3 @@ check:
   faults_until: 12s
   converge: 8s
   budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}
-  knobs: null

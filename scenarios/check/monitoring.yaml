@@ -51,4 +51,3 @@ check:
   profile: swarm
   faults_until: 20s
   converge: 15s
-  knobs: {shennong.batched: [true, false]}

@@ -36,15 +36,3 @@ load:
 check:
   faults_until: 12s
   converge: 14s
-  # In addition to the policies of OTS that check/tables.yaml draws.
-  knobs:
-    oss.client:
-      - {deadline: 8s, backoff: 50ms}
-      - {deadline: 8s, backoff: 10ms, attempt_timeout: 700ms, jitter: full}
-      - {deadline: 4s, backoff: 50ms, attempt_timeout: 1s, attempts: 8, retry_budget: 50%, jitter: decorrelated}
-      - {deadline: 8s, backoff: 50ms, attempt_timeout: 700ms, circuit_breaker: {window: 6, open_for: 200ms}}
-    oss.admission:
-      - null
-      - {threads: 2, max_queue: 1, drop_expired: predicted}
-      - {threads: 1, order: lifo, drop_expired: never}
-      - {threads: 2, order: adaptive-lifo, codel: {}}

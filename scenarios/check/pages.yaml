@@ -49,17 +49,3 @@ load:
 check:
   faults_until: 16s
   converge: 8s
-  # Each seed draws a client policy and admission policies. Under all of them a page that writes is executed once.
-  knobs:
-    ace.applications[0].routing.backoff: [0s, 20ms]
-    ace.applications[0].routing.retry_budget: [20%, null]
-    ace.applications[0].routing.circuit_breaker: [null, {window: 10, open_for: 200ms}]
-    ace.applications[0].routing.admission:
-      - {}
-      - {max_queue: 4, drop_expired: predicted}
-      - {order: adaptive-lifo, codel: {target: 50ms, interval: 500ms}}
-    ace.applications[0].admission:
-      - {}
-      - {max_queue: 1, drop_expired: predicted}
-      - {order: lifo, drop_expired: never}
-    ecs.admission: [null, {threads: 1, max_queue: 1, order: lifo}]

@@ -89,14 +89,3 @@ check:
   faults_until: 16s
   converge: 8s
   budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}
-  # Each seed draws a client policy and an admission policy. Under all of them a retried write is applied once.
-  knobs:
-    ots.client.attempts: [null, 12]
-    ots.client.jitter: [proportional, full, decorrelated]
-    ots.client.retry_budget: [null, 50%]
-    ots.client.circuit_breaker: [null, {window: 6, open_for: 200ms}]
-    ots.admission:
-      - {}
-      - {max_queue: 1, drop_expired: predicted}
-      - {order: lifo, drop_expired: never}
-      - {order: adaptive-lifo, lifo_after: 5ms, codel: {target: 2ms, interval: 20ms}}

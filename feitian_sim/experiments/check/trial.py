@@ -7,8 +7,6 @@ All random choices are made here, before the run.
 
 from __future__ import annotations
 
-import copy
-import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -18,7 +16,8 @@ from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import NODE_ROLE
-from feitian_sim.experiments.check.aim import aim
+from feitian_sim.experiments.check.aim import aim, focus
+from feitian_sim.experiments.check.knobs import Knobs
 from feitian_sim.experiments.check.timeouts import fitted
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
@@ -29,13 +28,12 @@ from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import building_order, every_server
-from feitian_sim.scenario import Loaded, Scenario, load
+from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.load import settings_written
 from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import PROXY_ROLE, log_sizes, roles
-from feitian_sim.scenario.source.overrides import key_path
 
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 #: Name of the streams that trials are drawn from, which no draw of the run uses.
@@ -116,9 +114,7 @@ class TrialGenerator:
         self.targets = replace(self.targets, aim=aim(loaded.scenario, self.targets))
         #: Members that may be down in every replicated log.
         self._down = min(map(check.budget.down_of, log_sizes(loaded.scenario).values()), default=0)
-        self._knobs = {
-            key: [(value, _parsed(loaded, key, value)) for value in values] for key, values in (check.knobs or {}).items()
-        }
+        self.knobs = Knobs(loaded, focus(loaded.scenario), round(self.targets.timeout_ms * 1_000_000))
         loads: Any = type(loaded.scenario).model_fields["load"].annotation
         self._load_type: TypeAdapter[Any] = TypeAdapter(loads)
         self._loads = tuple(_plain(line) for line in loaded.data.get("load", ()))
@@ -187,9 +183,8 @@ class TrialGenerator:
         )
         if self.profile == "none":
             outside, core = [], (*self.targets.servers, *self._clients)
-        choices, loads = stream("knobs"), self._loads
-        knobs = tuple((key, choices.choice(values)[0]) for key, values in self._knobs.items())
-        scenario = self._with_knobs(knobs)
+        knobs = self.knobs.draw(stream("knobs"), stream("declared knobs") if self.profile != "none" else None)
+        scenario, loads = self.knobs.applied(knobs)[1], self._loads
         where = places(scenario.cluster, roles(scenario))
         if self.check.sometimes:
             names = load_names(self.loaded.scenario.load)
@@ -216,16 +211,9 @@ class TrialGenerator:
 
     # Making
 
-    def _with_knobs(self, knobs: tuple[tuple[str, Any], ...]) -> Scenario:
-        scenario = self.loaded.scenario
-        for key, value in knobs:
-            parsed = next(known for text, known in self._knobs[key] if text == value)
-            scenario = _with(scenario, key_path(key) or (), parsed)
-        return scenario
-
     def scenario(self, trial: Trial) -> Loaded:
         """The scenario of a trial, ready to run."""
-        scenario = self._with_knobs(trial.knobs)
+        scenario = self.knobs.applied(trial.knobs)[1]
         check = self.check.model_copy(update={"ties": trial.ties, "budget": self._budget(trial.lost_instead)})
         if trial.after is not None:
             after_ns = int(trial.after.removesuffix("us")) * 1000
@@ -250,11 +238,9 @@ class TrialGenerator:
 
     def document(self, trial: Trial, name: str, question: str) -> dict[str, Any]:
         """Return the contents of a scenario file that reproduces the trial."""
-        data = copy.deepcopy(_plain(self.loaded.data))
+        data = _plain(settings_written(self.loaded, self.knobs.applied(trial.knobs)[0]))
         for key in ("sweep", "expect", "runs", "question", "description"):
             data.pop(key, None)
-        for key, value in trial.knobs:
-            _put(data, key_path(key) or (), _plain(value))
         check = data.get("check") or {}
         for key in ("knobs", "sometimes", "keep_faults"):
             check.pop(key, None)
@@ -367,27 +353,3 @@ def _plain(value: Any) -> Any:
     if isinstance(value, (list, tuple)):
         return [_plain(item) for item in value]
     return value
-
-
-def _parsed(loaded: Loaded, key: str, value: Any) -> Any:
-    """Parse ``value`` as the scenario setting ``key``. Raises ScenarioError if it is invalid."""
-    found: Any = load(loaded.origin, [f"{key}={json.dumps(_plain(value))}"]).scenario
-    for part in key_path(key) or ():
-        found = found[part] if isinstance(part, int) else getattr(found, part)
-    return found
-
-
-def _with(parent: Any, path: KeyPath, value: Any) -> Any:
-    """Return a copy of a model, or of a tuple of them, with ``value`` at ``path``."""
-    if not path:
-        return value
-    part = path[0]
-    if isinstance(part, int):
-        return (*parent[:part], _with(parent[part], path[1:], value), *parent[part + 1 :])
-    return parent.model_copy(update={part: _with(getattr(parent, part), path[1:], value)})
-
-
-def _put(data: Any, path: KeyPath, value: Any) -> None:
-    for part in path[:-1]:
-        data = data[part] if isinstance(part, int) else data.setdefault(part, {})
-    data[path[-1]] = value

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field, PrivateAttr, field_validator, model_validator
 
 from feitian_sim.fuxi.config.jobs import JobConfig
@@ -25,7 +27,8 @@ from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.hardware.config import ClusterConfig, MachineConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.distributions import DurationDistribution
-from feitian_sim.runtime.admission import AdmissionConfig
+from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
+from feitian_sim.runtime.admission import REORDERING, AdmissionConfig
 from feitian_sim.runtime.packages.config import SpreadConfig, UnpackConfig
 
 
@@ -143,7 +146,7 @@ class TuboConfig(StrictModel):
         description="From the command to end a process until it is gone with its memory, in time units or a "
         "distribution; default 100ms. Source: own assumption.",
     )
-    watch_every: Duration = Field(
+    watch_every: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"),
         gt=0,
         description="Interval between memory checks of processes; default 3s. Source: YARN's "
@@ -161,7 +164,7 @@ class TuboConfig(StrictModel):
         description="How long workers wait for an allowance that does not come, and allowances for workers, before they "
         "are given up; default 30s. Source: own assumption, above the delay of a message that was lost twice.",
     )
-    launch_timeout: Duration = Field(
+    launch_timeout: Annotated[Duration, Times(0.5)] = Field(
         default=written("10s"),
         gt=0,
         description="How long it takes to find that a process cannot be launched (a damaged disk); default 10s. Source: "
@@ -197,7 +200,7 @@ class DisableConfig(StrictModel):
         description="At most this share of the machines is disabled at a time (ratio); default 0.1. Source: VLDB 2014 "
         "sec. 4.3.2 has an upper bound; the number is an assumption.",
     )
-    reenable_after: Duration = Field(
+    reenable_after: Annotated[Duration, Interval()] = Field(
         default=written("1h"),
         gt=0,
         description="A machine that was disabled for its marks or its failed launches is tried again after this; "
@@ -208,7 +211,7 @@ class DisableConfig(StrictModel):
 class FuxiBeatConfig(StrictModel):
     """Heartbeats of Tubos, and how the FuxiMaster detects that one has failed."""
 
-    every: Duration = Field(
+    every: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: as Pangu's."
     )
     timeout: Duration = Field(
@@ -217,7 +220,7 @@ class FuxiBeatConfig(StrictModel):
         description="Silence after which a machine is lost with all that ran there; default 30s. Source: VLDB 2014 "
         "4.3.2 has a timeout; ten beats are an assumption.",
     )
-    scan: Duration = Field(
+    scan: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1s"),
         gt=0,
         description="The FuxiMaster scans for silent machines at multiples of this; default 1s. Source: as Pangu's.",
@@ -244,38 +247,38 @@ class FuxiConfig(StrictModel):
         description="Session timeout after which another FuxiMaster is elected, in time units; default 6s. Source: "
         "as for Pangu's masters.",
     )
-    rebuild: Duration = Field(
+    rebuild: Annotated[Duration, Times(0.5)] = Field(
         default=written("10s"),
         gt=0,
         description="A new FuxiMaster still missing reports of some Tubos resumes granting after this, in time "
         "units; default 10s. Source: own assumption, three heartbeats.",
     )
-    decision: Duration = Field(
+    decision: Annotated[Duration, Cost()] = Field(
         default=written("880us"),
         description="CPU time of the FuxiMaster for an application's request that may lead to grants, in time "
         "units; default 880us. Source: VLDB 2014 sec. 5.2, 0.88 ms on average.",
     )
-    offer: Duration = Field(
+    offer: Annotated[Duration, Cost()] = Field(
         default=written("880us"),
         description="CPU time of the FuxiMaster for offering resources that a Tubo reports as free, in time units; "
         "default 880us. Source: as for decision.",
     )
-    message: Duration = Field(
+    message: Annotated[Duration, Cost()] = Field(
         default=written("20us"),
         description="CPU time of the FuxiMaster for any other request, in time units; default 20us. Source: as of "
         "Pangu's master.",
     )
-    concurrent_decisions: int = Field(
+    concurrent_decisions: Annotated[int, OneOf(1, 16)] = Field(
         default=4,
         ge=1,
         description="Requests that the FuxiMaster works on at a time (count); default 4. Source: own assumption; its "
         "machine has 24 cores.",
     )
-    admission: AdmissionConfig = Field(
+    admission: Annotated[AdmissionConfig, OneOf(*REORDERING)] = Field(
         default_factory=AdmissionConfig,
         description="The FuxiMaster's queue of requests, heartbeats included. Rejected callers try again.",
     )
-    grace: Duration = Field(
+    grace: Annotated[Duration, Times(0.5)] = Field(
         default=written("15s"),
         description="How long an application may take to end what was taken back, before its processes are killed; "
         "default 15s. Source: YARN's max_wait_before_kill.",
@@ -285,10 +288,10 @@ class FuxiConfig(StrictModel):
         gt=0,
         description="Deadline of a call in Fuxi; default 5s. Source: as Pangu's.",
     )
-    retry: Duration = Field(
+    retry: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1s"), gt=0, description="An unanswered call is retried after this; default 1s."
     )
-    watch: Duration = Field(
+    watch: Annotated[Duration, Interval()] = Field(
         default=written("5m"),
         gt=0,
         description="Deadline of a client's call that waits for the end of an application, after which it retries, in "

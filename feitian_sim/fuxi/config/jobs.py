@@ -2,26 +2,29 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
+from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
 
 
 class BackupConfig(StrictModel):
     """The three conditions that must all hold before a straggler gets a backup instance (F9)."""
 
     enabled: bool = Field(default=True, description="Whether there are backup instances; default true. Source: F9.")
-    finished: Ratio = Field(
+    finished: Annotated[Ratio, OneOf(0.25, 0.5)] = Field(
         default=0.9,
         description="Share of the task's instances that are finished; default 90%. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
     )
-    factor: float = Field(
+    factor: Annotated[float, OneOf(1.1, 1.5)] = Field(
         default=2.0,
         ge=1,
         description="It has run this many times the mean of the finished ones (ratio); default 2. Source: Fuxi, VLDB "
         "2014, sec. 4.3.2, says several times.",
     )
-    check_every: Duration = Field(
+    check_every: Annotated[Duration, Interval()] = Field(
         default=written("5s"),
         gt=0,
         description="Interval between checks for stragglers; default 5s. Source: a fraction of a runtime.",
@@ -31,7 +34,7 @@ class BackupConfig(StrictModel):
 class BlacklistConfig(StrictModel):
     """How many failures on a machine make a task or a job blacklist it (F9)."""
 
-    task_after: int = Field(
+    task_after: Annotated[int, OneOf(1, 2)] = Field(
         default=3,
         ge=1,
         description="A task avoids a machine on which this many of its instances or workers failed (count); default 3. "
@@ -54,30 +57,30 @@ class BlacklistConfig(StrictModel):
 class ShuffleConfig(StrictModel):
     """The shuffle: consumers pull the output that producers left on local disks."""
 
-    fetches: int = Field(
+    fetches: Annotated[int, OneOf(1, 2)] = Field(
         default=5,
         ge=1,
         description="Machines that a consumer pulls from at once (count); default 5. Source: Hadoop, "
         "mapreduce.reduce.shuffle.parallelcopies.",
     )
-    tries: int = Field(
+    tries: Annotated[int, OneOf(2, 3)] = Field(
         default=10,
         ge=1,
         description="Output that fails this many pulls counts as lost, and is made again (count); default 10. "
         "Source: Hadoop, mapreduce.reduce.shuffle.maxfetchfailures.",
     )
-    bundle_above: int = Field(
+    bundle_above: Annotated[int, OneOf(1, 8)] = Field(
         default=20_000,
         ge=0,
         description="Transfers of an edge (producers' machines times consumers) above which they go in bundles, one per "
         "pair of racks (count); default 20000. Source: design rule 5.",
     )
-    window: Duration = Field(
+    window: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("1s"),
         description="Consumers of a rack that start within this time share their bundles, in time units; default 1s. "
         "Source: small against the seconds to minutes of a bundle.",
     )
-    retry: Duration = Field(
+    retry: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("2s"),
         gt=0,
         description="A consumer retries output that is not ready yet after this; default 2s. Source: a fraction "
@@ -88,7 +91,7 @@ class ShuffleConfig(StrictModel):
 class JobConfig(StrictModel):
     """Configuration of batch jobs and their JobMasters."""
 
-    snapshot_every: Duration = Field(
+    snapshot_every: Annotated[Duration, Times(0.1, 0.5, 4)] = Field(
         default=written("5s"),
         description="At least this between two snapshots of a job, unless a task has just ended; default 5s. Source: own "
         "assumption: Fuxi, VLDB 2014, sec. 4.3.1, writes on every change; later changes are recovered from workers.",
@@ -99,36 +102,36 @@ class JobConfig(StrictModel):
         description="Failures of an instance that fail its job (count); default 4. Source: Hadoop, "
         "mapreduce.map.maxattempts.",
     )
-    decision_cost: Duration = Field(
+    decision_cost: Annotated[Duration, Cost()] = Field(
         default=written("25us"),
         description="CPU that a JobMaster spends for each instance that it schedules, in time units; default 25us. "
         "Source: Fuxi, VLDB 2014, sec. 4.2: 100,000 instances in less than 3 seconds.",
     )
-    batch: Duration = Field(
+    batch: Annotated[Duration, Times(0.01, 0.1, 0.5)] = Field(
         default=written("30s"),
         description="Length of a batch, in time units: a worker gets as many waiting instances in one message as take "
         "about this time. All workers together get at most half of the instances that wait. Instances whose input has a "
         "location, or whose output is read while their task runs, are assigned one by one; 0s: all are; default 30s. "
         "Source: own assumption; for the half Hummel et al., Factoring, CACM 1992.",
     )
-    worker_idle: Duration = Field(
+    worker_idle: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
         default=written("0s"),
         description="How long a worker without an instance is kept, in time units; default 0s, it is given back at once. "
         "Source: F8, workers are reused while the task has instances that wait.",
     )
-    stream_after: Ratio = Field(
+    stream_after: Annotated[Ratio, OneOf(0.3, 0.9)] = Field(
         default=0.05,
         description="A task behind a stream starts when this share of its producers' instances is done; default 5%. "
         "Source: Hadoop, mapreduce.job.reduce.slowstart.completedmaps.",
     )
-    stream_timeout: Duration = Field(
+    stream_timeout: Annotated[Duration, Times(0.5)] = Field(
         default=written("30s"),
         gt=0,
         description="Producers that wait for workers for this long take them from the consumers that stream from "
         "them; default 30s. Source: Hadoop preempts reducers for maps, "
         "mapreduce.job.reducer.unconditional-preempt.delay.sec (300 s).",
     )
-    adopt_timeout: Duration = Field(
+    adopt_timeout: Annotated[Duration, Times(0.5)] = Field(
         default=written("10s"),
         gt=0,
         description="A restarted JobMaster waits this long for machines to report their workers; default 10s. "

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
+from feitian_sim.kernel.knobs import Interval, Times
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
@@ -35,7 +38,7 @@ class ServiceConfig(StrictModel):
         "default 15s. Source: own assumption, near Chubby's 12 s (OSDI 2006 sec. 2.8) and above the failover of a "
         "ServiceMaster, so that this interrupts no service.",
     )
-    renew_every: Duration = Field(
+    renew_every: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"),
         gt=0,
         description="Between a worker's renewals, which also report its load, in time units; default 3s. Source: as "
@@ -59,7 +62,7 @@ class ServiceConfig(StrictModel):
         description="Silence after which a ServiceMaster loses its lock in Nuwa and another may take over, in time "
         "units; default 6s. Source: as fuxi.session.",
     )
-    startup_timeout: Duration = Field(
+    startup_timeout: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("10s"),
         description="Partitions are first given out when all workers are there, or after this, in time units; default "
         "10s. Source: own assumption, the start of a worker.",
@@ -76,13 +79,13 @@ class ServiceConfig(StrictModel):
         description="Workers of a role that find no package and so fail the service, unless one of the role has come up "
         "before (count); default 4. Source: as fuxi.jobs.attempts.",
     )
-    check_every: Duration = Field(
+    check_every: Annotated[Duration, Interval()] = Field(
         default=written("5s"),
         gt=0,
         description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a "
         "little above renew_every.",
     )
-    settle: Duration = Field(
+    settle: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("15s"),
         description="A partition that was split or moved is left alone for this long, in time units; default 15s. "
         "Source: own assumption: some reports of its new load must have come.",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, Self
+from typing import Annotated, Any, Self
 
 from pydantic import Field, model_validator
 
@@ -12,6 +12,7 @@ from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineCh
 from feitian_sim.fuxi.scheduler.quota import QuotaGroupConfig
 from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
 from feitian_sim.kernel import Duration, StrictModel, policy_from, written
+from feitian_sim.kernel.knobs import Interval, OneOf
 from feitian_sim.kernel.portable_math import plain_sum
 
 
@@ -33,13 +34,13 @@ class ScheduleConfig(StrictModel):
         description="Which of the machines with room gets a unit: an id, {kind: id, ...options}, or file.py:Class; "
         "default spread. Source: the paper leaves it open; Fuxi's aim of balanced load, sec. 3.1.",
     )
-    machine_wait: Duration = Field(
+    machine_wait: Annotated[Duration, OneOf("20ms", "100ms")] = Field(
         default=written("0s"),
         description="How long a request waits for a machine that it prefers, with its data, before it takes another one "
         "of the same rack; in time units; default 0s. Source: Fuxi grants what is free, VLDB 2014, sec. 3.3; delay "
         "scheduling waits, Zaharia et al., EuroSys 2010 (Spark for 3s).",
     )
-    rack_wait: Duration = Field(
+    rack_wait: Annotated[Duration, OneOf("20ms", "100ms")] = Field(
         default=written("0s"),
         description="How long it then waits for the rack, before it takes any machine; in time units; default 0s. "
         "Source: as machine_wait.",
@@ -60,13 +61,13 @@ class ScheduleConfig(StrictModel):
         "below; false: fairness only orders those that wait; default true; without effect under fifo. Source: "
         "DRF, NSDI 2011, sec. 4: freed resources go to the smallest share.",
     )
-    reclaim_every: Duration = Field(
+    reclaim_every: Annotated[Duration, Interval()] = Field(
         default=written("5s"),
         gt=0,
         description="Time between two checks for applications above their fair share; in time units; default "
         "5s. Source: own assumption, below the time of an instance; YARN's fair scheduler checks every 0.5 s.",
     )
-    adjust_every: Duration = Field(
+    adjust_every: Annotated[Duration, Interval()] = Field(
         default=written("1m"),
         gt=0,
         description="Between adjustments of quota and preemption; default 1m. Source: Fuxi, VLDB 2014, sec. 3.5: e.g., "

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from typing import Annotated
 
 from pydantic import Field, field_validator, model_validator
 
@@ -11,6 +12,7 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotLimits
 from feitian_sim.fuxi.service.table import integer_key
 from feitian_sim.kernel import DurationDistribution, Frequency, Size, StrictModel, written
+from feitian_sim.kernel.knobs import Times
 from feitian_sim.runtime.admission import AdmissionConfig
 
 _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")
@@ -73,13 +75,13 @@ class HotspotConfig(StrictModel):
         default="split-or-move",
         description="split-or-move, leave-alone, or file.py:Class with relieve(partitions, workers, limits).",
     )
-    split_above: Frequency = Field(
+    split_above: Annotated[Frequency, Times(0.5, 2)] = Field(
         default=written("500/s"),
         gt=0,
         description="A partition with more requests is split; default 500/s. Source: half of what one thread does with "
         "requests of 1 ms.",
     )
-    move_above: Frequency = Field(
+    move_above: Annotated[Frequency, Times(0.5, 2)] = Field(
         default=written("800/s"),
         gt=0,
         description="A worker with more requests sheds a partition; default 800/s. Source: as split_above, 80 % of "
@@ -91,7 +93,7 @@ class HotspotConfig(StrictModel):
         description="A worker above this multiple of the mean load sheds a partition (ratio); default 2. Source: "
         "own assumption.",
     )
-    merge_below: Frequency = Field(
+    merge_below: Annotated[Frequency, Times(0.5, 2)] = Field(
         default=written("0/s"),
         ge=0,
         description="Merge threshold: neighbours that together have fewer requests are merged, until there are as many "

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
+from feitian_sim.kernel.knobs import Interval, OneOf, Times
 
 
 class UnpackConfig(StrictModel):
@@ -32,36 +35,36 @@ class SpreadConfig(StrictModel):
         description="Whether machines exchange pieces peer to peer; else each reads all of it from the source; default "
         "true. Source: Dragonfly (Alibaba, 2015).",
     )
-    piece: Size = Field(
+    piece: Annotated[Size, Times(0.25, 0.5)] = Field(
         default=written("16MiB"),
         gt=0,
         description="The unit of transfer, in size units: a machine forwards a piece when it has all of it; "
         "default 16MiB. Source: own assumption; Dragonfly has 4 MiB, which is four times as many events.",
     )
-    parallel_downloads: int = Field(
+    parallel_downloads: Annotated[int, OneOf(2, 4)] = Field(
         default=8,
         ge=1,
         description="Pieces that a machine fetches at a time, of all packages (count); default 8. Source: own "
         "assumption, four packages.",
     )
-    downloads: int = Field(
+    downloads: Annotated[int, OneOf(2, 4)] = Field(
         default=2,
         ge=1,
         description="Pieces of a package that a machine fetches at a time (count); default 2. Source: own assumption.",
     )
-    uploads: int = Field(
+    uploads: Annotated[int, OneOf(2, 4)] = Field(
         default=2,
         ge=1,
         description="Pieces of a package that a machine sends at a time (count); default 2. Source: as many as it "
         "fetches, so that the senders suffice for the receivers.",
     )
-    seeds: int = Field(
+    seeds: Annotated[int, OneOf(2, 8)] = Field(
         default=3,
         ge=1,
         description="Pieces of a package that are read from the source at a time (count); default 3. Source: as many as "
         "there are replicas.",
     )
-    tracker_ttl: Duration = Field(
+    tracker_ttl: Annotated[Duration, Interval()] = Field(
         default=written("10m"),
         gt=0,
         description="Idle time after which a tracker is dropped, in time units; default 10m. "

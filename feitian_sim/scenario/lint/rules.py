@@ -661,6 +661,12 @@ def errors_of(draft: PartialScenario) -> Iterator[Problem]:
     return _apply(draft, CHECKS, [subsystem.lint for subsystem in draft.scenario.used])
 
 
+def errors_of_settings(draft: PartialScenario) -> Iterator[Problem]:
+    """As :func:`errors_of`, without two costly rules that no combination of individually valid settings violates."""
+    checks = [check for check in CHECKS if check not in (check_is_possible, times_are_long_enough)]
+    return _apply(draft, checks, [subsystem.lint for subsystem in draft.scenario.used])
+
+
 def warnings_of(draft: PartialScenario) -> Iterator[Problem]:
     """The warnings for a scenario without errors."""
     return _apply(draft, WARNINGS, [subsystem.warnings for subsystem in draft.scenario.used])

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, written
+from feitian_sim.kernel.knobs import OneOf, Times
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
-from feitian_sim.runtime.admission import AdmissionConfig
+from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.releases import Version
 from feitian_sim.services.ace.pages import PageConfig
@@ -21,7 +22,7 @@ _NAME = r"^[a-z][a-z0-9-]{0,30}[a-z0-9]$"
 class HealthConfig(StrictModel):
     """Settings for the health checks that routers run on an application's VM instances."""
 
-    every: Duration = Field(
+    every: Annotated[Duration, Times(0.5)] = Field(
         default=written("5s"),
         gt=0,
         description="Time between two checks of an instance by a router, in time units; default 5s. Source: the real "
@@ -32,13 +33,13 @@ class HealthConfig(StrictModel):
         gt=0,
         description="A check fails without an answer within this time, in time units; default 2s. Source: as every.",
     )
-    rise: int = Field(
+    rise: Annotated[int, OneOf(1, 3)] = Field(
         default=2,
         ge=1,
         description="Checks in a row that an instance must pass to get requests again (count); default 2. Of a new one "
         "the first is enough. Source: rise of HAProxy.",
     )
-    fall: int = Field(
+    fall: Annotated[int, OneOf(1, 2)] = Field(
         default=3,
         ge=1,
         description="Checks in a row that must fail until it gets none (count); default 3. Source: fall of HAProxy.",
@@ -68,12 +69,14 @@ class RouterAdmissionConfig(AdmissionConfig):
 class RoutingConfig(ClientPolicyConfig):
     """Routing of requests to the instances of an application, and the client policy of each router towards them."""
 
-    balance: Literal["least-outstanding", "round-robin"] = Field(
+    is_checked_giving_up = True
+
+    balance: Annotated[Literal["least-outstanding", "round-robin"], OneOf("least-outstanding", "round-robin")] = Field(
         default="least-outstanding",
         description="Which instance gets a request: the one with the fewest in flight, or each in turn; default "
         "least-outstanding. Source: leastconn and roundrobin of HAProxy.",
     )
-    affinity: bool = Field(
+    affinity: Annotated[bool, OneOf(True, False)] = Field(
         default=False,
         description="Whether all requests of a user's visit go to the same instance, as long as it is healthy; default "
         "false.",
@@ -84,19 +87,27 @@ class RoutingConfig(ClientPolicyConfig):
         "own assumption; proxy_read_timeout of nginx is 60s",
         note="It is also the deadline of the page's OTS, OSS and RDS steps. The error is 504.",
     )
-    attempts: int = client_key(
+    attempts: Annotated[int, Times(2)] = client_key(
         "attempts",
         2,
         "own assumption",
         note="A retry goes to another instance; a page that writes is retried only if it has certainly not started.",
     )
-    backoff: Duration = Field(
+    backoff: Annotated[Duration, OneOf("20ms")] = Field(
         default=written("0s"),
         description="Backoff before the first retry, before jitter, in time units; default 0s: every retry is immediate. "
         "Source: proxy_next_upstream of nginx.",
     )
-    retry_budget: Ratio | None = client_key("retry_budget", "20%", "the share in Finagle's RetryBudget")
-    admission: RouterAdmissionConfig = Field(
+    retry_budget: Annotated[Ratio | None, OneOf(None)] = client_key(
+        "retry_budget", "20%", "the share in Finagle's RetryBudget"
+    )
+    admission: Annotated[
+        RouterAdmissionConfig,
+        OneOf(
+            {"max_queue": 4, "drop_expired": "predicted"},
+            {"order": "adaptive-lifo", "codel": {"target": "50ms", "interval": "500ms"}},
+        ),
+    ] = Field(
         default_factory=RouterAdmissionConfig,
         description="Admission policy of the queue in each router; rejected requests get the error 503.",
     )
@@ -106,7 +117,7 @@ class RoutingConfig(ClientPolicyConfig):
         description="Longest wait in that queue, in time units; default 5s. Then the user gets the error 503. Source: "
         "timeout queue of HAProxy, which is that of a connection, 5s.",
     )
-    reload: Duration = Field(
+    reload: Annotated[Duration, Times(0.5)] = Field(
         default=written("1s"),
         description="Time from the update that an instance joins or leaves until a router acts on it, in time "
         "units; default 1s. Source: own assumption: a reload of its configuration.",
@@ -136,12 +147,12 @@ class ScaleConfig(StrictModel):
         description="No scaling while the load is within this share of the target (ratio); default 10%. Source: "
         "horizontal pod autoscaler of Kubernetes.",
     )
-    cool_down_out: Duration = Field(
+    cool_down_out: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1m"),
         description="Time after instances were added until more are, in time units; default 1m. Source: own assumption, "
         "above the start of an instance.",
     )
-    cool_down_in: Duration = Field(
+    cool_down_in: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("5m"),
         description="Instances are removed only down to the highest number that the load needed within this time, in "
         "time units; default 5m. Source: the downscale stabilization window of Kubernetes.",
@@ -151,7 +162,7 @@ class ScaleConfig(StrictModel):
         description="Shortest time over which cpu and requests are averaged, in time units; default 15s. Source: "
         "--metric-resolution in the manifest of Kubernetes' metrics-server.",
     )
-    immediate: bool = Field(
+    immediate: Annotated[bool, OneOf(True, False)] = Field(
         default=False,
         description="Whether routers report each request that starts or ends, so that the number follows at once; "
         "default false: at each of their reports.",
@@ -171,18 +182,18 @@ class ScaleConfig(StrictModel):
 class RolloutConfig(StrictModel):
     """Settings for a rolling release, in which instances of a new version replace the old instances."""
 
-    surge: int = Field(
+    surge: Annotated[int, OneOf(1, 2)] = Field(
         default=1,
         ge=1,
         description="Instances beyond the desired number while a version is released (count); default 1. This many are "
         "replaced at once. Source: maxSurge of Kubernetes, 25%.",
     )
-    soak: Duration = Field(
+    soak: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("10s"),
         description="Time for which a new instance must have been healthy before it replaces another one, in time units; "
         "default 10s. Source: minReadySeconds of Kubernetes, which is 0.",
     )
-    drain: Duration = Field(
+    drain: Annotated[Duration, Times(2)] = Field(
         default=written("10s"),
         description="Time from the update that an instance leaves until it is stopped, in time units; default 10s. If it "
         "is shorter than reload, routers send requests to an instance that is gone. Source: deregistration delay of AWS, "
@@ -241,13 +252,13 @@ class ApplicationConfig(StrictModel):
     flavour: str = Field(
         default="c-large", description="Flavour of its instances, one of ecs.flavours; default c-large: 2 cores, 4 GiB."
     )
-    threads: int = Field(
+    threads: Annotated[int, Times(0.5, 2)] = Field(
         default=32,
         ge=1,
         description="Requests that an instance executes at a time, and that a router sends it (count); default 32. "
         "Source: own assumption: 16 for each core.",
     )
-    admission: AdmissionConfig = Field(
+    admission: Annotated[AdmissionConfig, OneOf(*SHEDDING, *REORDERING)] = Field(
         default_factory=AdmissionConfig,
         description="Admission policy for the requests that wait for an instance's threads; it rejects with the error "
         "503, which a router may retry.",
@@ -313,7 +324,7 @@ class AceConfig(StrictModel):
         le=100,
         description="Routers, spread over zones and racks (count); default 3. Source: two may fail.",
     )
-    report: Duration = Field(
+    report: Annotated[Duration, Times(0.5)] = Field(
         default=written("10s"),
         gt=0,
         description="How often a router reports load and health to the control server, in time units; default 10s. What "

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Annotated, Any
 
 from pydantic import Field, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel.knobs import OneOf, Times
 from feitian_sim.kernel.units import format_size
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.common.requests import MasterClientConfig
 
@@ -44,12 +45,12 @@ class ImageConfig(StrictModel):
         gt=0,
         description="Size of its content, in size units; default 256MiB. Source: a minimal cloud image of Ubuntu 22.04.",
     )
-    boot_read: Size = Field(
+    boot_read: Annotated[Size, Times(0.25, 0.5)] = Field(
         default=written("128MiB"),
         description="Bytes that an instance reads of it to boot, in size units; default 128MiB. Source: own assumption, "
         "half of the image.",
     )
-    boot_cpu: Duration = Field(
+    boot_cpu: Annotated[Duration, Times(0.25, 2)] = Field(
         default=written("4s"),
         description="CPU time until the program of an instance runs, in time units; default 4s. Source: own "
         "assumption: kernel and first services of a small Linux.",
@@ -76,7 +77,7 @@ class HostsConfig(StrictModel):
         description="vCPUs that are sold for each core of a host (ratio); default 1. Memory is never sold "
         "twice. Source: the service's flavours with cores of their own; 4 and more for burstable ones.",
     )
-    heartbeat: Duration = Field(
+    heartbeat: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"), gt=0, description="Heartbeat interval of hosts, in time units; default 3s. Source: Fuxi's."
     )
     timeout: Duration = Field(
@@ -156,18 +157,18 @@ class AutoConvergeConfig(StrictModel):
 class MigrationConfig(StrictModel):
     """Live migration by pre-copy."""
 
-    downtime: Duration = Field(
+    downtime: Annotated[Duration, Times(0.1, 4)] = Field(
         default=written("300ms"),
         gt=0,
         description="Maximum time for the last copy: as soon as the rest is expected to take less, the instance is "
         "stopped for it; in time units; default 300ms. Source: downtime-limit of QEMU.",
     )
-    rounds: int = Field(
+    rounds: Annotated[int, OneOf(1, 2)] = Field(
         default=29,
         ge=1,
         description="Maximum rounds before the instance is stopped anyway (count); default 29. Source: Xen.",
     )
-    max_transfer_ratio: float = Field(
+    max_transfer_ratio: Annotated[float, OneOf(1.0, 1.5)] = Field(
         default=3.0,
         ge=1,
         description="Multiple of its memory size sent before the instance is stopped anyway (ratio); default 3. Source: "
@@ -178,7 +179,7 @@ class MigrationConfig(StrictModel):
         gt=0,
         description="Largest rate at which memory is sent, in bytes per time; default: what the network gives.",
     )
-    auto_converge: AutoConvergeConfig | None = Field(
+    auto_converge: Annotated[AutoConvergeConfig | None, OneOf({})] = Field(
         default=None,
         description="Slow down an instance until its migration converges: {}. Then rounds and max_transfer_ratio count "
         "from the time at which the throttle reaches its max. Default: off. Source: auto-converge of QEMU.",
@@ -236,7 +237,9 @@ class EcsConfig(StrictModel):
         default_factory=MasterClientConfig,
         description="The client policy. attempt_timeout does not apply to migrations, reboots and waits for a state.",
     )
-    admission: HandlerAdmissionConfig | None = Field(
+    admission: Annotated[
+        HandlerAdmissionConfig | None, OneOf(*FEW_THREADS, {"threads": 1, "max_queue": 1, "order": "lifo"})
+    ] = Field(
         default=None,
         description="Admission control of the master for users' requests, except migrations and waits for a state. "
         "Expired ones are always dropped. Rejected requests get Throttling. Default: none, all start on arrival.",

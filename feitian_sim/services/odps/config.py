@@ -11,7 +11,8 @@ from pydantic import Field, model_validator
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.kernel.knobs import OneOf, Times
+from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.common.requests import MasterClientConfig
 
@@ -29,7 +30,7 @@ class ProjectConfig(StrictModel):
         description="Quota group of Fuxi (fuxi.schedule.groups) in which its queries run; default: the first one. All "
         "queries of the project share it.",
     )
-    queries: int = Field(
+    queries: Annotated[int, Times(0.5, 2)] = Field(
         default=100,
         ge=1,
         description="Maximum queries that run at once (count); others wait in their order; default 100. Source: own "
@@ -89,7 +90,7 @@ class TableConfig(StrictModel):
     statistics: Mapping[str, ColumnStatisticsConfig] = Field(
         default_factory=dict, description="Statistics of columns by name, for a table without a file. Default: none."
     )
-    files: int = Field(
+    files: Annotated[int, OneOf(1, 2, 3)] = Field(
         default=1,
         ge=1,
         description="Files in which each partition lies (count); default 1. Source: set by the experiment.",
@@ -120,7 +121,7 @@ class TableConfig(StrictModel):
 class CostConfig(StrictModel):
     """CPU cost model for one task instance of a query stage, on one CPU core."""
 
-    start: Duration = Field(
+    start: Annotated[Duration, Times(0.25, 2)] = Field(
         default=written("470ms"),
         description="Time for each instance beside its rows, in time units; default 470ms. Source: calibrated on the "
         "work of TPC-H's queries in Spark at 10 GB (Decima, SIGCOMM 2019).",
@@ -152,13 +153,13 @@ class OdpsConfig(StrictModel):
         default_factory=lambda: {DEFAULT_PROJECT: ProjectConfig()}, description="Projects by name; default: default."
     )
     tables: tuple[TableConfig, ...] = Field(default=(), description="Tables that exist from the start.")
-    split: Size = Field(
+    split: Annotated[Size, Times(0.5, 2, 8)] = Field(
         default=written("256MiB"),
         gt=0,
         description="Bytes of a table that one instance reads, in size units; default 256MiB. Source: MaxCompute, "
         "odps.stage.mapper.split.size.",
     )
-    exchange_split: Size = Field(
+    exchange_split: Annotated[Size, Times(0.5, 4)] = Field(
         default=written("256MiB"),
         gt=0,
         description="Bytes that one instance should get of earlier stages, in size units, by the estimate; default "
@@ -170,7 +171,7 @@ class OdpsConfig(StrictModel):
         description="Instances of each stage that reads earlier stages (count), whatever it gets; default: by "
         "exchange_split. Source: Spark, spark.sql.shuffle.partitions, which is 200.",
     )
-    max_instances: int = Field(
+    max_instances: Annotated[int, OneOf(1, 2)] = Field(
         default=1111,
         ge=1,
         description="Maximum instances of a stage that reads earlier stages (count); default 1111. Source: MaxCompute, "
@@ -181,7 +182,7 @@ class OdpsConfig(StrictModel):
         description="Resources of a worker; default one core and 2GiB. Source: MaxCompute, odps.stage.mapper.mem and "
         "odps.stage.reducer.cpu, rounded.",
     )
-    compile: Duration = Field(
+    compile: Annotated[Duration, Times(4, 16)] = Field(
         default=written("100ms"),
         description="CPU time of the master for compiling a statement, in time units; default 100ms. Source: own "
         "assumption, that of this compiler for a query of TPC-H.",
@@ -191,7 +192,7 @@ class OdpsConfig(StrictModel):
         default_factory=MasterClientConfig,
         description="The client policy. A client that reaches its deadline stops waiting; the query itself runs on.",
     )
-    admission: HandlerAdmissionConfig | None = Field(
+    admission: Annotated[HandlerAdmissionConfig | None, OneOf(*REORDERING)] = Field(
         default=None,
         description="Admission control of the master for statements, until they are compiled and recorded. "
         "Rejected requests get ServiceUnavailable. Default: none, every request starts on arrival.",

@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
 from feitian_sim.kuafu.client_policy import client_key
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.services.common.requests import RequestPolicyConfig
 
 
 class SpaceConfig(StrictModel):
     """Reclamation of the space of deleted objects."""
 
-    rewrite_threshold: Ratio = Field(
+    rewrite_threshold: Annotated[Ratio, OneOf("25%", "90%")] = Field(
         default=written("50%"),
         ge=0,
         le=1,
@@ -21,13 +24,13 @@ class SpaceConfig(StrictModel):
         "rewritten and deleted (ratio); default 50%. Source: own assumption: at most twice the space is used, and a byte "
         "that lives is moved once for each that comes back.",
     )
-    count_every: Duration = Field(
+    count_every: Annotated[Duration, Interval()] = Field(
         default=written("10s"),
         gt=0,
         description="Interval at which a server writes down how much it has deleted in shared files, in time units; "
         "default 10s. Source: own assumption; a server that dies forgets what it has not written down.",
     )
-    collect_every: Duration = Field(
+    collect_every: Annotated[Duration, Interval()] = Field(
         default=written("1m"),
         gt=0,
         description="Interval at which a server checks for what failed uploads and dead servers have left, in time "
@@ -50,14 +53,19 @@ class SpaceConfig(StrictModel):
 class OssClientConfig(RequestPolicyConfig):
     """Configuration of the clients of OSS."""
 
+    is_checked_giving_up = True
+
+    attempt_timeout: Annotated[Duration | None, OneOf("700ms", "1s")] = client_key(
+        "attempt_timeout", None, "gRPC proposal A6"
+    )
     backoff_max: Duration = client_key("backoff_max", "5s", "own assumption: about the session timeout of a server")
-    part: Size = Field(
+    part: Annotated[Size, Threshold("100KiB", "1MiB")] = Field(
         default=written("8MiB"),
         gt=0,
         description="Part size: larger objects are uploaded and downloaded in parts of this size, in size units; default "
         "8MiB. Source: multipart_chunksize of the AWS command line.",
     )
-    parallel: int = Field(
+    parallel: Annotated[int, OneOf(1, 2, 16)] = Field(
         default=4,
         ge=1,
         description="Parts of one object in flight at once (count); default 4. Source: own assumption; the AWS command "
@@ -80,20 +88,20 @@ class OssConfig(StrictModel):
         description="Session timeout: a server that was silent for so long is no longer found by its clients, in time "
         "units; default 6s. Source: as for Pangu's masters.",
     )
-    small: Size = Field(
+    small: Annotated[Size, Threshold("1KiB", "1MiB")] = Field(
         default=written("1MiB"),
         description="Largest size of small objects, which share files of Pangu, in size units; default 1MiB. Larger ones "
         "have their own. Source: own assumption: below it, the requests to Pangu's master for a file take longer than "
         "the bytes.",
     )
-    shared_file: Size = Field(
+    shared_file: Annotated[Size, Threshold("64KiB", "1MiB")] = Field(
         default=written("256MiB"),
         gt=0,
         description="Size at which a server starts another shared file, in size units; default 256MiB. What is "
         "deleted in the one that it writes comes back when that is closed: full, or after about half of "
         "space.collect_after. Source: own assumption: four chunks, which are read and rewritten in seconds.",
     )
-    block: Size = Field(
+    block: Annotated[Size, Threshold("16KiB", "1MiB")] = Field(
         default=written("1MiB"),
         gt=0,
         description="Block size of larger objects, whose blocks are read whole, in size units; default 1MiB. "
@@ -104,25 +112,25 @@ class OssConfig(StrictModel):
         description="Minimum size of every part of a multipart upload but the last, in size units; default 100KiB. "
         "Source: the limits of the real service.",
     )
-    request_cpu: Duration = Field(
+    request_cpu: Annotated[Duration, Cost()] = Field(
         default=written("200us"),
         description="CPU time of a server for a request beside its content, in time units; default 200us. Source: "
         "own assumption: a request in HTTP with its signature, a few times that of one of Kuafu.",
     )
-    digest_rate: Bandwidth = Field(
+    digest_rate: Annotated[Bandwidth, Times(0.05, 0.25)] = Field(
         default=written("600MB/s"),
         gt=0,
         description="Speed at which one core computes the entity tag of what is written, in bytes per time; default "
         "600MB/s. Source: MD5 by openssl speed on cores of about 3 GHz.",
     )
-    bucket_cache_ttl: Duration = Field(
+    bucket_cache_ttl: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("2s"),
         gt=0,
         description="TTL of a server's cached bucket metadata, in time units; default 2s. Deleting a bucket "
         "takes so long. Source: own assumption.",
     )
     space: SpaceConfig = Field(default_factory=SpaceConfig, description="Reclamation of the space of deleted objects.")
-    admission: HandlerAdmissionConfig | None = Field(
+    admission: Annotated[HandlerAdmissionConfig | None, OneOf(*FEW_THREADS)] = Field(
         default=None,
         description="Admission control of each server. "
         "Rejected requests get ServiceUnavailable. Default: none, every request starts on arrival.",

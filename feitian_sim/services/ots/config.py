@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Annotated
 
 from pydantic import Field, field_validator, model_validator
 
@@ -11,8 +12,9 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.description import MAX_PARTITIONS, HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel.knobs import OneOf, Threshold
 from feitian_sim.kuafu.client_policy import client_key
-from feitian_sim.runtime.admission import AdmissionConfig
+from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.keys import KeyType
@@ -63,6 +65,8 @@ class TableConfig(StrictModel):
 class OtsClientConfig(ServiceClientConfig):
     """The client policy and the schema cache of the clients of tables."""
 
+    is_checked_giving_up = True
+
     deadline: Duration = client_key(
         "deadline",
         "30s",
@@ -95,14 +99,14 @@ class OtsConfig(StrictModel):
     workers: int = Field(
         default=4, ge=1, le=100_000, description="Workers that serve partitions (count); default 4. Source: chosen."
     )
-    threads: int = Field(
+    threads: Annotated[int, OneOf(1, 4)] = Field(
         default=2,
         ge=1,
         le=1024,
         description="Requests that a worker computes at a time (count); default 2. Source: half of the cores of a "
         "tablet server's machine, Bigtable, OSDI 2006, sec. 7.",
     )
-    admission: AdmissionConfig = Field(
+    admission: Annotated[AdmissionConfig, OneOf(*SHEDDING, *REORDERING)] = Field(
         default_factory=AdmissionConfig,
         description="Admission policy for the requests that wait for a worker's threads; rejections are OTSServerBusy.",
     )
@@ -119,7 +123,7 @@ class OtsConfig(StrictModel):
         le=MAX_PARTITIONS,
         description="Maximum partitions to which splitting may lead (count); default 1000. Source: own assumption.",
     )
-    split_bytes: Size = Field(
+    split_bytes: Annotated[Size, Threshold("4kB", "64kB")] = Field(
         default=written("10GiB"),
         gt=0,
         description="Size above which a partition is split; default 10GiB. Source: hbase.hregion.max.filesize of HBase.",

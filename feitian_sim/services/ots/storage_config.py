@@ -2,65 +2,66 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any
 
 from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
+from feitian_sim.kernel.knobs import Cost, OneOf, Threshold, Times
 
 
 class StorageConfig(StrictModel):
     """Storage of partitions: memtables, sorted files, and how they are merged."""
 
-    memtable: Size = Field(
+    memtable: Annotated[Size, Threshold("2kB", "64kB")] = Field(
         default=written("64MiB"),
         gt=0,
         description="Size of the writes after which a partition writes its memtable to a sorted file, in size units; "
         "default 64MiB. Source: write_buffer_size of RocksDB.",
     )
-    block: Size = Field(
+    block: Annotated[Size, Threshold("256B", "16kB")] = Field(
         default=written("64KiB"),
         gt=0,
         description="Size of a block of a sorted file, in size units: what is read for one row; default 64KiB. Source: "
         "Bigtable, OSDI 2006, sec. 4.",
     )
-    file: Size = Field(
+    file: Annotated[Size, Threshold("1kB", "64kB")] = Field(
         default=written("64MiB"),
         gt=0,
         description="Size of the sorted files that a compaction writes, in size units; default 64MiB. Source: "
         "target_file_size_base of RocksDB.",
     )
-    bloom_bits: int = Field(
+    bloom_bits: Annotated[int, OneOf(1, 2)] = Field(
         default=10,
         ge=1,
         le=32,
         description="Bits of the bloom filter for each row (count): 10 let one of a hundred needless reads through; "
         'default 10. Source: RocksDB wiki, "RocksDB Bloom Filter".',
     )
-    cache: Size = Field(
+    cache: Annotated[Size, Threshold("1kB", "64kB")] = Field(
         default=written("64MiB"),
         ge=0,
         description="Size of a partition's block cache, in size units; default 64MiB. Source: own assumption: a "
         "worker of ten partitions with the 1 GB of a tablet server (Bigtable, sec. 7), less its memtables.",
     )
-    compaction: str | dict[str, Any] = Field(
+    compaction: Annotated[str | dict[str, Any], OneOf("levelled", "tiered")] = Field(
         default="levelled",
         description="Compaction policy, which says what sorted files are merged: levelled, tiered, {kind: tiered, runs: "
         "8}, or file.py:Class; default levelled. Source: the default of RocksDB.",
     )
-    merge_rate: Bandwidth = Field(
+    merge_rate: Annotated[Bandwidth, Times(0.01, 0.1)] = Field(
         default=written("200MB/s"),
         gt=0,
         description="Rate at which a core merges sorted files, in units of bandwidth; default 200MB/s. Source: own "
         "assumption, of the order that RocksDB's compactions reach without compression.",
     )
-    stall_files: int = Field(
+    stall_files: Annotated[int, OneOf(8, 12)] = Field(
         default=20,
         ge=2,
         description="Files in level 0 at which writes stall (count); default 20. Source: "
         "level0_slowdown_writes_trigger of RocksDB.",
     )
-    stall_memtables: int = Field(
+    stall_memtables: Annotated[int, OneOf(1, 4)] = Field(
         default=2,
         ge=2,
         description="Full memtables in memory at which writes stall (count); default 2. Source: "
@@ -78,20 +79,20 @@ class StorageConfig(StrictModel):
 class CostConfig(StrictModel):
     """CPU time of requests at a worker, excluding network and file I/O. Defaults match a 2006 tablet server."""
 
-    read: Duration = Field(
+    read: Annotated[Duration, Cost()] = Field(
         default=written("185us"),
         description="Cost of each row that is read by its key, in time units; default 185us. Source: Bigtable, OSDI "
         "2006, fig. 6: two cores read 10,811 rows/s from memory.",
     )
-    write: Duration = Field(
+    write: Annotated[Duration, Cost()] = Field(
         default=written("226us"),
         description="Cost of each row that is written, in time units; default 226us. Source: as read: 8,850 rows/s.",
     )
-    scan: Duration = Field(
+    scan: Annotated[Duration, Cost()] = Field(
         default=written("130us"),
         description="Cost of each row that a scan returns, in time units; default 130us. Source: as read: 15,385 rows/s.",
     )
-    block: Duration = Field(
+    block: Annotated[Duration, Cost()] = Field(
         default=written("0s"),
         description="Cost of each block that is not cached, in time units; default 0s. Source: to be fitted to a system "
         "that is measured, as 1.25ms for 64 KB to Bigtable, where 1,212 rows/s were read from files.",

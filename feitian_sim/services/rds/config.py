@@ -8,8 +8,9 @@ from typing import Annotated, Literal
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
-from feitian_sim.runtime.admission import HandlerAdmissionConfig
+from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.config import FlavourConfig
 
@@ -19,30 +20,30 @@ _NAME = r"^[a-z][a-z0-9-]{0,61}[a-z0-9]$"
 class StorageConfig(StrictModel):
     """Storage engine of a database: buffer pool, redo log and checkpoints."""
 
-    buffer: Size = Field(
+    buffer: Annotated[Size, Times(0.25, 4)] = Field(
         default=written("128MiB"),
         ge=1 << 20,
         description="Buffer pool of each member, in size units; default 128MiB, at least 1MiB. Source: "
         "innodb_buffer_pool_size.",
     )
-    log: Size = Field(
+    log: Annotated[Size, Times(0.5, 4)] = Field(
         default=written("100MiB"),
         ge=1 << 16,
         description="Size of the redo log, which is a circular buffer, in size units; default 100MiB. At half of it "
         "a checkpoint starts. Source: innodb_redo_log_capacity.",
     )
-    group_commit: bool = Field(
+    group_commit: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
         description="Whether transactions that commit while the log is flushed share the next flush; if not, each has "
         "one of its own; default true. Source: MySQL since 5.6.",
     )
-    checkpoint_every: Duration = Field(
+    checkpoint_every: Annotated[Duration, Interval()] = Field(
         default=written("5m"),
         gt=0,
         description="Longest time between a change and the checkpoint that writes its page, in time units; default 5m. "
         "Source: checkpoint_timeout of PostgreSQL.",
     )
-    keep_redo: Size = Field(
+    keep_redo: Annotated[Size, Threshold("512B", "256KiB")] = Field(
         default=written("64MiB"),
         ge=0,
         description="Redo records that stay in memory beyond the last checkpoint, for members that are behind, in size "
@@ -54,23 +55,23 @@ class StorageConfig(StrictModel):
 class TransactionConfig(StrictModel):
     """Transactions: timeouts, and the CPU time that they take."""
 
-    lock_wait: Duration = Field(
+    lock_wait: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("50s"),
         gt=0,
         description="Longest wait for a row lock, in time units; default 50s. Source: innodb_lock_wait_timeout.",
     )
-    idle: Duration = Field(
+    idle: Annotated[Duration, Times(0.5)] = Field(
         default=written("10s"),
         gt=0,
         description="A transaction that is idle for this long is rolled back if another waits for its locks, "
         "in time units; default 10s. Source: own assumption; it models the end of a dead client's connection.",
     )
-    statement_cpu: Duration = Field(
+    statement_cpu: Annotated[Duration, Cost()] = Field(
         default=written("50us"),
         description="CPU time of a statement, in time units; default 50us. Source: own assumption: some 20,000 "
         "point queries a second and core, as sysbench shows for MySQL.",
     )
-    commit_cpu: Duration = Field(
+    commit_cpu: Annotated[Duration, Cost()] = Field(
         default=written("50us"),
         description="CPU time of a commit, in time units; default 50us. Source: as statement_cpu.",
     )
@@ -85,13 +86,13 @@ class ReplicationConfig(StrictModel):
         "default flushed. Source: MySQL's relay log with sync_relay_log=1; received is what semi-synchronous "
         "replication asks for.",
     )
-    standby_timeout: Duration = Field(
+    standby_timeout: Annotated[Duration, Times(0.5)] = Field(
         default=written("10s"),
         gt=0,
         description="Timeout of the standby's acknowledgement, after which the primary commits unreplicated, where "
         "on_standby_timeout says so, in time units; default 10s. Source: rpl_semi_sync_source_timeout.",
     )
-    heartbeat: Duration = Field(
+    heartbeat: Annotated[Duration, Times(0.5)] = Field(
         default=written("1s"),
         gt=0,
         description="Interval of the primary's heartbeats to members when there are no new redo records, in time "
@@ -103,18 +104,18 @@ class ReplicationConfig(StrictModel):
         description="Time of the primary's lease in Nuwa, in time units; default 10s. Source: failover in 10 to 16 s, "
         "as published for Aurora and by GitHub.",
     )
-    retry: Duration = Field(
+    retry: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("500ms"),
         gt=0,
         description="Delay before a member retries reaching the primary, in time units; default 500ms. Source: own "
         "assumption.",
     )
-    apply_cpu: Duration = Field(
+    apply_cpu: Annotated[Duration, Cost(background=True)] = Field(
         default=written("9us"),
         description="CPU time of a standby or replica for each row that it applies, in time units; default 9us. "
         "Source: 457 ms for an update of 50,194 rows in MySQL 8.0 (hackmysql.com).",
     )
-    appliers: int = Field(
+    appliers: Annotated[int, OneOf(1, 2, 16)] = Field(
         default=4,
         ge=1,
         le=1024,
@@ -127,13 +128,13 @@ class BackupConfig(StrictModel):
     """Backups of a database to OSS."""
 
     bucket: str = Field(default="rds-backups", description="The bucket; default rds-backups.")
-    every: Duration = Field(
+    every: Annotated[Duration, Times(0.5)] = Field(
         default=written("1d"),
         gt=0,
         description="Interval of full backups, in time units; default 1d. Source: the real "
         "service's default, at most once a day.",
     )
-    archive_every: Duration = Field(
+    archive_every: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("5m"),
         gt=0,
         description="Interval at which the redo log is archived, in time units; default 5m. Source: the real service "
@@ -202,7 +203,7 @@ class DatabaseConfig(StrictModel):
         description="Data disk of each member, in size units; default: 20GiB, or what the dataset and the redo log need "
         "if that is more. Source: the minimum of the real service.",
     )
-    log_disk: bool = Field(
+    log_disk: Annotated[bool, OneOf(True, False)] = Field(
         default=False,
         description="Whether the redo log has a disk of its own (vdc); default false: it lies on the data disk (vdb). "
         "Both are files of Pangu, so it only helps where Pangu's disks are busy with pages.",
@@ -231,7 +232,7 @@ class DatabaseConfig(StrictModel):
     transactions: TransactionConfig = Field(
         default_factory=TransactionConfig, description="Timeouts and CPU time of transactions."
     )
-    admission: HandlerAdmissionConfig | None = Field(
+    admission: Annotated[HandlerAdmissionConfig | None, OneOf(*REORDERING)] = Field(
         default=None,
         description="Admission control of each member, for reads from replicas and the first request of a transaction; "
         "open transactions never wait, as with the high-priority queue of MySQL's thread pool. "

@@ -1,0 +1,145 @@
+"""Draws the settings of a trial from the ranges that options declare (:mod:`feitian_sim.kernel.knobs`).
+
+A setting is a dotted key with a value as written in a scenario, so it can be saved and shrunk like a fault.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from functools import cache
+from typing import Any, NamedTuple
+
+from pydantic import BaseModel
+
+from feitian_sim.kernel import SECOND, Distribution, ScenarioError, Stream
+from feitian_sim.kernel.knobs import GivingUp, Knob, OneOf, Scales
+from feitian_sim.runtime.lint import dotted
+from feitian_sim.runtime.option_lint import models_in
+from feitian_sim.scenario import Loaded, Scenario
+from feitian_sim.scenario.load import with_settings
+
+Setting = tuple[str, Any]
+
+#: Each seed draws one of these as the share of the options of the systems under check that it changes. With none, the
+#: scenario is checked as it is written.
+_SHARES = (0.0, 0.1, 0.25, 0.25, 0.5, 0.5)
+#: Options of the other systems change this much less often.
+_OTHERS = 0.125
+#: Share of the seeds in which clients may be made to give up early, which weakens the liveness invariants.
+_MAY_GIVE_UP = 1 / 3
+
+
+class Option(NamedTuple):
+    """An option of the scenario that declares a range."""
+
+    key: str
+    system: str
+    section: BaseModel
+    name: str
+    knob: Knob
+
+
+class Knobs:
+    """The settings that trials of one scenario may change. ``focus``: the names of the systems under check."""
+
+    def __init__(self, loaded: Loaded, focus: Collection[str], timeout_ns: int) -> None:
+        scenario = loaded.scenario
+        assert scenario.check is not None
+        self._loaded = loaded
+        self._focus = focus
+        self._listed = scenario.check.knobs or {}
+        self._scales = Scales(_sizes(scenario), min([timeout_ns, *_paces_ns(scenario)]), scenario.check.faults_until)
+        #: The options with a declared range, except those for which ``check.knobs`` lists values.
+        self.options = tuple(
+            option
+            for option in (_options(scenario) if scenario.check.randomize else ())
+            if not any(f"{option.key}.".startswith(f"{key}.") for key in self._listed)
+        )
+        self._latest: tuple[Sequence[Setting], tuple[Setting, ...], Scenario] = ((), (), scenario)
+
+    def draw(self, listed: Stream, declared: Stream | None) -> tuple[Setting, ...]:
+        """Draw a value of each key of ``check.knobs`` and, with the stream ``declared``, of some declared options."""
+        settings = [(key, listed.choice(values)) for key, values in self._listed.items()]
+        if declared is not None:
+            share, may_give_up = declared.choice(_SHARES), declared.uniform() < _MAY_GIVE_UP
+            for option in self.options:
+                if declared.uniform() < (share if option.system in self._focus else share * _OTHERS):
+                    settings += self._drawn(option, declared, may_give_up=may_give_up and option.system in self._focus)
+        return self.applied(tuple(settings))[0]
+
+    def with_another(self, settings: Sequence[Setting], stream: Stream) -> tuple[Setting, ...]:
+        """Return ``settings`` with one more option drawn, or drawn again; in three of four draws one of the focus."""
+        own = [option for option in self.options if option.system in self._focus]
+        options = own if own and stream.uniform() < 0.75 else self.options
+        new = self._drawn(stream.choice(options), stream, may_give_up=False) if options else []
+        return self.applied(tuple((dict(settings) | dict(new)).items()))[0]
+
+    def applied(self, settings: tuple[Setting, ...]) -> tuple[tuple[Setting, ...], Scenario]:
+        """Return the settings that are valid together, and the scenario with them. Of two in conflict the first stays."""
+        if settings not in self._latest[:2]:
+            self._latest = (settings, *self._added((), self._loaded.scenario, settings))
+        return self._latest[1:]
+
+    def _added(
+        self, kept: tuple[Setting, ...], scenario: Scenario, more: tuple[Setting, ...]
+    ) -> tuple[tuple[Setting, ...], Scenario]:
+        with suppress(ScenarioError):
+            return kept + more, with_settings(self._loaded, kept + more) if more else scenario
+        if len(more) == 1:
+            return kept, scenario
+        half = len(more) // 2
+        return self._added(*self._added(kept, scenario, more[:half]), more[half:])
+
+    def _drawn(self, option: Option, stream: Stream, *, may_give_up: bool) -> list[Setting]:
+        """Draw a value of one option; nothing if it is the scenario's own, or if it makes clients give up and may not."""
+        current = getattr(option.section, option.name)
+        value = option.knob.draw(stream, current, self._scales)
+        if value == current or (isinstance(option.knob, GivingUp) and not may_give_up):
+            return []
+        if not isinstance(option.knob, OneOf):
+            changed = option.section.model_copy(update={option.name: value})
+            (value,) = changed.model_dump(mode="json", include={option.name}).values()
+        return [(option.key, value)]
+
+
+def _options(scenario: Scenario) -> Iterator[Option]:
+    for system in dict.fromkeys(("kuafu", *scenario.configured())):
+        for path, section in models_in(getattr(scenario, system), (system,)):
+            for name, knob in declared_knobs(type(section)).items():
+                if isinstance(knob, GivingUp) and not getattr(section, "is_checked_giving_up", False):
+                    continue
+                value = getattr(section, name)
+                if not (isinstance(value, BaseModel) and name in section.model_fields_set):
+                    yield Option(dotted((*path, name)), system, section, name, knob)
+
+
+@cache
+def declared_knobs(model: type[BaseModel]) -> dict[str, Knob]:
+    """The markers of a model's fields by name, including those of the fields that it overrides."""
+    return {
+        name: marker
+        for base in reversed(model.__mro__)
+        if issubclass(base, BaseModel)
+        for name, field in base.model_fields.items()
+        for marker in field.metadata
+        if isinstance(marker, Knob)
+    }
+
+
+def _sizes(scenario: Scenario) -> tuple[int, ...]:
+    """The sizes that the loads name, in bytes; of a distribution its median."""
+    found = (value for _, part in models_in(scenario.load) for name, value in part if name.endswith("size"))
+    sizes = (int(value.quantile(0.5)) if isinstance(value, Distribution) else value for value in found)
+    return tuple(sorted({size for size in sizes if isinstance(size, int)}))
+
+
+def _paces_ns(scenario: Scenario) -> Iterator[int]:
+    """The mean time between two operations of each load that has an arrival rate or a think time."""
+    for load in scenario.load:
+        rate, think = getattr(getattr(load, "arrival", None), "rate", None), getattr(load, "think", None)
+        think_ns = think.quantile(0.5) if isinstance(think, Distribution) else think
+        if rate:
+            yield int(SECOND / rate)
+        elif think_ns:
+            yield int(think_ns / (getattr(load, "clients", None) or 1))
