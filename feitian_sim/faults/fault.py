@@ -123,6 +123,11 @@ class Target(StrictModel):
         description="With the trigger when. emitter: the server process that emitted the fact or sent the message or "
         "reply, or its machine. peer: the one that receives it, or another machine that the fact names.",
     )
+    busy: bool = Field(
+        default=False,
+        description="With role: only machines where its process has work when the fault is injected, such as the VMs of "
+        "ecs.host, or the processes of fuxi.worker and fuxi.jobmaster. Default false.",
+    )
     zone: Names | None = Field(default=None, description="In these zones: z0, or as cluster.machine_list names them.")
     rack: Names | None = Field(default=None, description="In these racks: r3, or [r3, r4].")
     power_domain: Names | None = Field(default=None, description="In these power domains: p0.")

@@ -51,5 +51,4 @@ check:
   profile: swarm
   faults_until: 12s
   converge: 8s
-  budget: {servers_down: 1, disks_lost: 0}
-  knobs: null
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}

@@ -94,7 +94,7 @@ class Mutator:
         self._generator, self._trial, self._aims = generator, parent, aims
         self._until_ns = generator.check.faults_until
         self._draw = FaultSampler(stream, generator.targets, self._until_ns)
-        self._faults = self._transient(parent)
+        self._faults, self._knobs = self._transient(parent), parent.knobs
         self._fixed = [fault for fault in parent.faults if fault not in self._faults]
 
     def mutated(self, number: int, other: Trial) -> Trial:
@@ -107,6 +107,7 @@ class Mutator:
             lambda: self._splice(fresh),
             self._trigger,
             self._trigger,
+            self._knob,
             self._drop,
             lambda: self._change(self._retimed),
             lambda: self._change(self._retargeted),
@@ -114,7 +115,9 @@ class Mutator:
         for _ in range(1 + draw.stream.integer(_MOST_MUTATIONS)):
             draw.of(mutations)()
         most = max(_MOST_FAULTS, len(self._transient(self._trial)))
-        child = self._generator.validated(replace(self._trial, faults=(*self._faults[:most], *self._fixed)))
+        child = self._generator.validated(
+            replace(self._trial, faults=(*self._faults[:most], *self._fixed), knobs=self._knobs)
+        )
         return child if child != self._trial and draw.chance(_SAME_SEED) else replace(child, seed=number)
 
     def _transient(self, trial: Trial) -> list[Fault]:
@@ -150,6 +153,10 @@ class Mutator:
             kinds = replace(kinds, occurrences=rare)
         if kinds.occurrences:
             self._faults.append(draw_trigger(self._draw.stream, kinds))
+
+    def _knob(self) -> None:
+        if self._generator.profile != "none":
+            self._knobs = self._generator.knobs.with_another(self._knobs, self._draw.stream)
 
     def _drop(self) -> None:
         if self._faults:

@@ -298,6 +298,7 @@ def worker_faults_hit_workers(draft: PartialScenario) -> Iterator[Problem]:
     for path, fault in draft.items("faults"):
         target = getattr(fault, "target", None)
         is_drawn = getattr(target, "mode", None) in ("one", "fixed") and getattr(target, "application", None) is None
+        is_drawn = is_drawn and not getattr(target, "busy", False)
         if is_drawn and getattr(target, "role", None) == "fuxi.worker" and draft.scenario.ots is not None:
             message = "every machine has this role, so the fault may hit no worker of OTS: add application: ots"
             yield draft.problem((*path, "target", "role"), message)
@@ -671,6 +672,12 @@ WARNINGS: tuple[Check, ...] = (
 def errors_of(draft: PartialScenario) -> Iterator[Problem]:
     """The errors that the general rules and those of the subsystems find."""
     return _apply(draft, CHECKS, [subsystem.lint for subsystem in draft.scenario.used])
+
+
+def errors_of_settings(draft: PartialScenario) -> Iterator[Problem]:
+    """As :func:`errors_of`, without two costly rules that no combination of individually valid settings violates."""
+    checks = [check for check in CHECKS if check not in (check_is_possible, times_are_long_enough)]
+    return _apply(draft, checks, [subsystem.lint for subsystem in draft.scenario.used])
 
 
 def warnings_of(draft: PartialScenario) -> Iterator[Problem]:
