@@ -52,8 +52,8 @@ def _hunted(mutant: Mutant, first: int, budget: int, way: str) -> dict[str, Any]
 
 def _pair(mutant: Mutant, first: int, budget: int) -> Pair:
     plain = _hunted(mutant, first, budget, "plain")
-    # The first generation is the same both ways.
-    is_easy = plain.get("found", False) and plain["seeds"] <= GENERATION
+    # Both ways run the same trials up to the first mutation, the second trial of the second generation.
+    is_easy = plain.get("seeds", 0) <= GENERATION + 1
     feedback = plain if is_easy else _hunted(mutant, first, budget, "feedback")
     return {"id": mutant.id, "first": first, "budget": budget, "easy": is_easy, "plain": plain, "feedback": feedback}
 
@@ -61,7 +61,7 @@ def _pair(mutant: Mutant, first: int, budget: int) -> Pair:
 def _summary(pairs: list[Pair]) -> str:
     hard = [pair for pair in pairs if not pair["easy"] and not any("innocent" in pair[way] for way in _WAYS)]
     lines = [
-        f"{len(hard)} of {len(pairs)} pairs count; the others ended in the first generation or failed without the bug"
+        f"{len(hard)} of {len(pairs)} pairs count; the others ended before any mutation or failed without the bug"
     ]
     missed = [pair for pair in hard if not any(pair[way]["found"] for way in _WAYS)]
     for way in _WAYS:
