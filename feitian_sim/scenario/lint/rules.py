@@ -628,6 +628,7 @@ CHECKS: tuple[Check, ...] = (
     fault_names_are_unique,
     initial_data_fits,
     targets_exist,
+    triggers_exist,
     operations_make_sense,
     members_can_change,
     _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:ERRORS"),
@@ -642,7 +643,6 @@ CHECKS: tuple[Check, ...] = (
 WARNINGS: tuple[Check, ...] = (
     renamed_metrics,
     faults_start_in_time,
-    triggers_exist,
     loads_start_in_time,
     ramps_end_in_time,
     racks_are_to_spare,
