@@ -78,6 +78,12 @@ class Checker:
         """Evaluation count per enabled invariant, including those that the scenario need not trigger."""
         return {invariant.id: invariant.evaluated for invariant in self.invariants if invariant.is_evaluating}
 
+    @property
+    def excused(self) -> dict[str, int]:
+        """How often the enabled invariants used each excuse, by ``invariant id/excuse``; unused ones are omitted."""
+        evaluating = [invariant for invariant in self.invariants if invariant.is_evaluating]
+        return {f"{invariant.id}/{name}": count for invariant in evaluating for name, count in invariant.excused.items()}
+
     def _must_evaluate(self, invariant: Invariant) -> bool:
         return not invariant.surely_with or any(part in self._parts for part in invariant.surely_with)
 

@@ -46,23 +46,17 @@ class Core(Invariant):
         self.replicas = config.budget.replicas
         self.roles: dict[str, protocols.RoleStatus] = {}
         self._recoverable = recoverable
-        # Chunks that a fault has damaged, and whether no good copy is within reach.
-        self._is_unreadable: dict[int, bool] = {}
+        #: The files with a chunk that a fault has damaged, and of which no disk of the core holds a good replica.
+        self.unreadable: list[str] = []
 
-    @on("hardware.disk_damaged")
-    def _damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
-        for word in filter(str.isdigit, fact.what.split()) if fact.what.startswith("chunk") else ():
-            self._is_unreadable.setdefault(int(word), False)
+    @on("pangu.damage_surveyed")
+    def _surveyed(self, now_ns: int, fact: protocols.DamageSurveyed) -> None:
+        chunks = (line.partition(":") for line in fact.chunks.splitlines())
+        self.unreadable = [path for holders, _, path in chunks if not self.among(holders)]
 
-    @on("pangu.chunk_unavailable", "pangu.chunk_available")
-    def _reached(self, now_ns: int, fact: protocols.ChunkUnavailable | protocols.ChunkAvailable) -> None:
-        if fact.chunk in self._is_unreadable:
-            self._is_unreadable[fact.chunk] = fact.kind == "pangu.chunk_unavailable"
-
-    @property
-    def is_missing_data(self) -> bool:
-        """Whether injected disk damage (outside the fault budget) left a chunk with no reachable good copy."""
-        return any(self._is_unreadable.values())
+    def at_end(self, now_ns: int) -> None:
+        """Count a run in which liveness was not required."""
+        self.excuse("no-majority", not self.is_healthy)
 
     @on("runtime.role_status")
     def _role(self, now_ns: int, fact: protocols.RoleStatus) -> None:

@@ -1,11 +1,13 @@
 """Invariants: small named classes that watch facts and know nothing of the code that emits them.
 
 An invariant marks its handlers with the kinds of facts that they take (:func:`on`). It counts its evaluations, since an
-invariant that was never evaluated proves nothing. It reports a violation with :meth:`Invariant.violate`.
+invariant that was never evaluated proves nothing. It reports a violation with :meth:`Invariant.violate`, and counts the
+violations that it waives with :meth:`Invariant.excuse`.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar, Literal, TypeVar
@@ -88,6 +90,8 @@ class Invariant:
     def __init__(self) -> None:
         #: Number of evaluations.
         self.evaluated = 0
+        #: How often each named excuse was used.
+        self.excused: Counter[str] = Counter()
         #: Whether it may stop a run.
         self.is_evaluating = True
 
@@ -118,6 +122,16 @@ class Invariant:
         already met.
         """
         return self.when != "liveness"
+
+    def excuse(self, name: str, applies: object) -> bool:
+        """Return whether the excuse ``name`` applies, and count its use if so.
+
+        Ask last, when the alternative is a violation. An excuse should cover only the chunk, file or request that a fault
+        has affected, and rest on what the hardware did, not on a report of the system under check.
+        """
+        if applies:
+            self.excused[name] += 1
+        return bool(applies)
 
     def violate(self, now_ns: int, text: str) -> None:
         """Report a violation. Raises InvariantViolated."""

@@ -28,6 +28,7 @@ class Recoverable(KnowsMembers):
         super().__init__()
         self._blank: dict[str, dict[int, None]] = {}
         self._outside: dict[str, str] = {}
+        self._harmed_disks: dict[str, None] = {}
 
     def note_core(self, role: str, members: int, in_core: int) -> None:
         """Record whether most members of a Paxos group are on healed machines; replacements may be elsewhere."""
@@ -42,11 +43,25 @@ class Recoverable(KnowsMembers):
     def _lost(self, now_ns: int, fact: protocols.MemberBlank) -> None:
         self._blank.setdefault(fact.group, {})[fact.member] = None
 
+    @on("hardware.disk_failed")
+    def _failed(self, now_ns: int, fact: protocols.DiskFailed | protocols.DiskDamaged) -> None:
+        self._harmed_disks[fact.disk] = None
+
+    @on("hardware.disk_damaged")
+    def _damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
+        if not fact.what.startswith("chunk"):
+            self._failed(now_ns, fact)
+
+    def at_end(self, now_ns: int) -> None:
+        """Count a run in which liveness was not required."""
+        self.excuse("majority-lost", self.rejection_reason())
+
     def rejection_reason(self) -> str:
         """Return why some Paxos group cannot recover; empty if all can."""
         for group, blank in self._blank.items():
             members, lost = len(self.members_for(group)), self.members_for(group).intersection(blank)
-            if 2 * (members - len(lost)) <= members:
+            # A member's own word that it has lost its disk counts only as far as disks were really lost.
+            if 2 * (members - min(len(lost), len(self._harmed_disks))) <= members:
                 return f"{len(lost)} of {members} members of {group} lost their disks"
         return next(filter(None, self._outside.values()), "")
 
@@ -114,7 +129,7 @@ class AnsweredAgain(BoundedLiveness):
             text = f"{requested.op} {requested.key} of {fact.client}, started in a healthy core, ended as {fact.outcome}"
             self._failure = f"{text}: {fact.result}"
             self._failed += 1
-            if not self.clients_give_up:
+            if not self.excuse("client-gave-up", self.clients_give_up):
                 self.violate(now_ns, self._failure)
 
     def settled(self, now_ns: int) -> bool:

@@ -11,7 +11,14 @@ from typing import Protocol
 class DiskDamaged(Protocol):
     """``hardware.disk_damaged``."""
 
+    disk: str
     what: str
+
+
+class DiskFailed(Protocol):
+    """``hardware.disk_failed``."""
+
+    disk: str
 
 
 class MachineCrashed(Protocol):
@@ -79,18 +86,10 @@ class Ordered(Protocol):
     machine: str
 
 
-class ChunkAvailable(Protocol):
-    """``pangu.chunk_available``."""
+class DamageSurveyed(Protocol):
+    """``pangu.damage_surveyed``."""
 
-    kind: str
-    chunk: int
-
-
-class ChunkUnavailable(Protocol):
-    """``pangu.chunk_unavailable``."""
-
-    kind: str
-    chunk: int
+    chunks: str
 
 
 class MasterReady(Protocol):

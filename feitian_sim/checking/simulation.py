@@ -126,5 +126,5 @@ class EverythingEnds(Invariant):
         was_served = self._open.pop((fact.client, fact.number), None)
         if was_served is None:
             self.violate(now_ns, f"operation {fact.number} of {fact.client} ended twice")
-        if fact.outcome == "unknown" and was_served and not self._is_faulty:
+        if fact.outcome == "unknown" and was_served and not self.excuse("after-a-fault", self._is_faulty):
             self.violate(now_ns, f"operation {fact.number} of {fact.client} is unknown ({fact.result}) without a fault")

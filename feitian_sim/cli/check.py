@@ -204,6 +204,8 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     for name, (claim, remedy) in remedies(generator, () if is_cut_short else found.unevaluated).items():
         click.echo(f"never evaluated: {name}: {claim}")
         click.echo(f"  to have it evaluated: {'' if checked.unevaluated else 'run more seeds, or '}{remedy}")
+    for name, uses in sorted(found.excused.items()):
+        click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {found.seeds} seeds")
     if unreached := found.unreached:
         more = f"; {len(unreached) - _LINES} more with --json" if len(unreached) > _LINES else ""
         click.echo(f"never reached (situations that no seed met): {'; '.join(unreached[:_LINES])}{more}")

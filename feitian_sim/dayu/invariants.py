@@ -287,7 +287,7 @@ class GatesAreKept(_RolloutInvariant):
         soak_ns = 0 if fact.is_back else strategy.canary_ns if before.is_canary else strategy.soak_ns
         for machine in before.machines.split():
             process = (machine, before.role)
-            if self._installed.is_excused(machine) or process not in self._installed.running:
+            if process not in self._installed.running or self.excuse("offline", self._installed.is_excused(machine)):
                 continue
             runs = self._installed.version(process)
             if runs != before.version:
@@ -426,7 +426,7 @@ class RolloutsEnd(_RolloutInvariant):
             or self._recoverable.rejection_reason()
         ):
             return
-        if self._spreads_package and not self._has_packages:
+        if self.excuse("source-outside-core", self._spreads_package and not self._has_packages):
             return
         self.evaluated += 1
         if self._waits is None:
@@ -451,7 +451,7 @@ class RolloutsEnd(_RolloutInvariant):
             waits = self._waits is not None and self._waits.role == process[1]
             if waits or process[0] not in self._core or now_ns - max(ordered_ns, self._from_ns) < self._bound_ns:
                 continue
-            if process[0] in self._installed.away and not self._has_packages:
+            if self.excuse("source-outside-core", process[0] in self._installed.away and not self._has_packages):
                 continue
             self.evaluated += 1
             runs = self._installed.version(process)

@@ -334,7 +334,7 @@ class OneOutcome(Invariant):
         known = self._in_flight.pop(fact.number, None)
         if known is None:
             self.violate(now_ns, f"message {fact.number} was lost, and had arrived or been lost before")
-        elif not self._is_faulty:
+        elif not self.excuse("after-a-fault", self._is_faulty):
             self.violate(
                 now_ns, f"message {fact.number} from {known[1].source} to {known[1].target} was lost without a fault"
             )

@@ -108,3 +108,6 @@ class StripeTold(Fact):
     living_servers: int
     per_machine: int
     places: int
+    #: All its fragments, and the machines that are up and hold a good copy of one.
+    chunks: str
+    holders: str

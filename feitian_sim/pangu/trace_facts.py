@@ -451,3 +451,36 @@ class PiecesOnDisks(Fact):
 
     chunk: int
     disks: str
+
+
+@fact("pangu.promise_broken", canonical=False, detail=True)
+class PromiseBroken(Fact):
+    """Emitted at the end of a run, for each loss that ``pangu.promises`` counts.
+
+    ``lost``: ``bytes`` (no disk holds them) or ``metadata`` (the masters' durable log lacks the name or the chunk).
+    ``chunks``: the lost chunk or, if it is coded, all chunks of its stripe; empty if the name is lost. ``has_blocks``:
+    the chunk belongs to a random access file. ``log_disks``: the masters' disks. Lists are separated by spaces.
+    """
+
+    path: str
+    lost: str
+    chunks: str
+    has_blocks: bool
+    log_disks: str
+    has_master: bool
+
+
+@fact("pangu.damage_surveyed", canonical=False, detail=True)
+class DamageSurveyed(Fact):
+    """Emitted at each inspection: the chunks of files that a fault has ever damaged, or whose stripe it has damaged.
+
+    ``chunks`` has one line for each file and chunk: the machines whose disks hold a good replica, separated by spaces,
+    then a colon and the path. The dataset's directory stands for its files.
+    """
+
+    chunks: str
+
+
+def damaged_chunks(what: str) -> list[int]:
+    """Return the chunks that the ``what`` of a ``hardware.disk_damaged`` fact names; none if it names other data."""
+    return [int(word) for word in what.split() if word.isdigit()] if what.startswith("chunk") else []

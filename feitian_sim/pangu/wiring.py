@@ -129,6 +129,7 @@ class PanguCell:
         context.daemons += self.daemons
         context.leaders[MASTER_ROLE] = self._leading_machine
         context.at_inspection.append(self._emit_status)
+        context.at_inspection.append(self.truth.emit_damage)
         context.at_end += [self.truth.emit_chunks, self.truth.emit_masters]
         context.at_end.append(ReplicaWitness(sim, self.local_replicas, self.masters).emit_all)
         if config.hot is None:

@@ -118,8 +118,9 @@ class AlarmsMatchSamples(Invariant):
         if self._firing.pop((fact.rule, fact.subject), self) is self:
             self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
         rule = self._rules[fact.rule]
-        is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE and _machine_of(fact.subject) not in self._excused
-        if is_of_one and self._last_sample_ns(fact.subject, now_ns) < fact.fired_ns:
+        is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE
+        is_silent = is_of_one and self._last_sample_ns(fact.subject, now_ns) < fact.fired_ns
+        if is_silent and not self.excuse("out-of-service", _machine_of(fact.subject) in self._excused):
             self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, from which no sample has come")
 
 

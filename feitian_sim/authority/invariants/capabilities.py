@@ -271,6 +271,6 @@ class RejectionsAreJustified(Invariant):
         if not fact.rejected or fact.rejected in _EVALUATED_ELSEWHERE:
             return
         self.evaluated += 1
-        is_excused = fact.rejected == "revoked" and self._model.may_be_revoked(fact.capability)
-        if not is_excused and not self._model.objection(fact):
+        is_revoked = fact.rejected == "revoked" and self._model.may_be_revoked(fact.capability)
+        if not self._model.objection(fact) and not self.excuse("may-be-revoked", is_revoked):
             self.violate(now_ns, f"{_request(now_ns, fact)}, and was rejected ({fact.rejected}) with a valid capability")

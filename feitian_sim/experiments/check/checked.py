@@ -73,6 +73,9 @@ class Checked:
             "not_repeatable": leaks,
             "judged": dict(sorted(found.evaluated.items())),
             "never_judged": list(found.unevaluated),
+            "excused": {
+                name: {"uses": uses, "seeds": found.excused_seeds[name]} for name, uses in sorted(found.excused.items())
+            },
             "remedies": {name: remedy for name, (_, remedy) in remedies(generator, found.unevaluated).items()},
             "reached": dict(sorted(found.reached.items())),
             "never_reached": list(found.unreached),

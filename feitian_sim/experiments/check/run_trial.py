@@ -34,6 +34,7 @@ class Finding:
     time_ns: int = 0
     digest: str = ""
     evaluated: dict[str, int] = field(default_factory=dict)
+    excused: dict[str, int] = field(default_factory=dict)
     probes: dict[str, int] = field(default_factory=dict)
     events: int = 0
     cpu_s: float = 0.0
@@ -94,6 +95,7 @@ def _evaluated(generator: TrialGenerator, trial: Trial, recorder: Any, coverage:
         **wrong,
         digest=sim.facts.digest(),
         evaluated=checker.evaluated_under(generator.fault_kinds),
+        excused=checker.excused,
         probes=dict(checker.probed),
         events=sim.event_count,
         cpu_s=process_time() - started_s,

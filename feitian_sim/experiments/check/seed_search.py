@@ -54,6 +54,9 @@ class Hunt:
     events: int = 0
     failed: list[Finding] = field(default_factory=list)
     evaluated: Counter[str] = field(default_factory=Counter)
+    #: For each excuse (``invariant id/name``), how often it was used, and in how many seeds.
+    excused: Counter[str] = field(default_factory=Counter)
+    excused_seeds: Counter[str] = field(default_factory=Counter)
     #: For each probe (an interesting situation), the number of seeds that reached it.
     reached: Counter[str] = field(default_factory=Counter)
     #: A digest over the digests of all seeds, in order of the seeds.
@@ -67,6 +70,8 @@ class Hunt:
         self.cpu_s += finding.cpu_s
         self.events += finding.events
         self.evaluated.update(finding.evaluated)
+        self.excused.update(finding.excused)
+        self.excused_seeds.update(finding.excused.keys())
         self.reached.update({name: int(count > 0) for name, count in finding.probes.items()})
         self.coverage.take(finding.exercised)
         self.digests[finding.seed] = finding.digest

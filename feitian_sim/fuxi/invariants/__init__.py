@@ -60,11 +60,12 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     ]
     if context.core is None:
         return safety
+    partitions = PartitionsAreServed(context.core)
     return [
         *safety,
         JobsEnd(context.config, context.recoverable),
         DisabledMachinesReturn(context.core),
-        PartitionsAreServed(context.core),
+        partitions,
         WorkersAreReplaced(context.core),
-        RequestsAreAnswered(context.core),
+        RequestsAreAnswered(partitions),
     ]

@@ -125,7 +125,7 @@ class HealthyProcessesContinue(Invariant):
         started_ns = self._started_ns.pop(name, now_ns)
         if fact.unit == 0:
             self._alive.get(fact.app, {}).pop(name, None)
-        if fact.app in self._over or self._given_up.get(fact.machine, -1) >= started_ns:
+        if fact.app in self._over or self.excuse("machine-given-up", self._given_up.get(fact.machine, -1) >= started_ns):
             return
         self.evaluated += 1
         text = f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine}"

@@ -19,11 +19,24 @@ if TYPE_CHECKING:
     from feitian_sim.fuxi.service import facts as service_facts
     from feitian_sim.hardware import facts as hardware_facts
 
+#: A range of hexadecimal keys, without its end; an empty end is the end of all keys.
+Keys = tuple[str, str]
+_ALL_KEYS = "", ""
+
 
 def _can_recover(core: Core) -> bool:
     """Return whether the healthy machines can run a service: it needs masters, and racks for new replicas."""
     has_room = "pangu.master" not in core.roles or core.has_racks(core.replicas)
-    return not core.is_missing_data and core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
+    return core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
+
+
+def _cannot_start(core: Core, app: str) -> bool:
+    """Return whether damage has made a file unreadable that a service needs as a whole: its table, or a package."""
+    return any(path.startswith((f"/fuxi/services/{app}/", "/fuxi/packages/")) for path in core.unreadable)
+
+
+def _overlap(first: Keys, second: Keys) -> bool:
+    return (not first[1] or second[0] < first[1]) and (not second[1] or first[0] < second[1])
 
 
 class PartitionsAreServed(EventualInvariant):
@@ -32,6 +45,7 @@ class PartitionsAreServed(EventualInvariant):
     id = "FX7L"
     name = "fuxi.partitions-served"
     needs = ("fuxi-service", "ots")
+    is_built_on = True
     claim = "with a healthy core, every partition of a service is loaded by a worker that has a lease"
 
     def __init__(self, core: Core) -> None:
@@ -40,6 +54,39 @@ class PartitionsAreServed(EventualInvariant):
         self._bounds: dict[str, dict[str, None]] = {}
         self._loaded: dict[str, dict[tuple[int, int], service_facts.PartitionLoaded]] = {}
         self._until_ns: dict[tuple[str, int], int] = {}
+        # By service: the keys of every partition that it has ever had.
+        self._keys: dict[str, dict[int, Keys]] = {}
+        #: By load of kind fuxi-service.
+        self.places: dict[str, loads_facts.ServicePlaces] = {}
+
+    @on("fuxi.service_places")
+    def _submitted(self, now_ns: int, fact: loads_facts.ServicePlaces) -> None:
+        self.places[fact.load] = fact
+
+    @on("fuxi.table_written")
+    def _table(self, now_ns: int, fact: service_facts.TableWritten) -> None:
+        for row in filter(None, fact.rows.split(",")):
+            number, keys, *_ = row.split(":")
+            low, _, high = keys.partition("-")
+            self._keys.setdefault(fact.app, {})[int(number)] = low, high
+
+    def is_unreadable(self, app: str, keys: Keys) -> bool:
+        """Return whether a file that the service needs for any of these keys is damaged beyond repair in the core.
+
+        A partition needs the files in its own folder, and may need those of the partitions that it was made from.
+        """
+        # The tables of OTS start with rows in the dataset's files.
+        has_dataset = all(load.app != app for load in self.places.values())
+        if _cannot_start(self.core, app) or (has_dataset and "/dataset/" in self.core.unreadable):
+            return True
+        known, folder = self._keys.get(app, {}), f"/services/{app}/"
+        hit = {int(path.split("/")[3]) for path in self.core.unreadable if path.startswith(folder)}
+        lost: list[Keys] = []
+        for number in sorted({*known, *hit}) if hit else ():
+            own = known.get(number, _ALL_KEYS)
+            if number in hit or any(_overlap(own, earlier) for earlier in lost):
+                lost.append(own)
+        return any(_overlap(keys, other) for other in lost)
 
     @on("fuxi.service_wanted")
     def _wanted(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
@@ -53,6 +100,7 @@ class PartitionsAreServed(EventualInvariant):
     @on("fuxi.partition_loaded")
     def _load(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
         self._bounds.get(fact.app, {}).update({fact.low: None, fact.high: None})
+        self._keys.setdefault(fact.app, {})[fact.partition] = fact.low, fact.high
         self._loaded.setdefault(fact.app, {})[fact.partition, fact.token] = fact
 
     @on("fuxi.partition_unloaded")
@@ -65,12 +113,16 @@ class PartitionsAreServed(EventualInvariant):
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield an unmet liveness obligation for each key range that no worker serves."""
-        for app, bounds in self._bounds.items() if _can_recover(self.core) else ():
+        if self.excuse("core-too-small", self._bounds and not _can_recover(self.core)):
+            return
+        for app, bounds in self._bounds.items():
             loaded = self._loaded.get(app, {}).values()
             served = [partition for partition in loaded if self._until_ns.get((app, partition.worker), 0) > now_ns]
             for key in bounds:
                 self.evaluated += 1
-                if not any(partition.low <= key and (not partition.high or key < partition.high) for partition in served):
+                if any(partition.low <= key and (not partition.high or key < partition.high) for partition in served):
+                    continue
+                if not self.excuse("file-unreadable", self.is_unreadable(app, (key, key + "00"))):
                     yield Open((app, key), f"no worker of {app} serves the keys from {key or 'the first'} on")
 
 
@@ -119,15 +171,17 @@ class WorkersAreReplaced(EventualInvariant):
 
     @on("fuxi.units_wanted")
     def _waits(self, now_ns: int, fact: facts.UnitsWanted) -> None:
-        self._overdue.pop((fact.app, fact.unit), None)
+        self.excuse("request-pending", self._overdue.pop((fact.app, fact.unit), None))
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield an unmet liveness obligation for each service role that is missing workers."""
         self._overdue.clear()
-        for role, wanted in self._wanted.items() if _can_recover(self.core) else ():
+        if self.excuse("core-too-small", self._wanted and not _can_recover(self.core)):
+            return
+        for role, wanted in self._wanted.items():
             self.evaluated += 1
             count = sum(name[1:3] == role for name in self._running)
-            if count < wanted:
+            if count < wanted and not self.excuse("file-unreadable", _cannot_start(self.core, role[0])):
                 yield Open(role, f"unit {role[1]} of {role[0]} has {count} of {wanted} processes")
 
     def overdue(self, now_ns: int, promise: Open, text: str) -> None:
@@ -149,9 +203,10 @@ class RequestsAreAnswered(Invariant):
     claim = "with a healthy core, new requests to a service are answered"
     when: ClassVar[When] = "liveness"
 
-    def __init__(self, core: Core) -> None:
+    def __init__(self, partitions: PartitionsAreServed) -> None:
         super().__init__()
-        self._core = core
+        self._partitions = partitions
+        self._core = core = partitions.core
         self._from_ns = core.healed_ns + core.bound_ns
         # For each requested part of the key space: whether a request started in the healthy core was answered.
         self._is_served: dict[tuple[str, int], bool] = {}
@@ -162,7 +217,7 @@ class RequestsAreAnswered(Invariant):
         is_served = fact.ok and fact.start_ns >= core.healed_ns
         self._is_served[place] = is_served or (fact.ok and self._is_served.get(place, False))
         self.evaluated += is_served
-        if not fact.ok and fact.start_ns >= self._from_ns and _can_recover(core):
+        if not fact.ok and fact.start_ns >= self._from_ns and not self._is_excused(fact.load, fact.place):
             self.violate(now_ns, f"a request of {fact.load}, sent in a healthy core, failed after {fact.tries} tries")
 
     @on("run.unfinished")
@@ -170,8 +225,17 @@ class RequestsAreAnswered(Invariant):
         core = self._core
         waited_ns = now_ns - max(fact.start_ns, core.healed_ns)
         is_late = fact.ends_as == "fuxi.service_request" and waited_ns >= core.bound_ns
-        if is_late and _can_recover(core):
+        if is_late and not self._is_excused(fact.load, None):
             self.violate(now_ns, f"a request of {fact.load} has waited {waited_ns / 1e9:.1f} s in a healthy core")
+
+    def _is_excused(self, load: str, place: int | None) -> bool:
+        """Return whether a request for a key of ``place`` (None: of any place) need not be answered."""
+        places = self._partitions.places[load]
+        lows = [*places.lows.split(), ""]
+        keys = _ALL_KEYS if place is None else (lows[place], lows[place + 1])
+        return self.excuse("core-too-small", not _can_recover(self._core)) or self.excuse(
+            "file-unreadable", self._partitions.is_unreadable(places.app, keys)
+        )
 
     def settled(self, now_ns: int) -> bool:
         """Return whether every requested key range has answered a request sent after the faults healed."""

@@ -84,6 +84,15 @@ class ServiceRequest(Fact):
     ok: bool
 
 
+@fact("fuxi.service_places", canonical=False, detail=True)
+class ServicePlaces(Fact):
+    """A load submits the service ``app``. ``lows``: the first key of each place, hexadecimal and separated by spaces."""
+
+    load: str
+    app: str
+    lows: str
+
+
 @fact("fuxi.service_account")
 class ServiceAccount(Fact):
     """A service load's request counts at the end of a run: ``started`` = ``answered`` + ``failed`` + ``open``.

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.fuxi.facts import AppSubmitted
-from feitian_sim.fuxi.loads.facts import ServiceAccount, ServiceRequest
+from feitian_sim.fuxi.loads.facts import ServiceAccount, ServicePlaces, ServiceRequest
 from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.fuxi.messages import Submitted
 from feitian_sim.fuxi.service.client import ServiceClient
@@ -61,6 +61,9 @@ class FuxiService:
 
     def _submit(self) -> None:
         service = self.config.service
+        self._sim.trace(
+            ServicePlaces, self.name, service.name, " ".join(integer_key(low).hex() for low in self._bounds[:-1])
+        )
         number = self._sim.unfinished.start(self._sim.now, AppSubmitted.kind, service.name, self.name)
         self._submitter.submit(service.name, "service", service, partial(self._submitted, number), group=service.group)
 

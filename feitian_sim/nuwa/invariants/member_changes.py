@@ -50,7 +50,7 @@ class ChangesOfMembersEnd(BoundedLiveness):
             return
         started_ns, change = self._open
         waited_ns = now_ns - max(started_ns, self._healed_ns)
-        if waited_ns >= self._bound_ns and change.joining in self._able:
+        if waited_ns >= self._bound_ns and not self.excuse("newcomer-faulty", change.joining not in self._able):
             what = f"{change.leaving or 'no server'} leaves and {change.joining or 'none'} joins"
             self.violate(
                 now_ns, f"the change in which {what} has not ended after {waited_ns / 1e9:.1f} s in a healthy core"

@@ -120,7 +120,8 @@ class BlocksAreAsWritten(Invariant):
         for place, value in enumerate(fact.contents.split(), fact.first):
             writes = file.block(place)
             first = _last(writes, fact.started_ns, file.turn)
-            if writes[first].turn != file.turn and writes[first].acknowledged_ns <= self._crash_ns:
+            may_be_lost = writes[first].turn != file.turn and writes[first].acknowledged_ns <= self._crash_ns
+            if all(write.value != value for write in writes[first:]) and self.excuse("unflushed-at-crash", may_be_lost):
                 first = 0
             found = [write for write in writes[first:] if write.value == value]
             if not found:

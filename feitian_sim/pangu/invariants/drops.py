@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.pangu.trace_facts import damaged_chunks
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
@@ -45,8 +46,8 @@ class _Drops(Invariant):
 
     @on("hardware.disk_damaged")
     def _hit(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
-        for chunk in filter(str.isdigit, fact.what.split()) if fact.what.startswith("chunk") else ():
-            self._harmed.setdefault(int(chunk), {})[fact.disk.rpartition("/")[0]] = None
+        for chunk in damaged_chunks(fact.what):
+            self._harmed.setdefault(chunk, {})[fact.disk.rpartition("/")[0]] = None
 
     @on("pangu.replicas_vanished")
     def _vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
@@ -154,7 +155,8 @@ class GoodCopiesStay(_Drops):
         if not fact.needed or not fact.good or fact.chunk in self._coded:
             return
         self.evaluated += 1
-        if fact.others + self._harmed_beside(fact) < self._minimum:
+        missing = self._minimum - fact.others
+        if missing > 0 and not self.excuse("other-copies-harmed", self._harmed_beside(fact) >= missing):
             self.violate(now_ns, f"{fact.server} drops a good replica of chunk {fact.chunk}: {fact.others} others")
 
 
@@ -174,6 +176,6 @@ class PiecesStay(_Drops):
     @on("pangu.piece_dropped")
     def _piece_dropped(self, now_ns: int, fact: stripe_facts.PieceDropped) -> None:
         self.evaluated += 1
-        if fact.is_last and fact.missing > 1 and not self._harmed_beside(fact):
+        if fact.is_last and fact.missing > 1 and not self.excuse("other-copies-harmed", self._harmed_beside(fact)):
             text = f"{fact.server} drops the last good copy of chunk {fact.chunk}"
             self.violate(now_ns, f"{text}: its stripe is missing {fact.missing} pieces")

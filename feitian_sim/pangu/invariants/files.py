@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.pangu.trace_facts import damaged_chunks
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
@@ -27,7 +28,9 @@ _EVALUATED = ("read", "write", "append", "block-read", "block-write", "block-flu
 class NothingAcknowledgedIsLost(Invariant):
     """PG1: acknowledged data is never lost.
 
-    If more disks are lost or damaged than the fault budget allows, data may be lost, but the loss must be reported.
+    A chunk may be lost only if a fault has damaged it, or has destroyed its replicas on more machines than the budget
+    allows; for a coded chunk, those of its stripe. The master must report that loss once the damage has been noticed.
+    Names may be lost only with the logs of a majority of the masters.
     """
 
     id = "PG1"
@@ -40,42 +43,71 @@ class NothingAcknowledgedIsLost(Invariant):
     def __init__(self, config: CheckConfig) -> None:
         super().__init__()
         self._budget = config.budget.disks_lost
-        self._lost: dict[str, None] = {}
-        self._damaged = 0
-        self._reported = 0
-        # Chunks for which the master has reported that it knows no good replica. It keeps the damaged ones.
-        self._unavailable: dict[int, None] = {}
+        # By chunk: the machines whose replica a fault has destroyed, and those whose replica it has damaged, with
+        # whether that is still unnoticed.
+        self._destroyed: dict[int, dict[str, None]] = {}
+        self._damaged: dict[int, dict[str, bool]] = {}
+        # Disks that have lost records of a replicated log, and whether any has lost a record of a block journal.
+        self._lost_logs: dict[str, None] = {}
+        self._has_lost_blocks = False
+        # Chunks for which the master has reported that it knows no good replica.
+        self._reported: dict[int, None] = {}
 
     @on("hardware.disk_failed")
     def _disk(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
-        self._lost[fact.disk] = None
+        self._lost_logs[fact.disk] = None
 
     @on("hardware.disk_damaged")
     def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
-        # The damaged replica may have been the only one at that moment.
-        self._damaged += 1
+        for chunk in damaged_chunks(fact.what):
+            self._damaged.setdefault(chunk, {})[fact.disk.rpartition("/")[0]] = True
+        if fact.damage == "wiped" or fact.what.endswith((".log", ".snapshots")):
+            self._lost_logs[fact.disk] = None
+        elif fact.what.startswith("record"):
+            self._has_lost_blocks = True
 
-    @on("pangu.chunk_lost")
-    def _given_up(self, now_ns: int, fact: facts.ChunkLost) -> None:
-        self._reported += 1
+    @on("pangu.replicas_vanished")
+    def _vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
+        for chunk in map(int, fact.chunks.split()):
+            self._destroyed.setdefault(chunk, {})[fact.server] = None
 
-    @on("pangu.chunk_unavailable")
-    def _away(self, now_ns: int, fact: facts.ChunkUnavailable) -> None:
-        self._unavailable[fact.chunk] = None
+    @on("pangu.corruption_found")
+    def _noticed(self, now_ns: int, fact: facts.CorruptionFound) -> None:
+        if fact.server in self._damaged.get(fact.chunk, ()):
+            self._damaged[fact.chunk][fact.server] = False
+
+    @on("pangu.chunk_lost", "pangu.chunk_unavailable")
+    def _away(self, now_ns: int, fact: facts.ChunkLost | facts.ChunkUnavailable) -> None:
+        self._reported[fact.chunk] = None
 
     @on("pangu.chunk_available")
     def _back(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
-        self._unavailable.pop(fact.chunk, None)
+        self._reported.pop(fact.chunk, None)
 
     @on("pangu.promises")
     def _evaluate(self, now_ns: int, fact: facts.Promises) -> None:
         self.evaluated += 1
-        is_reported = self._reported or (self._damaged and self._unavailable)
-        if len(self._lost) + self._damaged > self._budget and (is_reported or not fact.lost_bytes):
+
+    @on("pangu.promise_broken")
+    def _broken(self, now_ns: int, fact: trace_facts.PromiseBroken) -> None:
+        disks, chunks = fact.log_disks.split(), [*map(int, fact.chunks.split())]
+        lost_logs = sum(disk in self._lost_logs for disk in disks)
+        # Without an active master, the lost disk may have been that of the only one that knew a record to be chosen.
+        is_log_lost = 2 * lost_logs > len(disks) or (lost_logs and not fact.has_master)
+        if fact.lost == "metadata" and self.excuse("master-logs-lost", is_log_lost):
             return
-        if fact.lost_metadata or fact.lost_bytes:
-            lost = f"{fact.lost_bytes} files with lost bytes, {fact.lost_metadata} with lost names or chunks"
-            self.violate(now_ns, f"of {fact.files} files with something acknowledged: {lost}")
+        # A damaged replica may have been the only one at that moment.
+        unnoticed = [is_silent for chunk in chunks for is_silent in self._damaged.get(chunk, {}).values()]
+        unnoticed += [True] if fact.has_blocks and self._has_lost_blocks else []
+        destroyed = {server for chunk in chunks for server in self._destroyed.get(chunk, ())}
+        text = f"{fact.path} has lost acknowledged {fact.lost}: {f'chunk {fact.chunks}' if chunks else 'its name'}"
+        if unnoticed or len(destroyed) > self._budget:
+            is_reported = any(chunk in self._reported for chunk in chunks)
+            may_be_silent = fact.lost == "metadata" or any(unnoticed) or not fact.has_master
+            if self.excuse("chunk-damaged" if unnoticed else "replicas-destroyed", is_reported or may_be_silent):
+                return
+            text += ", and no master has reported it"
+        self.violate(now_ns, text)
 
 
 class NothingWrongIsRead(Invariant):
@@ -126,8 +158,7 @@ class ReplicasComeBack(Invariant):
 
     @on("hardware.disk_damaged")
     def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
-        if fact.what.startswith("chunk"):
-            self._damaged.update(int(word) for word in fact.what.split() if word.isdigit())
+        self._damaged.update(damaged_chunks(fact.what))
 
     @on("pangu.chunk_closed")
     def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
@@ -140,18 +171,21 @@ class ReplicasComeBack(Invariant):
             return
         self.evaluated += 1
         holders = fact.holders.split()
-        local_replicas = holders or self._empty_on.get(fact.chunk)
-        if local_replicas and not fact.promised and self._core.isdisjoint(local_replicas):
-            # No server of the core has a copy, and nothing was acknowledged: the other replicas were lost before that.
+        missing = min(self._wanted, fact.living_servers) - len(holders)
+        if missing <= 0:
             return
-        if self._damaged[fact.chunk] and self._core.isdisjoint(holders):
-            # Damage is beyond the budget, and the core has no good copy to repair from. PG1 checks whether one is left.
+        local_replicas = holders or self._empty_on.get(fact.chunk)
+        # No server of the core has a copy, and nothing was acknowledged: the other replicas were lost before that.
+        if self.excuse("never-in-core", local_replicas and not fact.promised and self._core.isdisjoint(local_replicas)):
+            return
+        # Damage is beyond the budget, and the core has no good copy to repair from. PG1 checks whether one is left.
+        if self.excuse("no-good-copy-in-core", self._damaged[fact.chunk] and self._core.isdisjoint(holders)):
             return
         # Damage that no read or scrub has detected yet cannot be repaired. PG13 checks the scrubs.
         unnoticed = [
             server for server in fact.believed.split() if server not in (*holders, *self._found.get(fact.chunk, ()))
         ]
-        if len(holders) + min(len(unnoticed), self._damaged[fact.chunk]) < min(self._wanted, fact.living_servers):
+        if not self.excuse("damage-unnoticed", min(len(unnoticed), self._damaged[fact.chunk]) >= missing):
             where = " ".join(holders) or "no server"
             self.violate(now_ns, f"chunk {fact.chunk} is held by {where} alone, with {fact.living_servers} servers up")
 
@@ -190,8 +224,9 @@ class ReplicasAreSpread(Invariant):
         if len({*believed}) < len(believed):
             self.violate(now_ns, f"chunk {fact.chunk} is twice on one machine: {fact.believed}")
         racks = {name.split("/")[0] for name in believed}
-        had_choice = any(name not in self._was_absent for name in fact.alternatives.split())
-        if len(believed) > 2 and len(racks) == 1 and had_choice:
+        others = fact.alternatives.split()
+        is_bad = len(believed) > 2 and len(racks) == 1 and others
+        if is_bad and not self.excuse("other-racks-were-absent", all(name in self._was_absent for name in others)):
             self.violate(now_ns, f"chunk {fact.chunk} is only in one rack: {fact.believed}")
 
 

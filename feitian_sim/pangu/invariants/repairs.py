@@ -65,9 +65,13 @@ class LostCopiesAreReplaced(Invariant):
 
     @on("pangu.stripe_told")
     def _stripe(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
-        if self._is_due(now_ns, 0, fact.pieces) and not self._unavailable and not fact.missing:
+        if self._is_due(now_ns, 0, fact.pieces) and not fact.missing:
             self.evaluated += 1
-            if len(fact.servers.split()) < min(fact.pieces, len(self._core.running("pangu.chunkserver"))):
+            is_short = len(fact.servers.split()) < min(fact.pieces, len(self._core.running("pangu.chunkserver")))
+            # The master's report alone is no excuse: it must be of this stripe, and a piece must be outside the core.
+            is_reported = any(int(chunk) in self._unavailable for chunk in fact.chunks.split())
+            is_outside = any(holder not in self._core.machines for holder in fact.holders.split())
+            if is_short and not self.excuse("stripe-out-of-reach", is_reported and is_outside):
                 self.violate(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
 
     def settled(self, now_ns: int) -> bool:

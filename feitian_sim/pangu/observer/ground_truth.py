@@ -5,6 +5,7 @@ For probes, metrics and checks only.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
@@ -12,6 +13,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.hardware.facts import (
+    DiskDamaged,
     MachineCrashed,
     MachineRestarted,
     MachineSwitchedOff,
@@ -31,7 +33,7 @@ from feitian_sim.pangu.facts import (
 )
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts, Locations
 from feitian_sim.pangu.master.context import MasterContext
-from feitian_sim.pangu.master.namespace import NamespaceError
+from feitian_sim.pangu.master.namespace import DATASET_DIRECTORY, NamespaceError
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.trace import tree_fact
 from feitian_sim.pangu.move_facts import Balance
@@ -42,7 +44,15 @@ from feitian_sim.pangu.observer.risk import RiskObserver
 from feitian_sim.pangu.observer.shortfall import Shortfall
 from feitian_sim.pangu.observer.stripe_truth import StripeOnDisks
 from feitian_sim.pangu.stripe_facts import PieceDropped, Space
-from feitian_sim.pangu.trace_facts import ReplicaDropped, ReplicasTold, SpaceTold
+from feitian_sim.pangu.stripe_messages import NONE
+from feitian_sim.pangu.trace_facts import (
+    DamageSurveyed,
+    PromiseBroken,
+    ReplicaDropped,
+    ReplicasTold,
+    SpaceTold,
+    damaged_chunks,
+)
 
 Ints = npt.NDArray[np.int64]
 _MachineFact = MachineCrashed | MachineRestarted | MachineSwitchedOff | MachineSwitchedOn
@@ -81,6 +91,9 @@ class GroundTruth:
         # The capacity and use of the servers in the last sample, and what was published of them.
         self._balance: tuple[Ints, Ints, Balance] | None = None
         self._note_changes()
+        self._damaged: dict[int, None] = {}
+        if sim.facts.wants(DamageSurveyed):
+            sim.facts.subscribe(DiskDamaged, self._note_damage)
         if sim.facts.wants(ReplicaDropped):
             for server, stored in local_replicas.items():
                 stored.on_drop = partial(self._emit_dropped, server)
@@ -165,6 +178,8 @@ class GroundTruth:
         """Publish, at the end of the run, whether all stored chunks and acknowledged writes have survived."""
         if self._sim.facts.wants(Survival):
             self._sim.emit(self.survival())
+        for broken in self._broken_promises() if self._sim.facts.wants(PromiseBroken) else ():
+            self._sim.emit(broken)
         if self._sim.facts.wants(Promises):
             self._sim.emit(self.promises())
         if self._reports_exposure and self._sim.facts.wants(Space):
@@ -204,13 +219,48 @@ class GroundTruth:
 
     def promises(self) -> Promises:
         """Count the files whose acknowledged data is missing from the disks or from the durable log."""
+        files = Counter(lost for lost, _ in {(broken.lost, broken.path) for broken in self._broken_promises()})
+        return Promises(len(self._acknowledged.files), files["metadata"], files["bytes"])
+
+    def _broken_promises(self) -> Iterator[PromiseBroken]:
         files = self._acknowledged.files
         if not files:
-            return Promises(0, 0, 0)
+            return
         state = self._durable.state()
-        lost_metadata = [file for file in files if not _is_in(state, file)]
-        lost_bytes = [file for file in files if not self._has_bytes(file)]
-        return Promises(len(files), len(lost_metadata), len(lost_bytes))
+        masters = " ".join(server.disk.name for server in self._masters.servers), self._masters.core is not None
+        for file in files:
+            unlogged = _unlogged(state, file)
+            if unlogged is None:
+                yield PromiseBroken(file.path, "metadata", "", False, *masters)
+            unsafe = [chunk for chunk, extents in file.chunks.items() if not self._chunk_is_safe(chunk, extents)]
+            for lost, chunks in (("metadata", unlogged or []), ("bytes", unsafe)):
+                for chunk in chunks:
+                    stripe = " ".join(map(str, _with_stripe(state.chunks, chunk)))
+                    yield PromiseBroken(file.path, lost, stripe, chunk in state.chunks.blocks, *masters)
+
+    def _note_damage(self, _time_ns: int, fact: DiskDamaged) -> None:
+        self._damaged.update(dict.fromkeys(damaged_chunks(fact.what)))
+
+    def emit_damage(self) -> None:
+        """Publish for checkers where the good replicas of the chunks that faults have damaged are."""
+        if not self._damaged:
+            return
+        state = self.state()
+        table = state.chunks
+        affected = {chunk: None for hit in self._damaged if table.knows(hit) for chunk in _with_stripe(table, hit)}
+        files = [file for _, made in state.namespace.made() for file in made]
+        elsewhere = {chunk for _, chunks in files for chunk in chunks}
+        lines = []
+        for path, chunks in (*files, (DATASET_DIRECTORY, [chunk for chunk in affected if chunk not in elsewhere])):
+            for chunk in filter(affected.__contains__, chunks):
+                wanted = int(table.versions[chunk]), int(table.lengths[chunk]) if table.sealed[chunk] else 0
+                good = [
+                    replicas.machine.name
+                    for server, replicas in self._local_replicas.items()
+                    if _is_good(replicas, chunk, *wanted) and table.counts_on(chunk, server)
+                ]
+                lines.append(f"{' '.join(good)}:{path}")
+        self._sim.emit(DamageSurveyed("\n".join(lines)))
 
     def emit_chunks(self) -> None:
         """Publish for checkers which servers hold each sealed chunk."""
@@ -308,9 +358,6 @@ class GroundTruth:
                 missing = StripeOnDisks(state.chunks, stripe, rest).missing | 1 << piece
                 self._sim.emit(PieceDropped(name, chunk, True, missing.bit_count()))
 
-    def _has_bytes(self, file: AcknowledgedFile) -> bool:
-        return all(self._chunk_is_safe(chunk, extents) for chunk, extents in file.chunks.items())
-
     def _chunk_is_safe(self, chunk: int, promised: Sequence[Extent]) -> bool:
         for server in self._likely_first(chunk):
             found = self._local_replicas[server].store.get(chunk)
@@ -365,18 +412,26 @@ def _is_good(replicas: LocalReplicas, chunk: int, version: int, length_bytes: in
     return replica is not None and replicas.is_intact(chunk, version) and replica.length_bytes >= length_bytes
 
 
-def _is_in(state: MasterState, file: AcknowledgedFile) -> bool:
+def _with_stripe(table: ChunkTable, chunk: int) -> list[int]:
+    """Return the chunks of the stripe of a coded chunk; for any other chunk, only itself."""
+    if table.stripes is None or not table.knows(chunk) or not table.is_coded(chunk):
+        return [chunk]
+    return [member for member in table.stripes.members(table.stripes.place_of(chunk)[0]) if member != NONE]
+
+
+def _unlogged(state: MasterState, file: AcknowledgedFile) -> list[int] | None:
+    """Return the file's acknowledged chunks that the masters' log lacks; None if it lacks the file."""
     try:
         chunks = dict.fromkeys(state.namespace.chunks(file.path))
     except NamespaceError:
-        return False
-    if not all(chunk in chunks for chunk in file.chunks):
-        return False
+        return None
     # A log chunk that was sealed too short has lost its last records, even if a disk still holds them.
-    table = state.chunks
-    return state.namespace.kind(file.path) != "log" or all(
-        not table.sealed[chunk] or total_bytes(extents) <= table.lengths[chunk] for chunk, extents in file.chunks.items()
-    )
+    table, is_log = state.chunks, state.namespace.kind(file.path) == "log"
+    return [
+        chunk
+        for chunk, extents in file.chunks.items()
+        if chunk not in chunks or (is_log and table.sealed[chunk] and total_bytes(extents) > table.lengths[chunk])
+    ]
 
 
 def _alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:

@@ -84,4 +84,6 @@ class StripeOnDisks:
             living_servers=len(self._local_replicas),
             per_machine=per_machine,
             places=sum(min(per_machine, replicas.working_disks) for replicas in self._local_replicas.values()),
+            chunks=named(list(self._copies)),
+            holders=" ".join(names[server] for copies in self._copies.values() for server in copies),
         )

@@ -13,16 +13,17 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.invariant import Handler, Invariant, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
+from feitian_sim.kuafu.address import TCP
+from feitian_sim.services.ace.ports import ROUTER_ROLE
 
 if TYPE_CHECKING:
     from feitian_sim.services.ace import facts
 
 _ACE = ("ace",)
 _LOADS = ("web",)
-#: Errors that users see when a router or an instance stops responding.
-_LOST = ("no-router", "502", "504")
 
 
 class WritingPagesRunOnce(Invariant):
@@ -140,7 +141,7 @@ class NothingIsCutOff(Invariant):
     @on("ace.closed")
     def _ended(self, now_ns: int, fact: facts.InstanceClosed) -> None:
         self.evaluated += 1
-        if self._open[fact.address] > 0 and fact.waited_ns < fact.max_ns:
+        if self._open[fact.address] > 0 and not self.excuse("drain-timed-out", fact.waited_ns >= fact.max_ns):
             self.violate(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages in flight")
 
 
@@ -250,8 +251,8 @@ class RequestsEndOnce(Invariant):
 class PagesAreServedAgain(AnsweredAgain):
     """AC5: every page request succeeds while the core (the machines kept fault-free) is healthy.
 
-    This is NW15 for pages, checked at the browsers. Responses from routers outside the core are exempt. So are writing
-    requests lost when a router or instance outside the core dies, because they are not retried.
+    This is NW15 for pages, checked at the browsers. Responses from routers outside the core are exempt. So is a writing
+    request that was lost at a router or instance outside the core, because it is not retried.
     """
 
     id = "AC5"
@@ -259,23 +260,42 @@ class PagesAreServedAgain(AnsweredAgain):
     needs = _LOADS
     claim = "with a healthy core, each request of a user gets its page, also while a version is released"
 
-    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+    def __init__(self, config: CheckConfig, recoverable: Recoverable, core: Core) -> None:
         super().__init__(config, recoverable)
-        assert config.liveness is not None
-        self._core = dict.fromkeys(config.liveness.core)
-        self._writes: dict[str, bool] = {}
+        self._roles = core.roles
+        # The attempts of each writing request.
+        self._writes: dict[str, list[facts.RequestSent]] = {}
 
     def subscriptions(self) -> Mapping[str, Handler]:
         """Subscribe to the browsers' request facts instead of a client operation history."""
-        return {"ace.asked": self._on_request, "ace.ended": self._ended}
+        return {"ace.asked": self._on_request, "ace.sent": self._sent, "ace.ended": self._ended}
 
     def _on_request(self, now_ns: int, fact: facts.PageAsked) -> None:
         self._open[fact.request, 0] = now_ns, SimpleNamespace(op=fact.op, key=fact.key)
-        self._writes[fact.request] = fact.writes
+        if fact.writes:
+            self._writes[fact.request] = []
+
+    def _sent(self, now_ns: int, fact: facts.RequestSent) -> None:
+        self._writes.get(fact.request, []).append(fact)
+
+    def _is_lost_outside(self, error: str, attempts: list[facts.RequestSent]) -> bool:
+        """Whether the router or instance that the error blames is, or may be, on a machine outside the core."""
+        blamed = []
+        if error in ("502", "504"):
+            blamed = [attempt.address for attempt in attempts]
+        elif error == "no-router":
+            blamed = [attempt.router for attempt in attempts] or self._roles[ROUTER_ROLE].placed.split()
+        return any(address.removeprefix(TCP).partition(":")[0] not in self._core for address in blamed)
 
     def _ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
-        writes = self._writes.pop(fact.request)
-        if (fact.via and fact.via not in self._core) or (writes and fact.error in _LOST):
+        attempts = self._writes.pop(fact.request, None)
+        is_due = bool(fact.error) and self._open[fact.request, 0][0] >= self._from_ns
+        is_outside = bool(fact.via) and fact.via not in self._core
+        is_lost = is_due and attempts is not None and self._is_lost_outside(fact.error, attempts)
+        self.excuse(
+            "router-outside-core" if is_outside else "write-lost-outside-core", is_lost or (is_due and is_outside)
+        )
+        if is_outside or is_lost:
             del self._open[fact.request, 0]
         else:
             outcome = "unknown" if fact.error else "ok"
@@ -295,4 +315,4 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     ]
     if context.core is None:
         return safety
-    return [*safety, PagesAreServedAgain(context.config, context.recoverable)]
+    return [*safety, PagesAreServedAgain(context.config, context.recoverable, context.core)]

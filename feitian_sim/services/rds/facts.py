@@ -89,6 +89,13 @@ class PrimaryReady(Fact):
     is_lossy: bool
 
 
+@fact("rds.data_loss_allowed", canonical=False, detail=True)
+class DataLossAllowed(Fact):
+    """The configuration of a database whose member was elected primary has ``allow_data_loss``."""
+
+    database: str
+
+
 @fact("rds.primary_located", canonical=False)
 class PrimaryLocated(Fact):
     """The primary of ``epoch`` serves on this host; emitted with :class:`PrimaryReady`."""

@@ -204,6 +204,11 @@ class CommitsAreKept(Invariant):
         super().__init__()
         # The last record of each database whose commit was answered.
         self._last: dict[str, tuple[int, str]] = {}
+        self._may_lose: dict[str, None] = {}
+
+    @on("rds.data_loss_allowed")
+    def _allowed(self, now_ns: int, fact: facts.DataLossAllowed) -> None:
+        self._may_lose[fact.database] = None
 
     @on("rds.commit_answered")
     def _answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
@@ -213,8 +218,8 @@ class CommitsAreKept(Invariant):
     @on("rds.primary_ready")
     def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         lsn, member = self._last.get(fact.database, (0, ""))
-        if fact.is_lossy:
-            self._last[fact.database] = (min(lsn, fact.lsn), member)
+        if lsn > fact.lsn and self.excuse("data-loss-allowed", fact.is_lossy and fact.database in self._may_lose):
+            self._last[fact.database] = (fact.lsn, member)
             return
         self.evaluated += lsn > 0
         if lsn > fact.lsn:

@@ -24,6 +24,7 @@ from feitian_sim.services.rds.engine.tables import Table
 from feitian_sim.services.rds.engine.transactions import COMMITS
 from feitian_sim.services.rds.errors import ACCESS_DENIED, NO_SUCH_TABLE, READ_ONLY, TOO_MANY_CONNECTIONS, RdsError
 from feitian_sim.services.rds.facts import (
+    DataLossAllowed,
     LagSampled,
     MemberRecovered,
     PrimaryElected,
@@ -258,6 +259,8 @@ class Member:
     def _take_over(self, epoch: int) -> Steps:
         """Failover: promote this member if it is in the in-sync set."""
         self.sim.emit(PrimaryElected(self.database.name, self.name, epoch))
+        if self.database.allow_data_loss:
+            self.sim.trace(DataLossAllowed, self.database.name)
         members, ok = yield from self._request(self.lease.read_members)
         follower, storage = self._follower, self.storage
         decision = decide_failover(

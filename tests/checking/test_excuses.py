@@ -1,0 +1,194 @@
+"""An excuse covers only what a fault has affected. Each violation here was hidden by an earlier, wider excuse."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.invariant import Invariant, InvariantViolated
+from feitian_sim.cli.exit_codes import ExitCode
+from feitian_sim.cli.main import invoke
+from feitian_sim.fuxi.invariants.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
+from feitian_sim.fuxi.loads.facts import ServicePlaces, ServiceRequest
+from feitian_sim.fuxi.service import partition_context, table_file
+from feitian_sim.fuxi.service.facts import PartitionLoaded, ServiceLease, ServiceWanted, TableWritten
+from feitian_sim.hardware.facts import DiskDamaged, DiskFailed
+from feitian_sim.kernel import SECOND
+from feitian_sim.pangu.facts import ChunkUnavailable, CorruptionFound
+from feitian_sim.pangu.invariants.files import NothingAcknowledgedIsLost
+from feitian_sim.pangu.invariants.repairs import LostCopiesAreReplaced
+from feitian_sim.pangu.stripe_facts import StripeTold
+from feitian_sim.pangu.trace_facts import DamageSurveyed, PromiseBroken, ReplicasVanished
+from feitian_sim.replog.facts import GroupFounded, MemberBlank
+from feitian_sim.runtime.status_facts import Inspected, RoleStatus
+from feitian_sim.services.ace.facts import PageAsked, RequestEnded, RequestSent
+from feitian_sim.services.ace.invariants import PagesAreServedAgain
+from feitian_sim.services.rds.facts import CommitAnswered, DataLossAllowed, PrimaryReady
+from feitian_sim.services.rds.invariants import CommitsAreKept
+
+_CORE, _OUTSIDE = "r0/m0 r1/m0 r2/m0", "r3/m0"
+_CONFIG = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2s", "core": _CORE.split()}})
+
+
+def _tell(invariants: list[Invariant], *facts: Any, time_s: int = 10) -> None:
+    for fact in facts:
+        for invariant in invariants:
+            if handler := invariant.subscriptions().get(fact.kind):
+                handler(time_s * SECOND, fact)
+
+
+def _excuses(invariant: Invariant, facts: list[Any], *shared: Invariant) -> Any:
+    """The excuses that ``invariant`` uses for these facts; None if it is violated."""
+    try:
+        _tell([*shared, invariant], *facts)
+    except InvariantViolated:
+        return None
+    return dict(invariant.excused)
+
+
+def _role(role: str, machines: str) -> RoleStatus:
+    return RoleStatus(role, machines, machines, machines, machines, False, "", False)
+
+
+def _lost(what: str, chunks: str) -> PromiseBroken:
+    return PromiseBroken("/f", what, chunks, False, "r0/m0/d0 r1/m0/d0 r2/m0/d0", True)
+
+
+def _failed(machine: str) -> DiskFailed:
+    return DiskFailed(f"{machine}/d0", machine, machine[:2], "fault")
+
+
+_ROT = DiskDamaged("r0/m0/d0", "rot", "chunk 7")
+
+
+@pytest.mark.parametrize(
+    ("facts", "expected"),
+    [
+        ([_ROT, ChunkUnavailable(7), _lost("bytes", "7")], {"chunk-damaged": 1}),
+        ([_ROT, ChunkUnavailable(7), _lost("bytes", "6 7 8")], {"chunk-damaged": 1}),
+        ([_ROT, ChunkUnavailable(7), _lost("bytes", "8")], None),
+        ([_ROT, ChunkUnavailable(8), _lost("bytes", "8")], None),
+        ([_ROT, CorruptionFound("r0/m0", 7, "r0/m0"), ChunkUnavailable(8), _lost("bytes", "7")], None),
+        ([ReplicasVanished("r0/m0", "7"), ChunkUnavailable(7), _lost("bytes", "7")], {"replicas-destroyed": 1}),
+        ([_ROT, _lost("metadata", "")], None),
+        ([_failed("r0/m0"), _failed(_OUTSIDE), _lost("metadata", "")], None),
+        ([_failed("r0/m0"), _failed("r1/m0"), _lost("metadata", "")], {"master-logs-lost": 1}),
+    ],
+)
+def test_a_loss_needs_a_fault_on_that_chunk_or_on_the_masters_logs(facts: list[Any], expected: Any):
+    assert _excuses(NothingAcknowledgedIsLost(_CONFIG), facts) == expected
+
+
+def _services(holders: str, path: str) -> tuple[list[Invariant], PartitionsAreServed]:
+    """The service kv has split partition 1 (keys below 80) into 3 and 4; partition 2 has the other keys."""
+    core = InvariantContext(_CONFIG).core
+    assert core is not None
+    partitions = PartitionsAreServed(core)
+    _tell(
+        [core, partitions],
+        ServicePlaces("users", "kv", "00 80"),
+        ServiceWanted("kv", 1, 1, has_partitions=True),
+        TableWritten("kv", 1, 1, "1:-80:1:1,2:80-:1:1"),
+        TableWritten("kv", 1, 2, "3:-40:1:1,4:40-80:1:1,2:80-:1:1"),
+        DamageSurveyed(f"{holders}:{path}"),
+    )
+    return [core, partitions], partitions
+
+
+def _log(app: str, partition: int) -> str:
+    return partition_context.folder_of(app, partition) + "manifest"
+
+
+@pytest.mark.parametrize(
+    ("holders", "path", "is_excused"),
+    [
+        (_OUTSIDE, _log("kv", 3), True),
+        ("", _log("kv", 1), True),
+        ("", f"{table_file.FOLDER}kv/table", True),
+        ("r0/m0", _log("kv", 3), False),
+        ("", _log("kv", 2), False),
+        ("", _log("other", 3), False),
+        ("", "/oss/data/1", False),
+    ],
+)
+def test_damage_excuses_only_the_keys_that_need_the_file(holders: str, path: str, is_excused: bool):
+    shared, partitions = _services(holders, path)
+    expected = {"file-unreadable": 1} if is_excused else None
+    failed = ServiceRequest("users", 0, False, 9 * SECOND, 3, False)
+    assert _excuses(RequestsAreAnswered(partitions), [failed]) == expected
+    served = PartitionLoaded("kv", 4, "40", "80", 1, "r0/m0", 1, 0), PartitionLoaded("kv", 2, "80", "", 1, "r0/m0", 1, 0)
+    _tell(shared, ServiceLease("kv", 1, "r0/m0", 100 * SECOND), *served, Inspected(20 * SECOND), time_s=2)
+    assert (_excuses(partitions, [Inspected(20 * SECOND)]) is not None) == is_excused
+
+
+@pytest.mark.parametrize(("path", "unmet"), [(_log("kv", 3), 1), (f"{table_file.FOLDER}kv/table", 0)])
+def test_workers_are_replaced_although_a_partition_is_unreadable(path: str, unmet: int):
+    workers = WorkersAreReplaced(_services("", path)[1].core)
+    _tell([workers], ServiceWanted("kv", 1, 1, has_partitions=True))
+    assert len([*workers.open(0)]) == unmet
+
+
+@pytest.mark.parametrize(
+    ("error", "via", "router", "instance", "expected"),
+    [
+        ("502", "r0/m0", "r0/m0", "r1/m0", None),
+        ("504", "r0/m0", "r0/m0", "r1/m0", None),
+        ("no-router", "", "r0/m0", _OUTSIDE, None),
+        ("504", "r0/m0", "r0/m0", _OUTSIDE, {"write-lost-outside-core": 1}),
+        ("no-router", "", _OUTSIDE, "r1/m0", {"write-lost-outside-core": 1}),
+        ("503", _OUTSIDE, _OUTSIDE, "r1/m0", {"router-outside-core": 1}),
+    ],
+)
+def test_a_writing_page_is_lost_only_outside_the_core(error: str, via: str, router: str, instance: str, expected: Any):
+    context = InvariantContext(_CONFIG)
+    assert context.core is not None
+    facts = [
+        PageAsked("u~1", "app", "buy", True, 20 * SECOND),
+        RequestSent(f"tcp://{router}:80", f"tcp://{instance}:9000", "u~1", 1),
+        RequestEnded("u~1", error, via),
+    ]
+    assert _excuses(PagesAreServedAgain(_CONFIG, context.recoverable, context.core), facts) == expected
+
+
+@pytest.mark.parametrize(
+    ("chunk", "holder", "expected"), [(2, _OUTSIDE, {"stripe-out-of-reach": 1}), (9, _OUTSIDE, None), (2, "r2/m0", None)]
+)
+def test_an_unavailable_chunk_excuses_only_its_own_stripe(chunk: int, holder: str, expected: Any):
+    core = InvariantContext(_CONFIG).core
+    assert core is not None
+    told = StripeTold(0, 3, "", "", "", "r0/m0 r1/m0", True, 4, 1, 4, "1 2 3", f"r0/m0 r1/m0 {holder}")
+    facts = [_role("pangu.chunkserver", _CORE), ChunkUnavailable(chunk), told]
+    assert _excuses(LostCopiesAreReplaced(core), facts, core) == expected
+
+
+@pytest.mark.parametrize("is_allowed", [False, True])
+def test_a_primary_cannot_allow_itself_to_lose_commits(is_allowed: bool):
+    answered = CommitAnswered(database="db", member="a", epoch=1, lsn=5, written_ns=0, is_alone=False)
+    facts = [DataLossAllowed("db" if is_allowed else "other"), answered, PrimaryReady("db", "b", 2, 4, True)]
+    assert _excuses(CommitsAreKept(), facts) == ({"data-loss-allowed": 1} if is_allowed else None)
+
+
+def test_members_that_only_say_that_they_lost_their_disks_do_not_suspend_liveness():
+    recoverable = InvariantContext(_CONFIG).recoverable
+    _tell([recoverable], GroupFounded("nuwa", 3), MemberBlank("nuwa", 0), MemberBlank("nuwa", 1), _failed("r0/m0"), _ROT)
+    assert not recoverable.rejection_reason()
+    _tell([recoverable], DiskDamaged("r1/m0/d0", "lost-write", "record 3 of nuwa.log"))
+    assert recoverable.rejection_reason()
+
+
+@pytest.mark.slow
+def test_the_reports_count_the_excuses_of_a_cell_whose_disks_rot(capsys: pytest.CaptureFixture[str]):
+    rot = "[{kind: disk-bitrot, every: 5ms, until: 3500ms, target: {role: pangu.chunkserver, mode: one}}]"
+    scenario = Path(__file__).parents[2] / "scenarios" / "check" / "damage.yaml"
+    command = ["check", str(scenario), "--set", f"faults={rot}", "--set", "check.invariants=[PG1]", "--seeds", "1"]
+    command += ["--profile", "none", "-j", "1", "-q"]
+    assert invoke([*command, "--json"]) == ExitCode.DONE
+    used = json.loads(capsys.readouterr().out)["excused"]["PG1/chunk-damaged"]
+    assert used["seeds"] == 1
+    assert invoke(command) == ExitCode.DONE
+    assert f"excused: PG1/chunk-damaged: {used['uses']} in 1 of 1 seeds" in capsys.readouterr().out
