@@ -113,6 +113,7 @@ _LOADS: dict[str, Node] = {
     "ecs-instances": {"flavours": {"small": 2, "large": 1}, "lifetime": "5s"},
     "rds-oltp": {"database": "orders"},
     "rds-bank": {"database": "bank"},
+    "rds-append": {"database": "lists", "table": "lists"},
     "odps-queries": {"queries": {f"q{number}": query for number, query in enumerate(_QUERIES)}},
     "ycsb": {"workload": "a"},
 }
@@ -354,6 +355,8 @@ def _add_sections(values: Values, scenario: Node, wanted: list[str], load_kinds:
             scenario["pangu"]["redundancy"] = values.pick(_CODES[: 8 if is_wide else 4])
         if has_rule:
             scenario["pangu"]["spread"] = _spread(values, scenario["pangu"], scenario["cluster"])
+    if "rds-append" in load_kinds:
+        scenario["rds"]["databases"].append({"name": "lists", "cores": 1, "memory": "256MiB", "tables": [{"name": "lists"}]})
     if "rds-oltp" in load_kinds:
         dataset = {"kind": "tpcc", "warehouses": 1}
         scenario["rds"]["databases"].append({"name": "orders", "cores": 1, "memory": "256MiB", "dataset": dataset})

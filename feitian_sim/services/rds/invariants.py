@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
+import json
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, cast
 
 from feitian_sim.checking.context import InvariantContext
-from feitian_sim.checking.history import UNKNOWN, History
+from feitian_sim.checking.history import UNKNOWN, History, Outcome
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.isolation import Step, Transaction, find_anomaly
 from feitian_sim.checking.linearizability import check_all
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.checking.models import Deterministic
@@ -160,6 +162,59 @@ class SerializableBank(Invariant):
                 self.violate(now_ns, f"the history of the bank {verdict.name} {how}{what}")
 
 
+class NoIsolationAnomalies(Invariant):
+    """RD7: the dependency graph of the list-append load has no cycle (:mod:`feitian_sim.checking.isolation`).
+
+    RDS promises strict serializability except for phantoms, so all anomalies of single rows are violations.
+    """
+
+    id = "RD7"
+    name = "rds.no-isolation-anomalies"
+    needs = ("rds-append",)
+    claim = "transactions show none of G0, G1, G-single and G2-item, and their order agrees with real time"
+    when: ClassVar[When] = "end"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # By client and number: the database, the table, and the transaction as far as it is known.
+        self._seen: dict[tuple[str, int], tuple[str, str, Transaction]] = {}
+        self._lossy: dict[str, None] = {}
+
+    @on("rds.primary_ready")
+    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
+        if fact.is_lossy:
+            self._lossy[fact.database] = None
+
+    @on("history.invoked")
+    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
+        if fact.service == "rds-append":
+            planned = Transaction(f"{fact.client}.{fact.number}", "unknown", _steps(fact.op, fact.argument), now_ns)
+            self._seen[fact.client, fact.number] = fact.key, fact.op, planned
+
+    @on("history.returned")
+    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
+        if (fact.client, fact.number) in self._seen:
+            database, table, planned = self._seen[fact.client, fact.number]
+            steps = _steps(table, fact.result) if fact.outcome == "ok" else planned.steps
+            ended = Transaction(planned.name, cast(Outcome, fact.outcome), steps, planned.start_ns, now_ns)
+            self._seen[fact.client, fact.number] = database, table, ended
+
+    def at_end(self, now_ns: int) -> None:
+        """Check the history of each database, unless it has failed over with the loss that ``allow_data_loss`` allows."""
+        histories: dict[str, list[Transaction]] = {}
+        for database, _, transaction in self._seen.values():
+            if database not in self._lossy:
+                histories.setdefault(database, []).append(transaction)
+        for database, history in histories.items():
+            self.evaluated += sum(transaction.outcome == "ok" for transaction in history)
+            if anomaly := find_anomaly(history):
+                self.violate(now_ns, f"the history of {database} has the anomaly {anomaly.name}: {anomaly.text}")
+
+
+def _steps(table: str, text: str) -> tuple[Step, ...]:
+    return tuple([Step(f"{table}[{key}]", of if isinstance(of, str) else tuple(of)) for key, of in json.loads(text)])
+
+
 class MoneyIsConserved(Invariant):
     """RD2: every read of all bank accounts returns the same total, regardless of failures."""
 
@@ -288,6 +343,7 @@ class DatabasesAreServedAgain(AnsweredAgain):
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of RDS."""
     safety: list[Invariant] = [OnePrimaryCommits(), CommitsAreKept(), LogsMatch(), MoneyIsConserved(), SerializableBank()]
+    safety.append(NoIsolationAnomalies())
     if context.core is None:
         return safety
     return [*safety, DatabasesAreServedAgain(context.config, context.recoverable)]

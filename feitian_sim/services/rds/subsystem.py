@@ -36,6 +36,12 @@ RDS = Subsystem(
             kind="rds-bank",
             needs=("rds",),
         ),
+        LoadKind(
+            "feitian_sim.services.rds.loads.config:RdsAppendLoad",
+            "feitian_sim.services.rds.loads.appends:AppendClients",
+            kind="rds-append",
+            needs=("rds",),
+        ),
     ),
     invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
     drainable=(AGENT_ROLE,),

@@ -7,15 +7,16 @@ has the argument ``from>to:amount``, and returns ``rejected`` if there was too l
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Generator
-from typing import Any, cast
+from typing import Any, Generic, TypeVar, cast
 
 from feitian_sim.kernel import ScenarioError, Steps
 from feitian_sim.services.rds.client import OpenTransaction
 from feitian_sim.services.rds.config import BankDataset
 from feitian_sim.services.rds.datasets import ACCOUNTS, BankAccounts
 from feitian_sim.services.rds.errors import RETRIABLE, RdsError
-from feitian_sim.services.rds.loads.config import RdsBankLoad
+from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsHistoryLoad
 from feitian_sim.services.rds.loads.oltp import database_named
 from feitian_sim.services.rds.statements import SelectRange
 from feitian_sim.services.rds.wiring import RdsCell
@@ -23,13 +24,13 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
 from feitian_sim.workloads.readiness import awaiting
 
-_USER = "rds-bank"
+Config = TypeVar("Config", bound=RdsHistoryLoad)
 
 
-class BankClients:
-    """Runs the clients of one bank load. Each client executes one operation at a time."""
+class HistoryClients(ABC, Generic[Config]):
+    """Base class of the loads whose clients each execute a fixed number of operations, one at a time."""
 
-    def __init__(self, config: RdsBankLoad, name: str) -> None:
+    def __init__(self, config: Config, name: str) -> None:
         self.config = config
         self.name = name
         self._started = self._ended = 0
@@ -40,14 +41,10 @@ class BankClients:
         self._sim = context.sim
         self._context = context
         cell = context.cell(RdsCell)
-        origin = database_named(cell, self.name, self.config.database)
-        self._is_restored, dataset = origin.name != self.config.database, origin.dataset
-        if not isinstance(dataset, BankDataset):
-            raise ScenarioError(f"load {self.name}: {self.config.database} needs the dataset {{kind: bank}}")
-        self._accounts, self._first_rows = dataset.accounts, BankAccounts(dataset)
+        self._origin = database_named(cell, self.name, self.config.database)
         self._clients = [
             cell.client_of(endpoint, self.config.database, f"{self.name}-{number}", self.name)
-            for number, endpoint in enumerate(context.endpoints(self.name, self.config.clients, _USER))
+            for number, endpoint in enumerate(context.endpoints(self.name, self.config.clients, self.config.kind))
         ]
         self._sim.final_probes.append(self._emit_account)
 
@@ -58,14 +55,12 @@ class BankClients:
         self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
 
     def _start(self) -> None:
-        if not self._is_restored and self._sim.facts.wants(Invoked):
-            # The balances before the first transfer.
-            balances = [self._first_rows.row((number,))["balance"] for number in range(self._accounts)]
-            name = f"{self.name}-open"
-            self._sim.emit(Invoked("rds", self.name, name, 0, self.config.database, "open", " ".join(map(str, balances))))
-            self._sim.emit(Returned(self.name, name, 0, "ok", ""))
         for client in range(self.config.clients):
             self._sim.process(self._run(client))
+
+    @abstractmethod
+    def _run(self, client: int) -> Steps:
+        """Execute the operations of one client."""
 
     def check(self) -> list[str]:
         """Return no errors: the invariants check the read results. See :class:`RunningLoad`."""
@@ -78,6 +73,27 @@ class BankClients:
 
     def _emit_account(self) -> None:
         self._sim.emit(LoadAccount(self.name, self._started, self._ended, self._lasted_ns, 0))
+
+
+class BankClients(HistoryClients[RdsBankLoad]):
+    """Runs the clients of one bank load."""
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        super().setup(context)
+        dataset = self._origin.dataset
+        if not isinstance(dataset, BankDataset):
+            raise ScenarioError(f"load {self.name}: {self.config.database} needs the dataset {{kind: bank}}")
+        self._accounts, self._first_rows = dataset.accounts, BankAccounts(dataset)
+
+    def _start(self) -> None:
+        if self._origin.name == self.config.database and self._sim.facts.wants(Invoked):
+            # The balances before the first transfer.
+            balances = [self._first_rows.row((number,))["balance"] for number in range(self._accounts)]
+            name = f"{self.name}-open"
+            self._sim.emit(Invoked("rds", self.name, name, 0, self.config.database, "open", " ".join(map(str, balances))))
+            self._sim.emit(Returned(self.name, name, 0, "ok", ""))
+        super()._start()
 
     def _run(self, client: int) -> Steps:
         config, name = self.config, f"{self.name}-{client}"

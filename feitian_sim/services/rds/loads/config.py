@@ -1,4 +1,4 @@
-"""Configuration of database loads: TPC-C or another transaction mix, and bank transfers."""
+"""Configuration of database loads: TPC-C or another transaction mix, bank transfers, and list appends."""
 
 from __future__ import annotations
 
@@ -58,14 +58,11 @@ class RdsOltpLoad(PacedLoad, FileOrKeys):
     )
 
 
-class RdsBankLoad(Load):
-    """Load of transfers between bank accounts, and reads of all balances, whose sum must never change.
+class RdsHistoryLoad(Load):
+    """Base class of the database loads whose operations and results are recorded for the invariant checkers."""
 
-    Operations and their results are recorded for the invariant checkers.
-    """
-
-    kind: Literal["rds-bank"]
-    database: str = Field(description="Name of the database, whose dataset is a bank.")
+    kind: str
+    database: str = Field(description="Name of the database. For rds-bank, its dataset is a bank.")
     clients: int = Field(default=5, ge=1, description="Clients (count); default 5. Source: Jepsen's concurrency.")
     operations: int = Field(default=100, ge=1, description="Operations of each client (count); default 100.")
     think: DurationDistribution = Field(
@@ -73,6 +70,30 @@ class RdsBankLoad(Load):
         validate_default=True,
         description="Pause of a client between operations; default 100ms. Source: chosen.",
     )
+
+
+class RdsAppendLoad(RdsHistoryLoad):
+    """Load of transactions that read lists and append to them. Its history is checked for isolation anomalies."""
+
+    kind: Literal["rds-append"]
+    table: str = Field(description="Name of one of the database's tables. Only loads of this kind may write to it.")
+    keys: int = Field(
+        default=3, ge=1, description="Lists that a client uses at a time (count); default 3. Source: Elle's key-count."
+    )
+    pause: DurationDistribution = Field(
+        default="50ms",
+        validate_default=True,
+        description="Pause after each step of a transaction, so that transactions overlap; default 50ms. Source: chosen.",
+    )
+
+
+class RdsBankLoad(RdsHistoryLoad):
+    """Load of transfers between bank accounts, and reads of all balances, whose sum must never change.
+
+    Operations and their results are recorded for the invariant checkers.
+    """
+
+    kind: Literal["rds-bank"]
     read: float = weight("reads of all accounts", 1)
     transfer: float = weight("transfers", 1)
     read_replica: float = weight("reads of all accounts from a replica")
