@@ -105,10 +105,12 @@ def _dependencies(
     writers: _Writers, orders: dict[str, tuple[str, ...]], reads: Sequence[tuple[str, str, tuple[str, ...]]]
 ) -> Iterator[_Edge]:
     """Yield the edges of Adya's direct serialization graph."""
+    # A transaction of unknown outcome has committed if one of its appends was read.
+    was_read = {writers[key, value].name for key, order in orders.items() for value in order}
     # A committed append that nobody has read comes after all that were read.
     unread: dict[str, list[str]] = {}
     for (key, value), writer in writers.items():
-        if writer.outcome == "ok" and value not in orders.get(key, ()):
+        if (writer.outcome == "ok" or writer.name in was_read) and value not in orders.get(key, ()):
             unread.setdefault(key, []).append(writer.name)
 
     def next_writers(key: str, length: int) -> list[str]:

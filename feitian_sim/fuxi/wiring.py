@@ -40,7 +40,7 @@ from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
-from feitian_sim.runtime.status_facts import WorkersStatus
+from feitian_sim.runtime.status_facts import CapacityStatus, WorkersStatus
 
 #: Parts of the scheduler that may be classes of the user's own.
 _POLICIES = ("fairness", "machine_choice", "preemption")
@@ -115,6 +115,10 @@ class FuxiCell:
         )
         drained = " ".join([drained_machine.name for drained_machine in known if drained_machine.drained])
         self._sim.emit(MachinesStatus(disabled, drained, config.disable.reenable_after, config.drain + config.grace))
+        for machine in known:
+            if term is not None and machine.standing == "up" and not machine.disabled:
+                is_open = term.core.context.scheduler.is_open(machine.index)
+                self._sim.emit(CapacityStatus(f"{TUBO_ROLE} on {machine.name}", "get work", machine.name, is_open))
 
     def _has_launch_failures(self, machine: MachineState) -> bool:
         disks = self._datacenter.machine(machine.name).disks

@@ -50,7 +50,7 @@ from feitian_sim.replog import Group
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
 from feitian_sim.runtime.leader_finder import LeaderFinder
-from feitian_sim.runtime.status_facts import WorkersStatus
+from feitian_sim.runtime.status_facts import CapacityStatus, WorkersStatus
 
 _FIRST_CLIENT_PORT = 20_000
 #: Of clients inside other processes, of which there may be many.
@@ -141,6 +141,10 @@ class PanguCell:
             view, roster = core.context.view, core.context.state.roster
             alive = " ".join([machine.name for machine in machines if view.alive[machine.index]])
             retired = " ".join([machine.name for machine in machines if roster.mode(machine.index) == "retired"])
+            for machine in machines:
+                if view.alive[machine.index] and roster.mode(machine.index) == "in-service":
+                    server, is_open = f"{CHUNK_SERVER_ROLE} on {machine.name}", bool(view.accepting[machine.index])
+                    self._sim.emit(CapacityStatus(server, "take new replicas", machine.name, is_open))
         self._sim.emit(WorkersStatus(CHUNK_SERVER_ROLE, MASTER_ROLE, alive, beat.every, beat.timeout, retired))
         self._sim.emit(DrainStatus(config.code.width if config.code else config.replicas, config.drain.linger))
 

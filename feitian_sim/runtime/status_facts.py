@@ -42,6 +42,20 @@ class WorkersStatus(Fact):
     retired: str = ""
 
 
+@fact("runtime.capacity_status", canonical=False, detail=True)
+class CapacityStatus(Fact):
+    """Whether a running server that no operator has drained does its ``duty``, such as "take new replicas".
+
+    ``machines`` must all be healthy for that. ``progress`` changes while the server is catching up.
+    """
+
+    server: str
+    duty: str
+    machines: str
+    is_met: bool
+    progress: int = 0
+
+
 @fact("runtime.name_status", canonical=False, detail=True)
 class NameStatus(Fact):
     """The addresses to which a service's name should resolve, and the addresses that Nuwa lists for it.

@@ -116,6 +116,10 @@ class Scheduler:
         self._granting.freed(self._accounting.machines[machine])
         return self._answer(Moves())
 
+    def is_open(self, machine: int) -> bool:
+        """Whether the index in which requests look for machines offers this one."""
+        return bool(self._accounting.index.open >> machine & 1)
+
     def take_back(self, app: str, unit: int, machine: int) -> list[Move]:
         """Revoke an application's grants for ``unit`` on a machine that is being drained."""
         of, place = self._apps[app].units[unit], self._accounting.machines[machine]

@@ -180,7 +180,7 @@ class HealthChecked(Fact):
     """A router has health-checked an instance.
 
     After ``fall`` consecutive failures, the router must send no requests to the instance until ``rise`` checks have
-    passed.
+    passed. ``is_used``: whether the router counts the instance as healthy after this check.
     """
 
     router: str
@@ -188,6 +188,22 @@ class HealthChecked(Fact):
     ok: bool
     rise: int
     fall: int
+    is_used: bool = True
+
+
+@fact("ace.pool_listed", canonical=False, detail=True)
+class PoolListed(Fact):
+    """The space-separated addresses of an application's instances that a router has loaded from Nuwa.
+
+    It is emitted when the router starts, and then every ``interval_ns`` by the router's own timer. ``check_ns``: the
+    interval of health checks plus their timeout.
+    """
+
+    router: str
+    application: str
+    addresses: str
+    interval_ns: int
+    check_ns: int
 
 
 @fact("ace.sent", canonical=False, detail=True)

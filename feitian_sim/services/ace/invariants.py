@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 
 _ACE = ("ace",)
 _LOADS = ("web",)
+#: How much later than its other timers a router's timer of a health check may fire.
+_LATE_TIMER_NS = 1_000_000_000
 #: Errors that users see when a router or an instance stops responding.
 _LOST = ("no-router", "502", "504")
 
@@ -82,6 +84,46 @@ class UnhealthyInstancesGetNothing(Invariant):
         is_healthy, _ = self._health.get((fact.router, fact.address), (False, 0))
         if not is_healthy:
             self.violate(now_ns, f"{fact.router} has sent {fact.request} to {fact.address}, which is not healthy")
+
+
+class HealthyInstancesReturn(Invariant):
+    """AC9: a router keeps probing every listed instance, and uses it again once it has passed ``rise`` checks.
+
+    This holds under all faults. Waiting for the liveness phase would show nothing: by then the control server has
+    replaced the instance. Time is counted by the router's own timer, so its pauses and its clock do not matter.
+    """
+
+    id = "AC9"
+    name = "ace.healthy-instances-return"
+    needs = _ACE
+    claim = "a router keeps checking each listed instance, and uses it again when it has passed its checks"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # By router, application and instance: the router's intervals that have begun since the last check.
+        self._unchecked: dict[str, dict[str, dict[str, int]]] = {}
+        # By router and instance: consecutive passed checks after which it was not used.
+        self._passed: Counter[tuple[str, str]] = Counter()
+
+    @on("ace.checked")
+    def _checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
+        self.evaluated += 1
+        for pool in self._unchecked.get(fact.router, {}).values():
+            pool.pop(fact.address, None)
+        of = fact.router, fact.address
+        self._passed[of] = self._passed[of] + 1 if fact.ok and not fact.is_used else 0
+        if self._passed[of] >= fact.rise:
+            self.violate(now_ns, f"{fact.address} has passed {fact.rise} checks, and {fact.router} does not use it")
+
+    @on("ace.pool_listed")
+    def _listed(self, now_ns: int, fact: facts.PoolListed) -> None:
+        pools = self._unchecked.setdefault(fact.router, {})
+        before = pools.get(fact.application, {})
+        pools[fact.application] = {address: before.get(address, 0) + 1 for address in fact.addresses.split()}
+        for address, intervals in pools[fact.application].items():
+            silent_ns = (intervals - 1) * fact.interval_ns
+            if silent_ns > 2 * fact.check_ns + _LATE_TIMER_NS:
+                self.violate(now_ns, f"{fact.router} lists {address}, and has not checked it for {silent_ns / 1e9:.1f} s")
 
 
 class ThreadsAreGivenBack(Invariant):
@@ -287,6 +329,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     safety: list[Invariant] = [
         WritingPagesRunOnce(),
         UnhealthyInstancesGetNothing(),
+        HealthyInstancesReturn(),
         ThreadsAreGivenBack(),
         NothingIsCutOff(),
         InstancesAreLimited(),

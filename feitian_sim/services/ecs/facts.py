@@ -300,6 +300,13 @@ class SnapshotTaken(Fact):
     start_ns: int
 
 
+@fact("ecs.snapshot_cut", canonical=False, detail=True)
+class SnapshotCut(Fact):
+    """A host begins to copy a disk for a snapshot, which must contain no write that is sent from now on."""
+
+    disk: str
+
+
 @fact("ecs.disk_made", canonical=False, detail=True)
 class DiskMade(Fact):
     """A client has created a disk. ``snapshot``: the source snapshot; empty for a blank disk."""

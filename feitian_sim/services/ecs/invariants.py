@@ -251,13 +251,17 @@ class _Copy:
     source: str
     after_ns: int
     before_ns: int
+    #: When the snapshot was ready.
+    ready_ns: int
     read: dict[int, None] = field(default_factory=dict)
 
 
 class SnapshotsAreOfOneInstant(Invariant):
-    """EC5: a snapshot captures its disk at a single instant.
+    """EC5: a snapshot is crash-consistent: it captures its disk at a single instant before the copying begins.
 
-    It is checked against the first read of each block of a disk that was created from a snapshot.
+    It is checked against the first read of each block of a disk that was created from a snapshot. A write that was
+    acknowledged before that instant may be missing only if the disk itself may have lost it: it was not flushed, hardware
+    failed between the write and the end of the snapshot, and the writer did not outlive the snapshot.
     """
 
     id = "EC5"
@@ -271,13 +275,20 @@ class SnapshotsAreOfOneInstant(Invariant):
         super().__init__()
         self._versions: dict[str, dict[int, list[_Version]]] = {}
         self._sent: dict[tuple[str, int], _Version] = {}
-        self._snapshots: dict[str, tuple[str, int, int]] = {}
+        self._snapshots: dict[str, tuple[str, int, int, int]] = {}
         self._copies: dict[str, _Copy] = {}
-        self._crash_ns = -1
+        self._crashes_ns: list[int] = []
+        # By disk: when its last copying began. By holder: when it sent its last acknowledged write.
+        self._cut_ns: dict[str, int] = {}
+        self._alive_ns: dict[str, int] = {}
 
     @on("hardware.machine_crashed", "hardware.disk_failed", "hardware.io_failed")
     def _crashed(self, now_ns: int, fact: Fact) -> None:
-        self._crash_ns = now_ns
+        self._crashes_ns.append(now_ns)
+
+    @on("ecs.snapshot_cut")
+    def _cut(self, now_ns: int, fact: facts.SnapshotCut) -> None:
+        self._cut_ns[fact.disk] = now_ns
 
     @on("ecs.disk_sent")
     def _on_started(self, now_ns: int, fact: facts.DiskSent) -> None:
@@ -287,7 +298,8 @@ class SnapshotsAreOfOneInstant(Invariant):
 
     @on("ecs.disk_written")
     def _written(self, now_ns: int, fact: facts.DiskWritten) -> None:
-        self._sent.pop((fact.holder, fact.number)).acknowledged_ns = now_ns
+        version = self._sent.pop((fact.holder, fact.number))
+        version.acknowledged_ns, self._alive_ns[fact.holder] = now_ns, version.sent_ns
 
     @on("ecs.disk_flushed")
     def _flushed(self, now_ns: int, fact: facts.DiskFlushed) -> None:
@@ -298,7 +310,8 @@ class SnapshotsAreOfOneInstant(Invariant):
 
     @on("ecs.snapshot_taken")
     def _taken(self, now_ns: int, fact: facts.SnapshotTaken) -> None:
-        self._snapshots[fact.snapshot] = fact.disk, fact.start_ns, now_ns
+        cut_ns = self._cut_ns.get(fact.disk, -1)
+        self._snapshots[fact.snapshot] = fact.disk, fact.start_ns, cut_ns if cut_ns >= fact.start_ns else now_ns, now_ns
 
     @on("ecs.disk_made")
     def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
@@ -323,14 +336,16 @@ class SnapshotsAreOfOneInstant(Invariant):
             self.violate(now_ns, f"{disk} has {value} in block {place}, which {copy.source} never had")
             return
         copy.after_ns = max(copy.after_ns, versions[found[0]].sent_ns)
-        copy.before_ns = min([copy.before_ns, *(self._certain_ns(version) for version in versions[found[0] + 1 :])])
+        copy.before_ns = min([copy.before_ns, *(self._certain_ns(later, copy) for later in versions[found[0] + 1 :])])
         if copy.after_ns > copy.before_ns:
-            text = f"{disk} has {value} in block {place}, which {copy.source} had until {copy.before_ns} ns at most"
-            self.violate(now_ns, f"{text}; other blocks, or the request, are of {copy.after_ns} ns or later")
+            text = f"{disk} has {value} in block {place}, so the instant of its snapshot of {copy.source}"
+            self.violate(now_ns, f"{text} is both {copy.before_ns} ns or earlier and {copy.after_ns} ns or later")
 
-    def _certain_ns(self, version: _Version) -> int:
+    def _certain_ns(self, version: _Version, copy: _Copy) -> int:
         """The time from which a write has certainly replaced earlier ones, even after a crash."""
-        return version.acknowledged_ns if version.acknowledged_ns > self._crash_ns else version.flushed_ns
+        has_crash = any(version.acknowledged_ns <= crash_ns <= copy.ready_ns for crash_ns in self._crashes_ns)
+        may_be_lost = has_crash and self._alive_ns.get(version.holder, 0) <= copy.ready_ns
+        return version.flushed_ns if may_be_lost else version.acknowledged_ns
 
 
 class InstancesInTime(Invariant):

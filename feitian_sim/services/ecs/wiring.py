@@ -16,7 +16,7 @@ from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kuafu import Credential, Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.pangu.wiring import PanguCell
-from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.runtime.cell_context import CellContext, TrackedVacate
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import send_until_answered
@@ -113,7 +113,8 @@ class EcsCell:
         self._has_images = False
         self._workers_started = 0
         self._fuxi.services.programs[HOST_ROLE] = self
-        context.vacating[HOST_ROLE] = self._vacate
+        context.vacating[HOST_ROLE] = drains = TrackedVacate(self._vacate)
+        context.at_inspection.append(lambda: self.active_master.emit_capacity(sim, drains.machines))
         self._finders: dict[Endpoint, LeaderFinder] = {}
         context.at_start.append(self._start)
 

@@ -249,6 +249,15 @@ class Member:
         """The highest LSN whose commit can be acknowledged; 0 if this member is not the primary."""
         return 0 if self._primary is None else self._primary.gate.committed_lsn
 
+    @property
+    def applied_lsn(self) -> int:
+        """The last record that this member has applied as a follower; -1 if it does not follow or cannot be read."""
+        return self.storage.applied_lsn if self._follower is not None and self.storage.is_consistent else -1
+
+    def replicates_to(self, name: str) -> bool:
+        """See :meth:`Primary.replicates_to`; False if this member is not the primary."""
+        return self._primary is not None and self._primary.replicates_to(name)
+
     def serves(self, primary: Primary) -> bool:
         """Return whether ``primary`` is still this server's current term and its lease is valid."""
         return self._primary is primary and self.lease.holds

@@ -226,6 +226,11 @@ class Primary:
             self._send(link, is_heartbeat=True)
             self._beat(link)
 
+    def replicates_to(self, name: str) -> bool:
+        """Whether a member gets the records. A standby must also be waited for, and be allowed to take over."""
+        link = self._links.get(name)
+        return link is not None and (link.is_replica or (name in self._written and not self.gate.is_alone))
+
     def copy(self, call: IncomingCall) -> None:
         """Handle a follower's request to copy pages."""
         if call.message.epoch != self.epoch:

@@ -46,6 +46,11 @@ class DatabaseProgram:
 
     # For others
 
+    @property
+    def members(self) -> list[Member]:
+        """The database servers whose VMs run."""
+        return list(self._members.values())
+
     def primary_of(self, database: str) -> Member | None:
         """The primary of a database, if it has one now."""
         members = self._members.values()

@@ -183,6 +183,29 @@ def test_a_copy_lacks_what_was_there_before(contents: str):
         copied().notify(read("copy", 0, contents))
 
 
+def snapshot_after_a_write(before: tuple[Fact, ...], after: tuple[Fact, ...]) -> Judge:
+    """Block 0 is written and not flushed. ``before`` and ``after`` happen around a later snapshot."""
+    evaluate = Judge(instances.SnapshotsAreOfOneInstant())
+    evaluate.notify(*written("i#1/1", 1, 0, "a"), *before)
+    evaluate.notify(facts.SnapshotTaken("s", "d", evaluate.now_ns + 1), *after, facts.DiskMade("copy", "s"))
+    return evaluate
+
+
+def test_a_snapshot_lacks_an_unflushed_write_only_if_the_disk_may_have_lost_it():
+    crash, old = (MachineCrashed("r0/m0", "?"),), read("copy", 0, "(zeros)")
+    assert snapshot_after_a_write(crash, ()).notify(old) == 1
+    for before, after in ((), crash), (crash, written("i#1/1", 2, 1, "b")):
+        with pytest.raises(InvariantViolated, match="in block 0"):
+            snapshot_after_a_write(before, after).notify(old)
+
+
+def test_a_snapshot_has_a_write_from_the_time_of_its_copying():
+    evaluate = Judge(instances.SnapshotsAreOfOneInstant())
+    evaluate.notify(facts.SnapshotCut("d"), *written("i#1/1", 1, 0, "a"), facts.SnapshotTaken("s", "d", 0))
+    with pytest.raises(InvariantViolated, match="copy has a in block 0"):
+        evaluate.notify(facts.DiskMade("copy", "s"), read("copy", 0, "a"))
+
+
 # EC8
 
 

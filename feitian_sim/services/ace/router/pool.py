@@ -18,7 +18,7 @@ from feitian_sim.runtime.admission import queue_for
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.errors import BAD_GATEWAY, GATEWAY_TIMEOUT, PAGE_FAILED, UNAVAILABLE
-from feitian_sim.services.ace.facts import HealthChecked, RequestReturned, RequestSent
+from feitian_sim.services.ace.facts import HealthChecked, PoolListed, RequestReturned, RequestSent
 from feitian_sim.services.ace.router.health import Health
 
 #: Errors after which the instance has certainly not started the request.
@@ -108,6 +108,7 @@ class Pool:
         self._at_once = config.scale is not None and config.scale.immediate
         self._writing = config.writing
         self._targets: dict[str, Target] = {}
+        self._addresses: tuple[str, ...] = ()
         self._turn = 0
         self._policy = config.routing.build(self._sim.stream("ace.router", f"{endpoint.identity}.{config.name}", "retry"))
         self._counters = endpoint.counters("ace")
@@ -129,6 +130,7 @@ class Pool:
 
     def _reload(self) -> None:
         addresses, self._updates = dict.fromkeys(self._updates or ()), None
+        self._addresses = tuple(addresses)
         for address in [address for address in self._targets if address not in addresses]:
             self._targets.pop(address).is_known = False
         for address in addresses:
@@ -150,11 +152,12 @@ class Pool:
         ok = reply is not None and reply.is_healthy
         if reply is not None:
             target.busy_ns.add(self._sim.now, reply.busy_ns)
+        has_changed = target.health.checked(ok)
         if self._sim.facts.wants(HealthChecked):
             health = self._routing.health
             router = self._endpoint.address
-            self._sim.emit(HealthChecked(router, target.address, ok, health.rise, health.fall))
-        if target.health.checked(ok):
+            self._sim.emit(HealthChecked(router, target.address, ok, health.rise, health.fall, target.health.is_healthy))
+        if has_changed:
             self._changed()
             if ok:
                 self._serves()
@@ -320,6 +323,12 @@ class Pool:
     def measure(self) -> None:
         """Sample the response rate at the end of a report interval."""
         self._answers.add(self._sim.now, self.answered)
+
+    def emit_listed(self, interval_ns: int) -> None:
+        """Emit, for checkers, the instances that this pool must probe."""
+        if self._sim.facts.wants(PoolListed):
+            addresses, check_ns = " ".join(self._addresses), self._routing.health.every + self._routing.health.timeout
+            self._sim.emit(PoolListed(self._endpoint.address, self._config.name, addresses, interval_ns, check_ns))
 
     def report(self) -> m.PoolReport:
         """Return the pool's load and health since the last report, and reset the per-instance counts."""

@@ -82,6 +82,7 @@ class Router:
             for application in self._applications
         }
         for name, pool in self.pools.items():
+            pool.emit_listed(self._report_ns)
             self._resolver.follow(pool_of(name), pool.listed, process.owner)
         process.later(self._report_ns, self._measure)
         self._report()
@@ -106,6 +107,7 @@ class Router:
         """Sample each application's response rate and send the periodic report, even if nothing has changed."""
         for pool in self.pools.values():
             pool.measure()
+            pool.emit_listed(self._report_ns)
         self.process.later(self._report_ns, self._measure)
         self._report()
 

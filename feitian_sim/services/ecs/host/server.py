@@ -545,6 +545,7 @@ class EcsHost:
     def _copy_disk(self, disk: LayeredDisk, order: m.CopyDisk) -> Steps:
         """Snapshot a disk: redirect writes to a new file, and copy its older files into an immutable layer."""
         yield from disk.grow(order.disk)
+        self._sim.trace(facts.SnapshotCut, disk.path)
         return m.Copied((yield from disk.copy_below(order.layer)))
 
     def _drop(self, call: IncomingCall) -> None:
