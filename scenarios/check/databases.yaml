@@ -4,7 +4,8 @@ name: check-databases
 question: Does a database of RDS keep every transaction that has committed, and the order of all of them, whatever fails?
 description: >-
   For `feitian check`: a database with a standby and a read replica, in instances of ECS on the cell of `check/instances.yaml`.
-  Clients move money between the accounts of a bank, and read all of them, from the replica too.
+  Clients move money between the accounts of a bank, and read all of them, from the replica too. Others append to
+  lists, which shows the order of their transactions.
 duration: 40s
 rds:
   databases:
@@ -14,7 +15,7 @@ rds:
       disk: 1GiB
       replicas: 1
       dataset: {kind: bank}
-      tables: [{name: notes, row: 2KiB}]
+      tables: [{name: notes, row: 2KiB}, {name: lists}]
       storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}  # a member that was down must copy pages
       transactions: {lock_wait: 2s, idle: 1s}
       replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
@@ -24,6 +25,7 @@ load:
   - {kind: invalid-requests, name: wrong, service: rds, start: 8s, requests: 6, think: 1500ms}
   - {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, duration: 1s}
   - {kind: rds-bank, name: after, database: bank, clients: 1, operations: 6, think: 50ms, start: 26s}
+  - {kind: rds-append, name: lists, database: bank, table: lists, clients: 3, operations: 30, think: 300ms}
 
 # The primary is slow to learn that its log is durable, and dies: its log then has records that the standby never got.
 faults:

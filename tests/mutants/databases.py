@@ -86,6 +86,20 @@ def _locks_end_with_the_write(patch: Patch, hit: Hit) -> None:
     patch.setattr(Transactions, "write", early)
 
 
+def _first_write_ends_read_locks(patch: Patch, hit: Hit) -> None:
+    take = RowLocks.take
+
+    def trading(self: RowLocks, holder: Any, row: Any, exclusive: bool) -> bool:
+        held = self._held.get(holder.number, {})
+        for other in [one for one in held if exclusive and one != row and not self._locks[one].exclusive]:
+            hit()
+            del held[other], self._locks[other].holders[holder.number]
+            self._admit(other, self._locks[other])
+        return take(self, holder, row, exclusive)
+
+    patch.setattr(RowLocks, "take", trading)
+
+
 def _lag_is_none(patch: Patch, hit: Hit) -> None:
     def none(self: Follower) -> int:
         hit()
@@ -142,7 +156,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "RD-01",
         "a commit is answered before the standby has it",
         "MySQL: AFTER_COMMIT",
-        ("RD1", "RD3"),
+        ("RD1", "RD3", "RD7"),
         _answered_without_the_standby,
         _DATABASES,
     ),
@@ -150,7 +164,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "RD-02",
         "a commit is answered before the log is flushed",
         "innodb_flush_log_at_trx_commit=2",
-        ("RD1", "RD3"),
+        ("RD1", "RD3", "RD7"),
         _answered_before_the_flush,
         _DATABASES,
     ),
@@ -158,17 +172,24 @@ MUTANTS: tuple[Mutant, ...] = (
         "RD-03",
         "a standby takes over that was left behind",
         "GitHub, October 2018",
-        ("RD1", "RD3"),
+        ("RD1", "RD3", "RD7"),
         _laggard_takes_over,
         _DATABASES,
     ),
-    _m("RD-04", "a primary goes on without its lease", "generic", ("RD1", "RD4", "RD5"), _primary_continues, _DATABASES),
-    _m("RD-05", "reads take no locks", "lost update", ("RD1", "RD2"), _reads_without_locks, _DATABASES),
+    _m(
+        "RD-04",
+        "a primary goes on without its lease",
+        "generic",
+        ("RD1", "RD4", "RD5", "RD7"),
+        _primary_continues,
+        _DATABASES,
+    ),
+    _m("RD-05", "reads take no locks", "lost update", ("RD1", "RD2", "RD7"), _reads_without_locks, _DATABASES),
     _m(
         "RD-06",
         "locks end before the commit is answered",
         "early lock release",
-        ("RD1",),
+        ("RD1", "RD7"),
         _locks_end_with_the_write,
         _DATABASES,
     ),
@@ -176,7 +197,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "RD-07",
         "a replica always says that it lacks nothing",
         "Seconds_Behind_Source",
-        ("RD1",),
+        ("RD1", "RD7"),
         _lag_is_none,
         _DATABASES,
     ),
@@ -184,17 +205,25 @@ MUTANTS: tuple[Mutant, ...] = (
         "RD-08",
         "a transaction whose answer was lost is simply repeated",
         "generic",
-        ("RD1",),
+        ("RD1", "RD7"),
         _repeated_without_a_question,
         _DATABASES,
     ),
-    _m("RD-09", "recovery leaves out a record", "generic", ("RD1", "RD2"), _recovery_leaves_one_out, _DATABASES),
+    _m("RD-09", "recovery leaves out a record", "generic", ("RD1", "RD2", "RD7"), _recovery_leaves_one_out, _DATABASES),
     _m(
         "RD-10",
         "a checkpoint names the present record instead of the one at its begin",
         "generic",
-        ("RD1", "RD2"),
+        ("RD1", "RD2", "RD7"),
         _checkpoint_of_now,
+        _DATABASES,
+    ),
+    _m(
+        "RD-20",
+        "a write releases its transaction's read locks on other rows",
+        "write skew: Berenson et al., SIGMOD 1995, A5B",
+        ("RD7",),
+        _first_write_ends_read_locks,
         _DATABASES,
     ),
 )

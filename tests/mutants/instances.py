@@ -15,6 +15,7 @@ from feitian_sim.services.ecs.master.disk_requests import DiskRequests
 from feitian_sim.services.ecs.master.host_registry import HostRegistry
 from feitian_sim.services.ecs.messages import InstanceBooted, RunsOn, SwitchHost, Wanted
 from tests.mutants.blocks import any_version
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _HERE = "scenarios/check/instances.yaml"
@@ -207,6 +208,8 @@ MUTANTS: tuple[Mutant, ...] = (
        _source_continues, _HERE),
     _m("EC-05", "a disk still writes to the file that its snapshot copies", "QEMU, Launchpad 1368815", ("EC4", "EC5"),
        _written_while_it_is_copied, _HERE),
+    _m("EC-20", "a snapshot copies the blocks of the live disk, one run after the other", "generic", ("EC5",),
+       edit(LayeredDisk.copy_below, "file.read(first", "self._read(first"), _HERE),
     _m("EC-06", "the limits of a group do not count when an instance starts again", "CloudStack #5527, #7202", ("EC3",),
        _groups_do_not_count_again, _HERE),
     _m("EC-07", "a migration that fails keeps its place on the target", "Nova, migration-allocations", ("EC8", "G5"),

@@ -6,6 +6,7 @@ from tests.mutants import (
     blocks,
     calls,
     capabilities,
+    capacity,
     chunks,
     clients,
     clocks,
@@ -85,6 +86,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *tenants.MUTANTS,
     *stalls.MUTANTS,
     *physics.MUTANTS,
+    *capacity.MUTANTS,
     *PUBLISHED,
 )
 
