@@ -356,9 +356,8 @@ def _add_sections(values: Values, scenario: Node, wanted: list[str], load_kinds:
         if has_rule:
             scenario["pangu"]["spread"] = _spread(values, scenario["pangu"], scenario["cluster"])
     if "rds-append" in load_kinds:
-        scenario["rds"]["databases"].append(
-            {"name": "lists", "cores": 1, "memory": "256MiB", "tables": [{"name": "lists"}]}
-        )
+        tables = [{"name": "lists"}]
+        scenario["rds"]["databases"].append({"name": "lists", "cores": 1, "memory": "256MiB", "tables": tables})
     if "rds-oltp" in load_kinds:
         dataset = {"kind": "tpcc", "warehouses": 1}
         scenario["rds"]["databases"].append({"name": "orders", "cores": 1, "memory": "256MiB", "dataset": dataset})

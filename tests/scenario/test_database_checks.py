@@ -33,6 +33,7 @@ load: [{kind: rds-oltp, clients: 2, database: orders}]
         ("dataset: {kind: tpcc}, backup: {}", "", "", "backups go to OSS: add the sections ots: {} and oss: {}"),
         ("dataset: {kind: tpcc}", "database: orders", "database: order", "there is no database 'order'; did you mean"),
         ("dataset: {kind: bank}", "", "", "8:47: orders needs the dataset {kind: tpcc} or {kind: records} for this load"),
+        ("dataset: {kind: tpcc}", "rds-oltp", "rds-append, table: lists", "orders has no table 'lists': add tables"),
         ("dataset: {kind: tpcc}", "rds-oltp", "rds-bank", "8:47: orders needs the dataset {kind: bank} for this load"),
     ],
 )
