@@ -6,6 +6,7 @@ from tests.mutants import (
     blocks,
     calls,
     capabilities,
+    capacity,
     chunks,
     clients,
     clocks,
@@ -87,6 +88,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *stalls.MUTANTS,
     *physics.MUTANTS,
     *narrow_windows.MUTANTS,
+    *capacity.MUTANTS,
     *PUBLISHED,
 )
 
