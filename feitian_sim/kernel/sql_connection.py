@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Mapping
 from typing import Any
 
 #: A statement that needs more memory fails, instead of the process. Source: the default memory of an ODPS worker.
 MEMORY_BYTES = 2 << 30
+#: Size of the input, and of the result, up to which a result is cached; and the number of cached results.
+_CACHED_BYTES, _CACHED_RESULTS = 64 << 10, 1024
 
 
 def open_sql_connection() -> Any:
@@ -31,3 +34,38 @@ def open_sql_connection() -> Any:
     connection.execute("SET TimeZone = 'UTC'")
     connection.execute("SET lock_configuration = true")
     return connection
+
+
+class CachedQueries:
+    """Caches the results of ``run(sql, Arrow tables by name)`` for small tables, by the text and the tables' contents.
+
+    The seeds of a check run the same queries on the same few rows, where starting a query costs more than executing it.
+    This saves wall-clock time only. ``run`` must be a pure function; its errors are not cached.
+    """
+
+    def __init__(self, run: Callable[[str, Mapping[str, Any]], Any]) -> None:
+        self._run = run
+        self._results: dict[tuple[object, ...], Any] = {}
+
+    def __call__(self, sql: str, tables: Mapping[str, Any]) -> Any:
+        """Return the Arrow table that ``run`` returns."""
+        if sum(table.nbytes for table in tables.values()) > _CACHED_BYTES:
+            return self._run(sql, tables)
+        key = (sql, *((name, _serialized(table)) for name, table in tables.items()))
+        rows = self._results.pop(key, None)
+        if rows is None:
+            rows = self._run(sql, tables)
+        if rows.nbytes <= _CACHED_BYTES:
+            self._results[key] = rows
+            if len(self._results) > _CACHED_RESULTS:
+                del self._results[next(iter(self._results))]
+        return rows
+
+
+def _serialized(table: Any) -> bytes:
+    import pyarrow as pa
+
+    sink = pa.BufferOutputStream()
+    with pa.ipc.new_stream(sink, table.schema) as writer:
+        writer.write_table(table)
+    return bytes(sink.getvalue())

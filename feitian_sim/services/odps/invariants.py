@@ -9,8 +9,8 @@ from __future__ import annotations
 import csv
 import io
 import math
-from collections.abc import Iterator
-from functools import cache
+from collections.abc import Iterator, Mapping
+from functools import cache, lru_cache
 from itertools import product
 from typing import TYPE_CHECKING, Any, ClassVar
 
@@ -18,7 +18,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
-from feitian_sim.kernel.sql_connection import open_sql_connection
+from feitian_sim.kernel.sql_connection import CachedQueries, open_sql_connection
 
 if TYPE_CHECKING:
     from feitian_sim.services.odps import facts
@@ -37,24 +37,27 @@ def _engine() -> Any:
     return open_sql_connection()
 
 
+@lru_cache(maxsize=256)
 def _parsed(text: str) -> Any:
     from sqlglot import parse_one
 
     return parse_one(text, read="hive")
 
 
-def _rows(select: Any, tables: dict[str, Any]) -> Any:
+@CachedQueries
+def _rows(sql: str, tables: Mapping[str, Any]) -> Any:
     """Run a query on whole tables in the reference engine, and return the result."""
     engine = _engine()
     for name, table in tables.items():
         engine.register(name, table)
     try:
-        return engine.sql(select.sql(dialect="duckdb")).to_arrow_table()
+        return engine.sql(sql).to_arrow_table()
     finally:
         for name in tables:
             engine.unregister(name)
 
 
+@lru_cache(maxsize=16)
 def _table(columns: str, text: str) -> Any:
     """Build an Arrow table from SQL column definitions and rows in CSV format."""
     import pyarrow as pa
@@ -117,7 +120,7 @@ class AnswersAreRight(Invariant):
             return
         # Statements of a checked load read tables that never change.
         sources = {table.name: self._states[table.name][-1][1] for table in tree.expression.find_all(exp.Table)}
-        rows, states = _rows(tree.expression, sources), self._states[tree.this.name]
+        rows, states = _rows(tree.expression.sql(dialect="duckdb"), sources), self._states[tree.this.name]
         before = states[-1][1]
         rows = rows.rename_columns(before.column_names).cast(before.schema)
         if not tree.args.get("overwrite"):
@@ -139,7 +142,7 @@ class AnswersAreRight(Invariant):
         for number, states in enumerate(product(*(self._between(name, requested_ns) for name in names))):
             if number == _MAX_STATES:
                 return
-            rows = _rows(tree, dict(zip(names, states, strict=True)))
+            rows = _rows(tree.sql(dialect="duckdb"), dict(zip(names, states, strict=True)))
             right = list(zip(*rows.to_pydict().values(), strict=True))
             if not tree.args.get("order"):
                 right.sort(key=str)

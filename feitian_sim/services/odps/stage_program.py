@@ -20,7 +20,7 @@ from feitian_sim.fuxi.job.split import Split
 from feitian_sim.kernel import SimulatedError, record
 from feitian_sim.services.odps.config import CostConfig
 from feitian_sim.services.odps.rows import Rows
-from feitian_sim.services.odps.sql.engine import run_stage
+from feitian_sim.services.odps.sql.engine import run_stage_cached
 from feitian_sim.services.odps.sql.errors import SqlError, internal_error
 from feitian_sim.services.odps.sql.skew import instance_shares
 from feitian_sim.services.odps.sql.stages import Stage, StageInput, TableInput
@@ -127,7 +127,7 @@ class DataStage(SizedStage):
                 relations[stage_input.name] = self._scanned(stage_input, files)
             else:
                 relations[stage_input.name] = self._taken(stage_input, taken)
-        table = run_stage(self.stage.sql, relations)
+        table = run_stage_cached(self.stage.sql, relations)
         taken_bytes = sum(part.size_bytes for parts in taken.values() for part in parts)
         compute_ns = compute_time_ns(self._costs, self.read_bytes(instance), taken_bytes)
         if self._target is None:

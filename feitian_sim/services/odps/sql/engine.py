@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from decimal import Decimal
-from functools import cache
+from functools import cache, lru_cache
 from math import isfinite
 from typing import TYPE_CHECKING, Any
 
@@ -11,7 +11,7 @@ import duckdb
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from feitian_sim.kernel.sql_connection import MEMORY_BYTES, open_sql_connection
+from feitian_sim.kernel.sql_connection import MEMORY_BYTES, CachedQueries, open_sql_connection
 from feitian_sim.services.odps.sql.catalogue import Column, Tables, TableSchema
 from feitian_sim.services.odps.sql.errors import RUNTIME, SEMANTIC, SqlError, internal_error
 from feitian_sim.services.odps.sql.functions import MACROS
@@ -53,6 +53,10 @@ def run_stage(sql: str, relations: Mapping[str, pa.Table]) -> pa.Table:
             connection.unregister(name)
     _check_dates(rows)
     return rows
+
+
+#: :func:`run_stage`, for stages that run again and again.
+run_stage_cached = CachedQueries(run_stage)
 
 
 def _collect(reader: pa.RecordBatchReader) -> pa.Table:
@@ -104,7 +108,11 @@ def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple
     for name, columns in relations.items():
         values = ", ".join(f"CAST(NULL AS {for_engine(c.type)}) AS {_quoted(c.name)}" for c in columns)
         known.append(f"{_quoted(name)} AS (SELECT {values})")
-    text = f"WITH {', '.join(known)} SELECT * FROM ({sql})" if known else sql
+    return _columns_of(f"WITH {', '.join(known)} SELECT * FROM ({sql})" if known else sql)
+
+
+@lru_cache(maxsize=1024)
+def _columns_of(text: str) -> tuple[Column, ...]:
     try:
         answer = _connection().sql(text)
         return tuple(Column(n, from_engine(str(kind))) for n, kind in zip(answer.columns, answer.types, strict=True))
@@ -122,7 +130,7 @@ def matching(
     casts = ", ".join(f'CAST("{c.name}" AS {for_engine(c.type)}) AS "{c.name}"' for c in columns)
     where = " AND ".join(f"({condition.sql(dialect='duckdb')})" for condition in conditions)
     sql = f'SELECT "#" FROM (SELECT "#", {casts} FROM given) AS "{alias}" WHERE {where} ORDER BY 1'
-    found = run_stage(sql, {"given": pa.table({"#": range(len(partitions)), **values})})
+    found = run_stage_cached(sql, {"given": pa.table({"#": range(len(partitions)), **values})})
     return tuple(partitions[n] for n in found.column(0).to_pylist())
 
 
