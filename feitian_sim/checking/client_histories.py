@@ -21,16 +21,25 @@ class Linearizable(Invariant, ABC):
     model: type[Deterministic]
     #: The linearizable operations, each with its name in the model; other operations promise less.
     operations: ClassVar[Mapping[str, str]]
+    #: Operations that read many keys, each at an instant of its own. The argument names the keys, and the result has
+    #: ``key=value`` for those that exist, both joined by spaces.
+    listings: ClassVar[tuple[str, ...]] = ()
 
     def __init__(self) -> None:
         super().__init__()
         self.history = History()
         self._open: dict[tuple[str, int], Operation] = {}
+        self._listings: dict[tuple[str, int], dict[str, Operation]] = {}
 
     @on("history.invoked")
     def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         if fact.service != self.service:
             return
+        if fact.op in self.listings:
+            reads = self._listings[fact.client, fact.number] = {}
+            for name in fact.argument.split():
+                key, argument = self.located(fact.load, name)
+                reads[name] = self.history.invoke(fact.client, key, "get", argument, now_ns)
         op = self.operations.get(fact.op)
         if op is not None:
             key, argument = self.requested(fact, op)
@@ -38,6 +47,13 @@ class Linearizable(Invariant, ABC):
 
     @on("history.returned")
     def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
+        for name, read in self._listings.pop((fact.client, fact.number), {}).items():
+            if fact.outcome == "ok":
+                # A key that is listed twice gets a value that nobody wrote.
+                values = [entry.partition("=")[2] for entry in fact.result.split() if entry.startswith(f"{name}=")]
+                self.history.ok(read, "&".join(values) or None, now_ns)
+            else:
+                self.history.fail(read, now_ns)
         operation = self._open.pop((fact.client, fact.number), None)
         if operation is None:
             return
@@ -47,6 +63,10 @@ class Linearizable(Invariant, ABC):
             self.history.fail(operation, now_ns)
         else:
             self.history.unknown(operation)
+
+    def located(self, load: str, name: str) -> tuple[str, Any]:
+        """Return the history key of a load's key ``name``, and the argument of a ``get`` of it."""
+        return f"{load}/{name}", name
 
     @abstractmethod
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:

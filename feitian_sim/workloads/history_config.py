@@ -26,6 +26,15 @@ class ScriptedOperation(StrictModel):
     argument: str = Field(default="", description="Value to write, and its condition; default none.")
 
 
+class BurstsConfig(StrictModel):
+    """Groups of operations that start at regular times, counted from the start of the load."""
+
+    operations: int = Field(ge=1, description="Operations of each client in one burst (count).")
+    every: Duration = Field(
+        gt=0, description="Time from the start of a burst to that of the next. A late client catches up."
+    )
+
+
 class HistoryLoad(Load):
     """Base configuration of history loads: a few clients, each running random or scripted operations serially."""
 
@@ -45,6 +54,11 @@ class HistoryLoad(Load):
     files: int = Field(default=3, ge=1, description="Number of files that the clients share (count); default 3.")
     think: DurationDistribution = Field(
         default=written("100ms"), description="Pause of a client between operations; default 100ms."
+    )
+    bursts: BurstsConfig | None = Field(
+        default=None,
+        description="Spreads the random operations over time, in bursts that all clients start together, so that they "
+        "still contend. Default: no bursts.",
     )
     script: tuple[ScriptedOperation, ...] | None = Field(
         default=None, description="List of operations, used instead of random ones. Default: random operations."

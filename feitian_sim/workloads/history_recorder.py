@@ -88,7 +88,11 @@ class HistoryRecorder:
 
     def _pause(self, client: int) -> None:
         if self._done[client] < self._config.operations:
-            self._sim.call_later(self._config.think.sample(self._pauses[client]), self._next_drawn, client)
+            pause_ns, bursts = self._config.think.sample(self._pauses[client]), self._config.bursts
+            if bursts is not None:
+                due_ns = self._config.start + self._done[client] // bursts.operations * bursts.every
+                pause_ns += max(0, due_ns - self._sim.now)
+            self._sim.call_later(pause_ns, self._next_drawn, client)
 
     def _next_drawn(self, client: int) -> None:
         choice = self._choices[client]

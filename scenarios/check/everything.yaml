@@ -67,9 +67,9 @@ ace:
 
 load:
   - {kind: web, name: users, application: app, start: 5s, stop: 20s, arrival: {kind: poisson, rate: 5/s}, visit: 3, think: 100ms, timeout: 8s, processes: 2}
-  - {kind: rds-bank, name: bank, database: bank, clients: 2, operations: 25, think: 200ms, transfer: 3}
-  - {kind: table-history, name: rows, clients: 2, operations: 25, files: 3, groups: 2, think: 200ms, start: 3s, ratios: {get: 3, put: 1, swap: 2, delete: 1}}
-  - {kind: object-history, name: objects, clients: 1, operations: 15, files: 2, think: 300ms, start: 4s, ratios: {get: 3, put: 2, delete: 1}}
+  - {kind: rds-bank, name: bank, database: bank, clients: 2, operations: 25, think: 600ms, transfer: 3}
+  - {kind: table-history, name: rows, clients: 2, operations: 25, bursts: {operations: 5, every: 3500ms}, files: 3, groups: 2, think: 200ms, start: 3s, ratios: {get: 3, put: 1, swap: 2, delete: 1}}
+  - {kind: object-history, name: objects, clients: 1, operations: 15, files: 2, think: 900ms, start: 4s, ratios: {get: 3, put: 2, delete: 1}}
   - kind: odps-queries
     name: queries
     clients: 2
@@ -80,7 +80,7 @@ load:
     queries:
       join: SELECT c.region, count(*) AS sales FROM sales s JOIN shops c ON s.shop = c.shop GROUP BY c.region ORDER BY c.region
       items: SELECT item, sum(quantity) AS items FROM sales GROUP BY item
-  - {kind: nuwa-history, name: files, clients: 2, operations: 20, files: 2, think: 400ms}
+  - {kind: nuwa-history, name: files, clients: 2, operations: 20, files: 2, think: 850ms}
   # By then everything must have recovered.
   - {kind: web, name: late-users, application: app, start: 32s, stop: 34s, arrival: {kind: poisson, rate: 3/s}, visit: 2, think: 100ms, timeout: 4s, processes: 1}
   - {kind: rds-bank, name: late-bank, database: bank, clients: 1, operations: 3, think: 50ms, start: 32s}

@@ -81,6 +81,7 @@ odps:
     - {name: sales, file: ../services/sales.csv, partitioned_by: [day], files: 2}
     - {name: shops, file: ../services/shops.csv}
     - {name: totals, file: ../services/shops.csv, columns: 'shop BIGINT, city STRING'}
+    - {name: regions, file: ../services/shops.csv, partitioned_by: [region]}
 
 load:
   - kind: odps-queries
@@ -98,6 +99,13 @@ load:
       overwrite: INSERT OVERWRITE TABLE totals SELECT shop, item FROM sales WHERE quantity > 7
       append: INSERT INTO TABLE totals SELECT shop, city FROM shops WHERE region = 'east'
       totals: SELECT city, count(*) AS rows_there, min(shop) AS first FROM totals GROUP BY city
+      partition: INSERT OVERWRITE TABLE regions PARTITION (region = 'east') SELECT shop, city FROM shops WHERE shop > 5
+      dynamic: INSERT INTO TABLE regions PARTITION (region) SELECT shop, city, region FROM shops WHERE shop < 4
+      written: >-
+        SELECT region AS place, count(*) AS rows_there, sum(shop) AS shops FROM regions GROUP BY region
+        UNION ALL SELECT 'totals', count(*), sum(shop) FROM totals
+      create: CREATE TABLE IF NOT EXISTS scratch AS SELECT shop, city FROM shops
+      drop: DROP TABLE IF EXISTS scratch
   - {kind: invalid-requests, name: wrong, service: odps, requests: 4, think: 1500ms}
   - {kind: odps-queries, name: after, clients: 1, start: 25s, limit: 2, queries: {count: SELECT count(*) AS sales FROM sales}}
 

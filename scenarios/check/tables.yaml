@@ -80,7 +80,7 @@ load:
     groups: 3
     think: 60ms
     start: 3s
-    ratios: {get: 4, put: 1, update: 2, insert: 3, swap: 4, delete: 3, pair: 1, scan: 1, batch: 2}
+    ratios: {get: 4, put: 1, update: 2, insert: 3, swap: 4, delete: 3, pair: 1, scan: 1, batch: 2, remove: 1, touch: 1, fetch: 1, sweep: 1}
   - {kind: invalid-requests, name: wrong, service: ots, start: 3s, think: 1s}
   - {kind: table-history, name: after, clients: 1, operations: 6, files: 2, groups: 1, think: 50ms, start: 24500ms}
 

@@ -74,6 +74,30 @@ def _table(columns: str, text: str) -> Any:
     return found
 
 
+def _inserted(before: Any, rows: Any, insert: Any) -> Any:
+    """Return a table after the statement ``insert`` has written ``rows``.
+
+    As in Hive, an overwrite replaces only the partition that it names, or else those for which it has rows.
+    """
+    import pyarrow as pa
+
+    clause = insert.this.args.get("partition")
+    spec = clause.expressions if clause else []
+    given = [part.expression.name for part in spec if part.expression is not None]
+    first = before.num_columns - len(spec)
+    for at, value in enumerate(given, start=first):
+        rows = rows.add_column(at, "given", pa.array([value] * rows.num_rows, pa.string()))
+    rows = rows.rename_columns(before.column_names).cast(before.schema)
+
+    def partitions(table: Any) -> list[tuple[str, ...]]:
+        return [tuple(map(str, row.values()))[first:] for row in table.to_pylist()]
+
+    if insert.args.get("overwrite"):
+        replaced = {tuple(given)} if len(given) == len(spec) else set(partitions(rows))
+        before = before.filter(pa.array([found not in replaced for found in partitions(before)], pa.bool_()))
+    return pa.concat_tables([before, rows])
+
+
 def _same(reported: list[str], right: tuple[Any, ...]) -> bool:
     """Return whether a result row equals the reference row, within a tolerance for floats."""
     for value, other in zip(reported, right, strict=True):
@@ -121,13 +145,7 @@ class AnswersAreRight(Invariant):
         # Statements of a checked load read tables that never change.
         sources = {table.name: self._states[table.name][-1][1] for table in tree.expression.find_all(exp.Table)}
         rows, states = _rows(tree.expression.sql(dialect="duckdb"), sources), self._states[tree.this.name]
-        before = states[-1][1]
-        rows = rows.rename_columns(before.column_names).cast(before.schema)
-        if not tree.args.get("overwrite"):
-            import pyarrow as pa
-
-            rows = pa.concat_tables([before, rows])
-        states.append((now_ns, rows))
+        states.append((now_ns, _inserted(states[-1][1], rows, tree)))
 
     @on("odps.rows_read")
     def _read(self, now_ns: int, fact: facts.RowsRead) -> None:

@@ -9,7 +9,6 @@ from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
-from feitian_sim.checking.history import Operation
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.checking.models import Rejection
@@ -108,41 +107,16 @@ class LinearizableObjects(Linearizable):
     service = "oss.objects"
     model = RowGroup
     operations: ClassVar[Mapping[str, str]] = {
-        **dict.fromkeys(("get", "part", "head"), "get"),
-        **dict.fromkeys(("put", "upload", "contested", "copy"), "put"),
-        "insert": "insert",
-        "delete": "delete",
+        **dict.fromkeys(("get", "part", "head", "version"), "get"),
+        **dict.fromkeys(("put", "upload", "contested", "resume", "copy", "move"), "put"),
+        **dict.fromkeys(("delete", "purge"), "delete"),
+        **{op: op for op in ("insert", "swap", "remove")},
     }
-
-    def __init__(self) -> None:
-        super().__init__()
-        # List operations in flight: one read for each object that may exist.
-        self._lists: dict[tuple[str, int], dict[str, Operation]] = {}
-
-    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
-        if fact.service == self.service and fact.op == "list":
-            self._lists[fact.client, fact.number] = {
-                name: self.history.invoke(fact.client, f"{fact.load}/{name}", "get", name, now_ns)
-                for name in fact.argument.split()
-            }
-        else:
-            super()._invoked(now_ns, fact)
-
-    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
-        listed = self._lists.pop((fact.client, fact.number), None)
-        if listed is None:
-            super()._returned(now_ns, fact)
-            return
-        there = dict(entry.split("=") for entry in fact.result.split()) if fact.outcome == "ok" else {}
-        for name, operation in listed.items():
-            if fact.outcome == "ok":
-                self.history.ok(operation, there.get(name), now_ns)
-            else:
-                self.history.fail(operation, now_ns)
+    listings = ("list",)
 
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Return an operation's history key and argument. Each object has its own key and is checked separately."""
-        argument: Any = fact.key if op in ("get", "delete") else (fact.key, fact.argument)
+        argument: Any = fact.key if op in ("get", "delete") else (fact.key, *fact.argument.split(">"))
         return f"{fact.load}/{fact.key}", argument
 
     def answered(self, op: str, text: str) -> Any:

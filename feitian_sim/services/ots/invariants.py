@@ -22,11 +22,13 @@ class RowGroup(Deterministic):
     - put((row, value)) and delete(row): None.
     - insert((row, value)): None or exists.
     - swap((row, old, new)): None or bad-version.
+    - remove((row, old)): None or bad-version.
+    - touch(row), which leaves the value as it is: None or no-node.
     - pair((row, other row, value)): None.
     - scan: the whole state.
     """
 
-    reads = frozenset({"get", "scan"})
+    reads = frozenset({"get", "scan", "touch"})
 
     def initial(self) -> State:
         """Return the initial state, which has no rows."""
@@ -54,6 +56,12 @@ class RowGroup(Deterministic):
                 rows[row] = new
             case "delete":
                 rows.pop(argument, None)
+            case "remove":
+                row, old = argument
+                if rows.pop(row, None) != old:
+                    return Rejection.BAD_VERSION, state
+            case "touch":
+                return None if argument in rows else Rejection.NO_NODE, state
             case "pair":
                 row, other, value = argument
                 rows[row] = rows[other] = value
@@ -73,21 +81,27 @@ class LinearizableRows(Linearizable):
     model = RowGroup
     operations: ClassVar[Mapping[str, str]] = {
         "update": "put",
-        **{op: op for op in ("get", "put", "insert", "swap", "delete", "pair", "scan")},
+        **{op: op for op in ("get", "put", "insert", "swap", "delete", "remove", "touch", "pair", "scan")},
         "batch": "put",
     }
+    listings = ("fetch", "sweep")
+
+    def located(self, load: str, name: str) -> tuple[str, Any]:
+        """Return a row's history key and its name in the model. Rows that are scanned together share one key."""
+        group, _, row = name.partition("/")
+        return f"{load}/{group}", row
 
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
-        """Return an operation's history key and argument. Rows that are scanned together share one key."""
-        group, _, row = fact.key.partition("/")
+        """Return an operation's history key and argument."""
+        key, row = self.located(fact.load, fact.key)
         match op:
             case "scan":
                 argument: Any = None
-            case "get" | "delete":
+            case "get" | "delete" | "touch":
                 argument = row
             case _:
                 argument = (row, *fact.argument.split(">"))
-        return f"{fact.load}/{group}", argument
+        return key, argument
 
     def answered(self, op: str, text: str) -> Any:
         """Parse an operation's recorded result text into the value that the model returns."""

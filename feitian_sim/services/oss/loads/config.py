@@ -128,6 +128,13 @@ class ObjectHistoryRatios(StrictModel):
     )
     delete: float = weight("deletions of an object", 1)
     list: float = weight("lists of all objects", 1)
+    swap: float = weight("writes on condition that the object is as the client saw it last")
+    remove: float = weight("deletions on that condition")
+    purge: float = weight("deletions of an object in one request with another")
+    move: float = weight("writes or uploads under a temporary name, which is copied to the object and deleted")
+    resume: float = weight("uploads that send a part twice, and are completed with the parts that the service lists")
+    version: float = weight("reads of the newest version in the list of versions, by its id")
+    toggle: float = weight("changes of the bucket's versioning, to enabled or suspended")
 
 
 class ObjectHistoryLoad(HistoryLoad):

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Generator
 from contextlib import suppress
 from typing import Any
+from zlib import crc32
 
 from feitian_sim.kernel import MILLISECOND, Simulation, Steps
 from feitian_sim.services.oss.client import ObjectClient
@@ -18,6 +19,7 @@ from feitian_sim.services.oss.errors import (
     NO_SUCH_BUCKET,
     NO_SUCH_KEY,
     NO_SUCH_UPLOAD,
+    NO_SUCH_VERSION,
     PRECONDITION_FAILED,
     UNCERTAIN,
     OssError,
@@ -34,9 +36,11 @@ _AGAIN_NS = 100 * MILLISECOND
 #: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
 _CONTEST_NS = 5 * MILLISECOND
 #: Operations that change nothing.
-_READS = ("get", "part", "head", "list")
+_READS = ("get", "part", "head", "list", "version")
 #: An object in each bucket that is only used as a copy source, and its value.
 _ORIGIN, _COPIED = "origin", "copied"
+#: An object that is never written.
+_ABSENT = "absent"
 
 
 class ObjectHistory(HistoryOfSteps):
@@ -59,6 +63,8 @@ class ObjectHistory(HistoryOfSteps):
         self._delays = context.stream(self.name, "aborts", "delay")
         #: What was written, by its entity tag.
         self._values: dict[str, str] = {}
+        #: By client and object: the value that it read or wrote last.
+        self._seen: dict[tuple[int, str], str] = {}
         #: Whether the final deletion, if any, is complete.
         self._is_done = False
         self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
@@ -75,7 +81,8 @@ class ObjectHistory(HistoryOfSteps):
         if self.config.delete_all:
             while not self._recorder.finished:
                 yield self._sim.timeout(_AGAIN_NS)
-            yield from delete_all(self._sim, self._clients[0], self.name, has_versions=self.config.versioning)
+            has_versions = self.config.versioning or bool(self.config.ratios.toggle)
+            yield from delete_all(self._sim, self._clients[0], self.name, has_versions=has_versions)
         self._is_done = True
 
     def _create(self) -> Steps:
@@ -103,25 +110,37 @@ class ObjectHistory(HistoryOfSteps):
     def draw(self, client: int, number: int, op: str, key: str) -> str:
         """Return an operation's argument: the value to write, or for a listing all possible object names.
 
+        A swap's value is prefixed with the expected one, and a conditional deletion has only that.
         See :class:`HistoryClient`.
         """
         if op == "list":
             return " ".join(self.config.key(index) for index in range(self.config.files))
         if op == "copy":
             return _COPIED
-        return "" if op in (*_READS, "delete", "abort") else f"{client}.{number}"
+        if op in ("swap", "remove"):
+            return self._seen.get((client, key), "") + (f">{client}.{number}" if op == "swap" else "")
+        if op == "toggle":
+            return "Enabled" if number % 2 else "Suspended"
+        return "" if op in (*_READS, "delete", "purge", "abort") else f"{client}.{number}"
 
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`."""
-        if error.code == NO_SUCH_KEY and op in _READS:
+        if error.code in (NO_SUCH_KEY, NO_SUCH_VERSION) and op in _READS:
             return "ok", ""
         if error.code == PRECONDITION_FAILED:
-            return "ok", "!exists"
+            return "ok", "!exists" if op == "insert" else "!bad-version"
         return "unknown" if error.code in UNCERTAIN and op not in _READS else "fail", str(error)
 
     def steps(self, client: int, wish: PlannedOperation) -> Steps:
         """See :class:`HistoryOfSteps`."""
-        objects, bucket, key, value = self._clients[client], self.name, wish.key, wish.argument
+        found = yield from self._execute(self._clients[client], wish)
+        if wish.op not in ("list", "toggle", "abort"):
+            self._seen[client, wish.key] = found or wish.argument.rpartition(">")[2]
+        return found
+
+    def _execute(self, objects: ObjectClient, wish: PlannedOperation) -> Generator[Any, Any, str]:
+        bucket, key = self.name, wish.key
+        before, _, value = wish.argument.rpartition(">")
         match wish.op:
             case "get":
                 return self._reported((yield from objects.get(bucket, key)).content)
@@ -133,10 +152,27 @@ class ObjectHistory(HistoryOfSteps):
                 return self._values.get(info.etag, info.etag)
             case "list":
                 return (yield from self._list(objects))
+            case "version":
+                versions = (yield from objects.list_versions(bucket, key)).objects
+                newest = next((info for info in versions if info.key == key), None)
+                if newest is not None and not newest.is_marker:
+                    return self._reported((yield from objects.get(bucket, key, version=newest.version)).content)
+            case "toggle":
+                yield from objects.set_versioning(bucket, "Enabled" if value == "Enabled" else "Suspended")
+            case "swap":
+                yield from objects.put(bucket, key, self._content(value), self._unchanged(before))
+            case "remove":
+                yield from objects.delete(bucket, key, conditions=self._unchanged(value))
+            case "purge":
+                _, code = yield from objects.delete_many(bucket, [_ABSENT, key])
+                if code:
+                    raise OssError(code, "one of several deletions")
+            case "move":
+                yield from self._move(objects, key, value)
             case "delete":
                 yield from objects.delete(bucket, key)
-            case "upload" | "contested":
-                yield from self._upload(objects, key, value, is_contested=wish.op == "contested")
+            case "upload" | "contested" | "resume":
+                yield from self._upload(objects, key, value, wish.op)
             case "copy":
                 yield from objects.copy((bucket, _ORIGIN), bucket, key)
             case "abort":
@@ -162,6 +198,21 @@ class ObjectHistory(HistoryOfSteps):
         self._values[etag_of(content)] = value
         return content
 
+    def _unchanged(self, value: str) -> Conditions:
+        """Return the condition that an object has this value. It never holds for a value that nobody wrote."""
+        return Conditions(if_match=next((etag for etag, known in self._values.items() if known == value), "none"))
+
+    def _move(self, client: ObjectClient, key: str, value: str) -> Steps:
+        """Write an object by renaming a temporary one, which is written at once or in parts."""
+        source = f"temporary/{value}"
+        if crc32(value.encode()) % 2:
+            yield from self._upload(client, source, value, "upload")
+        else:
+            yield from client.put(self.name, source, self._content(value))
+        yield from client.copy((self.name, source), self.name, key)
+        with suppress(OssError):
+            yield from client.delete(self.name, source)
+
     def _give_up(self, client: ObjectClient, key: str) -> Steps:
         """Start an upload, and abort it."""
         upload = yield from client.initiate_upload(self.name, key)
@@ -173,7 +224,7 @@ class ObjectHistory(HistoryOfSteps):
             if error.code != NO_SUCH_UPLOAD:
                 raise
 
-    def _upload(self, client: ObjectClient, key: str, value: str, *, is_contested: bool) -> Steps:
+    def _upload(self, client: ObjectClient, key: str, value: str, op: str) -> Steps:
         bucket, size_bytes = self.name, self.config.part_size
         whole = content_of(value, 2 * size_bytes)
         halves = [part_of(whole, start, start + size_bytes) for start in (0, size_bytes)]
@@ -182,7 +233,10 @@ class ObjectHistory(HistoryOfSteps):
         parts = []
         for number, half in enumerate(halves, start=1):
             parts.append((yield from client.upload_part(bucket, key, upload, number, half)))
-        if is_contested:
+        if op == "resume":
+            yield from client.upload_part(bucket, key, upload, 1, halves[0])
+            parts = list((yield from client.list_parts(bucket, key, upload)))
+        elif op == "contested":
             self._sim.process(self._abort_soon(client, key, upload))
         yield from client.complete_upload(bucket, key, upload, parts)
 

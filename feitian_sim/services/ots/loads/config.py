@@ -254,6 +254,10 @@ class TableHistoryRatios(StrictModel):
     pair: float = weight("writes of two rows together", 1)
     scan: float = weight("reads of all rows of a group", 1)
     batch: float = weight("writes of a row in one batch with a write to another group, whose condition never holds")
+    remove: float = weight("deletions on condition that the row is as the client saw it last")
+    touch: float = weight("updates that add one column to an existing row and drop another, and must keep the rest")
+    fetch: float = weight("reads of chosen columns of all rows, in one batch")
+    sweep: float = weight("scans of the whole table, page by page")
 
 
 class TableHistoryLoad(HistoryLoad):

@@ -6,12 +6,14 @@ operation that timed out may have taken effect, or may do so later.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import SERVER_UNAVAILABLE, TRANSIENT, OtsError
+from feitian_sim.services.ots.keys import Key
 from feitian_sim.services.ots.loads.config import TableHistoryLoad
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
@@ -23,9 +25,11 @@ from feitian_sim.workloads.readiness import awaiting
 
 _USER = "history"
 #: Operations that change nothing.
-_READS = ("get", "scan")
+_READS = ("get", "scan", "fetch", "sweep")
 #: The recorded result of a failed condition, by operation.
-_REJECTED = {"insert": "!exists", "swap": "!bad-version"}
+_REJECTED = {"insert": "!exists", "swap": "!bad-version", "remove": "!bad-version", "touch": "!no-node"}
+#: Rows on one page of a sweep: few, so that pages end both inside partitions and between them.
+_PAGE = 2
 
 
 class TableHistory(HistoryOfSteps):
@@ -63,6 +67,7 @@ class TableHistory(HistoryOfSteps):
         """Return the operation's argument: the new value to write. See :class:`HistoryClient`.
 
         For a swap the value is prefixed with the expected old value, and for a pair with the second row's name.
+        A conditional deletion has only the expected value, and a read of all rows has their keys.
         """
         value = f"{client}.{number}"
         match op:
@@ -70,6 +75,10 @@ class TableHistory(HistoryOfSteps):
                 return value
             case "swap":
                 return f"{self._seen.get((client, key), '')}>{value}"
+            case "remove":
+                return self._seen.get((client, key), "")
+            case "fetch" | "sweep":
+                return " ".join(map(self.config.key, range(self.config.files)))
             case "pair":
                 return f"r{(int(key.rpartition('/r')[2]) + 1) % self._rows}>{value}"
         return ""
@@ -101,6 +110,21 @@ class TableHistory(HistoryOfSteps):
             case "scan":
                 rows = yield from tables.scan(table, (group,), (f"{group}~",))
                 return " ".join(f"{key[1]!s}={_value(row)}" for key, row in rows)
+            case "fetch":
+                keys = [tuple(key.split("/")) for key in wish.argument.split()]
+                return _listed(zip(keys, (yield from tables.get_batch(table, keys, ("value", "filling"))), strict=True))
+            case "sweep":
+                rows = page = yield from tables.scan(table, (), (), limit=_PAGE)
+                while len(page) == _PAGE:
+                    last = page[-1][0]
+                    page = yield from tables.scan(table, (last[0], f"{last[1]!s} "), (), limit=_PAGE)
+                    rows = rows + page
+                return _listed(rows)
+            case "remove":
+                yield from tables.delete(table, (group, name), Condition(equals=(("value", value),)))
+            case "touch":
+                added, dropped = f"mark{client % 2}", f"mark{1 - client % 2}"
+                yield from tables.update(table, (group, name), {added: client}, (dropped,), Condition(exists=True))
             case "delete":
                 yield from tables.delete(table, (group, name))
             case "put":
@@ -131,6 +155,10 @@ class TableHistory(HistoryOfSteps):
 
     def _row(self, value: str) -> Row:
         return {"value": value, "filling": Blob(value.encode(), self.config.row_size)}
+
+
+def _listed(rows: Iterable[tuple[Key, Row | None]]) -> str:
+    return " ".join(f"{key[0]!s}/{key[1]!s}={_value(row)}" for key, row in rows if row is not None)
 
 
 def _value(row: Row | None) -> str:
