@@ -9,8 +9,8 @@ from __future__ import annotations
 import csv
 import io
 import math
-from collections.abc import Iterator
-from functools import cache
+from collections.abc import Iterator, Mapping
+from functools import cache, lru_cache
 from itertools import product
 from typing import TYPE_CHECKING, Any, ClassVar
 
@@ -18,7 +18,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
-from feitian_sim.kernel.sql_connection import open_sql_connection
+from feitian_sim.kernel.sql_connection import CachedQueries, open_sql_connection
 
 if TYPE_CHECKING:
     from feitian_sim.services.odps import facts
@@ -37,24 +37,27 @@ def _engine() -> Any:
     return open_sql_connection()
 
 
+@lru_cache(maxsize=256)
 def _parsed(text: str) -> Any:
     from sqlglot import parse_one
 
     return parse_one(text, read="hive")
 
 
-def _rows(select: Any, tables: dict[str, Any]) -> Any:
+@CachedQueries
+def _rows(sql: str, tables: Mapping[str, Any]) -> Any:
     """Run a query on whole tables in the reference engine, and return the result."""
     engine = _engine()
     for name, table in tables.items():
         engine.register(name, table)
     try:
-        return engine.sql(select.sql(dialect="duckdb")).to_arrow_table()
+        return engine.sql(sql).to_arrow_table()
     finally:
         for name in tables:
             engine.unregister(name)
 
 
+@lru_cache(maxsize=16)
 def _table(columns: str, text: str) -> Any:
     """Build an Arrow table from SQL column definitions and rows in CSV format."""
     import pyarrow as pa
@@ -69,6 +72,30 @@ def _table(columns: str, text: str) -> Any:
     engine.unregister("texts")
     engine.execute("DROP TABLE reported")
     return found
+
+
+def _inserted(before: Any, rows: Any, insert: Any) -> Any:
+    """Return a table after the statement ``insert`` has written ``rows``.
+
+    As in Hive, an overwrite replaces only the partition that it names, or else those for which it has rows.
+    """
+    import pyarrow as pa
+
+    clause = insert.this.args.get("partition")
+    spec = clause.expressions if clause else []
+    given = [part.expression.name for part in spec if part.expression is not None]
+    first = before.num_columns - len(spec)
+    for at, value in enumerate(given, start=first):
+        rows = rows.add_column(at, "given", pa.array([value] * rows.num_rows, pa.string()))
+    rows = rows.rename_columns(before.column_names).cast(before.schema)
+
+    def partitions(table: Any) -> list[tuple[str, ...]]:
+        return [tuple(map(str, row.values()))[first:] for row in table.to_pylist()]
+
+    if insert.args.get("overwrite"):
+        replaced = {tuple(given)} if len(given) == len(spec) else set(partitions(rows))
+        before = before.filter(pa.array([found not in replaced for found in partitions(before)], pa.bool_()))
+    return pa.concat_tables([before, rows])
 
 
 def _same(reported: list[str], right: tuple[Any, ...]) -> bool:
@@ -117,14 +144,8 @@ class AnswersAreRight(Invariant):
             return
         # Statements of a checked load read tables that never change.
         sources = {table.name: self._states[table.name][-1][1] for table in tree.expression.find_all(exp.Table)}
-        rows, states = _rows(tree.expression, sources), self._states[tree.this.name]
-        before = states[-1][1]
-        rows = rows.rename_columns(before.column_names).cast(before.schema)
-        if not tree.args.get("overwrite"):
-            import pyarrow as pa
-
-            rows = pa.concat_tables([before, rows])
-        states.append((now_ns, rows))
+        rows, states = _rows(tree.expression.sql(dialect="duckdb"), sources), self._states[tree.this.name]
+        states.append((now_ns, _inserted(states[-1][1], rows, tree)))
 
     @on("odps.rows_read")
     def _read(self, now_ns: int, fact: facts.RowsRead) -> None:
@@ -139,7 +160,7 @@ class AnswersAreRight(Invariant):
         for number, states in enumerate(product(*(self._between(name, requested_ns) for name in names))):
             if number == _MAX_STATES:
                 return
-            rows = _rows(tree, dict(zip(names, states, strict=True)))
+            rows = _rows(tree.sql(dialect="duckdb"), dict(zip(names, states, strict=True)))
             right = list(zip(*rows.to_pydict().values(), strict=True))
             if not tree.args.get("order"):
                 right.sort(key=str)
