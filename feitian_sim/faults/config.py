@@ -20,6 +20,7 @@ from feitian_sim.faults import (
     partitions,
     power,
     processes,
+    random_delays,
 )
 from feitian_sim.kernel.deferred import Deferred
 
@@ -36,6 +37,7 @@ FaultConfig = Annotated[
     | processes.ProcessRunaway
     | processes.MemoryLeak
     | processes.ProcessRestartStorm
+    | random_delays.RandomDelay
     | power.RackPowerLoss
     | power.ZoneLoss
     | power.RackPdu

@@ -441,11 +441,16 @@ class Disk:
 
     def _sync(self, covered: Covered) -> Access | None:
         self._cover(covered)
-        return self._write_back(0, self.config.sync_latency) if self.unsynced_bytes or self.config.sync_latency else None
+        extra_ns = self.config.sync_latency + (self._late_ns() if self._sim.delays else 0)
+        return self._write_back(0, extra_ns) if self.unsynced_bytes or extra_ns else None
 
     def _cache_sync_ns(self, covered: Covered) -> int:
         self._cover(covered)
-        return int(_CACHE_SYNC_NS * self.slow_factor)
+        return int((_CACHE_SYNC_NS + self._late_ns()) * self.slow_factor)
+
+    def _late_ns(self) -> int:
+        """The injected delay of a sync that starts now, before the disk's slowdown, which must not multiply it."""
+        return int(self._sim.injected_delay_ns("sync", self.machine.name, self._sim.now) / self.slow_factor)
 
     def _cover(self, covered: Covered) -> None:
         for name, journal in self._journals.items():

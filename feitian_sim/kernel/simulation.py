@@ -98,6 +98,8 @@ class Simulation(simpy.Environment):
         self.unfinished = UnfinishedWork()
         #: Functions that are called once, when the run is over.
         self.final_probes: list[Callable[[], None]] = []
+        #: Injected delays by point (sync, reply, timer) and machine: each maps a due time to a delay.
+        self.delays: dict[tuple[str, str], Callable[[int], int]] = {}
         #: Why the run ended before its time; empty if it did not (:meth:`end`).
         self.ended_because = ""
         #: After this many events at one instant the run ends with a ScenarioError.
@@ -188,6 +190,11 @@ class Simulation(simpy.Environment):
         except KeyError:
             events.open((key, timer, None))
         return timer
+
+    def injected_delay_ns(self, point: str, machine: str, due_ns: int) -> int:
+        """How much later than ``due_ns`` a sync, reply or timer of this machine ends, by :attr:`delays`."""
+        delay = self.delays.get((point, machine))
+        return delay(due_ns) if delay else 0
 
     @property
     def is_suppressed(self) -> bool:

@@ -459,12 +459,22 @@ class Endpoint:
             self.sim.emit(AnsweredAgain(self.address, call.sender))
         return is_new
 
-    def answer(self, call: IncomingCall, message: object, error: CallError | None) -> None:
-        """Send the result of a call back to its caller."""
+    def answer(self, call: IncomingCall, message: object, error: CallError | None, late_ns: int = 0) -> None:
+        """Send the result of a call back to its caller, after ``late_ns``."""
         if not self.owner.alive:
             return  # a dead process sends nothing: its operating system resets the call (``die``)
         assert not call.answered, f"{type(call.message).__name__} was answered twice at {self.address}"
         call.answered = True
+        sim = self._kuafu.sim
+        if sim.delays:
+            late_ns += sim.injected_delay_ns("reply", self.machine.name, sim.now)
+        if late_ns:
+            # The handler sees the call as answered, but it is still reset if the process dies before the reply is sent.
+            self.owner.call_later(late_ns, self._send_answer, call, message, error)
+        else:
+            self._send_answer(call, message, error)
+
+    def _send_answer(self, call: IncomingCall, message: object, error: CallError | None) -> None:
         request = call.request
         if self._held.pop(request.number, None) is None:
             return

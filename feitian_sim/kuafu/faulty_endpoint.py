@@ -45,7 +45,7 @@ class FaultyEndpoint(Endpoint):
         if is_call:
             self._respond(request, None, CallError("remote", self.address, text))
 
-    def answer(self, call: IncomingCall, message: Any, error: CallError | None) -> None:
+    def answer(self, call: IncomingCall, message: Any, error: CallError | None, late_ns: int = 0) -> None:
         """See :class:`Endpoint`."""
         if not self.owner.alive:
             return
@@ -55,17 +55,7 @@ class FaultyEndpoint(Endpoint):
             if uniform < 1:
                 self._kuafu.errors_of(self.release).damaged += 1
                 message = damage(uniform)
-        if not self.release.answer_ns:
-            super().answer(call, message, error)
-            return
-        assert not call.answered, f"{type(call.message).__name__} was answered twice at {self.address}"
-        # The handler sees the call as answered, but it is still reset if the process dies before the reply is sent.
-        call.answered = True
-        self.owner.call_later(self.release.answer_ns, self._answer_late, call, message, error)
-
-    def _answer_late(self, call: IncomingCall, message: Any, error: CallError | None) -> None:
-        call.answered = False
-        super().answer(call, message, error)
+        super().answer(call, message, error, late_ns + self.release.answer_ns)
 
     def _draw(self, what: str, request: Request) -> float:
         return self.sim.stream(f"release.{what}", self.address, type(request.message).__name__).uniform()

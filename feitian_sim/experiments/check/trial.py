@@ -21,7 +21,8 @@ from feitian_sim.experiments.check.knobs import Knobs
 from feitian_sim.experiments.check.timeouts import fitted
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
-from feitian_sim.faults.fault_sampler import FaultTargets
+from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets
+from feitian_sim.faults.random_delays import draw_delays
 from feitian_sim.faults.swarm import PROFILES, draw_core, draw_faults, draw_losses, kinds_of_budget, kinds_of_faults
 from feitian_sim.faults.targets import target_problems
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
@@ -128,6 +129,7 @@ class TrialGenerator:
         if self.profile == "none":
             return ()
         kinds = kinds_of_faults(self.profile, self.targets, self.check.faults_until)
+        kinds |= {"random-delay"} if self.profile == "swarm" else set()
         for budget in map(self._budget, self._trades):
             kinds |= kinds_of_budget(self.targets, budget.down_of, budget.disks_lost)
         return tuple(sorted(kinds))
@@ -167,6 +169,8 @@ class TrialGenerator:
             lost_instead = 1 + trade.integer(self._down)
         budget = self._budget(lost_instead)
         faults = draw_faults(self.profile, self.targets, stream, until_ns)
+        if self.profile == "swarm":
+            faults += draw_delays(FaultSampler(stream("delays"), self.targets, until_ns))
         if self.check.keep_faults:
             faults += map(_plain, self.loaded.data.get("faults", ()))
         lost = budget.disks_lost if self.profile != "none" else 0
