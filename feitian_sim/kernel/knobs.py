@@ -27,7 +27,7 @@ class Scales:
     sizes: tuple[int, ...]
     #: Mean time between two operations of the busiest load, at most an election timeout.
     pace_ns: int
-    #: Length of the phase with faults.
+    #: Length of the phase with faults, at least two election timeouts.
     phase_ns: int
 
 

@@ -49,7 +49,8 @@ class Knobs:
         self._loaded = loaded
         self._focus = focus
         self._listed = scenario.check.knobs or {}
-        self._scales = Scales(_sizes(scenario), min([timeout_ns, *_paces_ns(scenario)]), scenario.check.faults_until)
+        phase_ns = max(scenario.check.faults_until, 2 * timeout_ns)
+        self._scales = Scales(_sizes(scenario), min([timeout_ns, *_paces_ns(scenario)]), phase_ns)
         #: The options with a declared range, except those for which ``check.knobs`` lists values.
         self.options = tuple(
             option

@@ -146,7 +146,7 @@ class TuboConfig(StrictModel):
         description="From the command to end a process until it is gone with its memory, in time units or a "
         "distribution; default 100ms. Source: own assumption.",
     )
-    watch_every: Annotated[Duration, Times(0.5)] = Field(
+    watch_every: Duration = Field(
         default=written("3s"),
         gt=0,
         description="Interval between memory checks of processes; default 3s. Source: YARN's "

@@ -1,0 +1,94 @@
+"""Settings that a check draws from the ranges that options declare."""
+
+from __future__ import annotations
+
+import json
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from feitian_sim.experiments.check.knobs import Knobs
+from feitian_sim.experiments.check.trial import TrialGenerator
+from feitian_sim.kernel import KIB, MILLISECOND, SECOND, Stream
+from feitian_sim.kernel.knobs import Cost, Interval, Knob, Scales, Threshold
+from feitian_sim.scenario import load, load_text
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+_CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
+_SCALES = Scales(sizes=(40 * KIB,), pace_ns=100 * MILLISECOND, phase_ns=16 * SECOND)
+
+
+@cache
+def _generator(name: str, *overrides: str) -> TrialGenerator:
+    return TrialGenerator(load(_CHECKS / f"{name}.yaml", overrides))
+
+
+def _values(knob: Knob, current: int) -> set[int]:
+    stream = Stream(1)
+    return {knob.draw(stream, current, _SCALES) for _ in range(300)}
+
+
+@pytest.mark.parametrize(
+    ("knob", "current", "low", "high"),
+    [
+        (Interval(), 300 * SECOND, SECOND, 8 * SECOND),
+        (Interval(), SECOND, SECOND // 2, SECOND),
+        (Cost(), 100_000, 200_000, 2 * MILLISECOND),
+        (Cost(background=True), MILLISECOND, 2 * MILLISECOND, 50 * MILLISECOND),
+        (Threshold("1kB", "1MB"), 5, 1000, 1_000_000),
+    ],
+)
+def test_a_range_reaches_both_ends_and_no_further(knob: Knob, current: int, low: int, high: int):
+    values = _values(knob, current)
+    assert (min(values), max(values)) == (low, high)
+
+
+def test_a_threshold_falls_on_both_sides_of_a_size_of_the_loads():
+    assert {40 * KIB - 1, 40 * KIB} <= _values(Threshold("1kB", "1MB"), 5)
+
+
+def test_every_system_declares_ranges():
+    options = [option for name in ("everything", "drains") for option in _generator(name).knobs.options]
+    assert {option.system for option in options} == {"kuafu", *(subsystem.name for subsystem in SUBSYSTEMS)}
+    # These give up a guarantee, or need a smaller fault budget.
+    assert not {"acknowledged_by", "acknowledge", "allow_data_loss", "replicas"} & {option.name for option in options}
+
+
+@pytest.mark.slow
+def test_seeds_change_mostly_the_focus_and_few_clients_give_up():
+    knobs = _generator("tables").knobs
+    drawn = [knobs.draw(Stream(seed), Stream(seed)) for seed in range(60)]
+    keys = [key for settings in drawn for key, _ in settings]
+    assert () in drawn
+    assert sum(key.startswith("ots.") for key in keys) > 2 * sum(key.startswith("nuwa.") for key in keys) > 0
+    assert 0 < sum(knobs.applied(settings)[1].ots.client.gives_up_early for settings in drawn) <= 20
+
+
+def test_of_two_settings_in_conflict_the_first_stays():
+    small, shared, threads = ("oss.small", "200KiB"), ("oss.shared_file", "100KiB"), ("ots.threads", 1)
+    knobs = _generator("objects").knobs
+    assert knobs.applied((small, shared, threads))[0] == (small, threads)
+    assert knobs.applied((shared, small))[1].oss.shared_file == 100 * KIB
+
+
+@pytest.mark.slow
+def test_a_saved_trial_has_the_settings_that_ran():
+    generator = _generator("everything")
+    trial = max(map(generator.trial, range(4)), key=lambda trial: len(trial.knobs))
+    saved = load_text(json.dumps(generator.document(trial, "saved", "Same?")), _CHECKS).scenario
+    assert saved.configured() == generator.scenario(trial).scenario.configured() != generator.loaded.scenario.configured()
+
+
+def test_one_more_setting_changes_one_key():
+    knobs, before = _generator("three").knobs, (("nuwa.log.window", 1),)
+    drawn = [knobs.with_another(before, Stream(seed)) for seed in range(5)]
+    assert all(settings[:1] == before for settings in drawn)
+    assert max(map(len, drawn)) == 2
+
+
+def test_only_listed_values_are_drawn_without_randomize():
+    loaded = load(_CHECKS / "three.yaml", ["check.randomize=false"])
+    knobs = Knobs(loaded, ("nuwa",), 100 * MILLISECOND)
+    keys = {key for seed in range(5) for key, _ in knobs.draw(Stream(seed), Stream(seed))}
+    assert keys == set(loaded.scenario.check.knobs)
