@@ -80,6 +80,8 @@ class Followed:
     addresses: tuple[str, ...] = ()
     known: bool = False
     listeners: list[Listener] = field(default_factory=list)
+    #: Of the newest list that was read in the present session.
+    zxid: int = 0
 
 
 class Resolver:
@@ -110,7 +112,8 @@ class Resolver:
     def use(self, client: NuwaClient) -> None:
         """Switch to the open session of ``client`` and reread the addresses of all watched services."""
         self._client = client
-        for service in self._services:
+        for service, followed in self._services.items():
+            followed.zxid = 0
             self.check(service)
 
     def follow(self, service: str, reported: Listener, owner: Owner | None = None) -> None:
@@ -157,6 +160,10 @@ class Resolver:
             return
         addresses = tuple(value.decode() for _, value in answer.value) if answer.ok else ()
         followed = self._services[service]
+        # A watch can fire before the answer of the read that set it arrives, and the next read can overtake that answer.
+        if answer.zxid < followed.zxid:
+            return
+        followed.zxid = answer.zxid
         if followed.known and addresses == followed.addresses:
             return
         followed.addresses, followed.known = addresses, True
