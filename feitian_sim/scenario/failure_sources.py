@@ -44,7 +44,10 @@ _DELAYING = (
 )  # fmt: skip
 _IGNORED = ("disk-full", "disk-readonly", "disk-io-error", "network-clog", "network-swizzle", "process-crash-at")
 #: The other faults of these families affect CPUs, clocks, single messages or writes in progress: no stored data.
-_HARMLESS = ("clock-", "machine-slow", "process-", "memory-leak", "network-", "disk-torn", "disk-fsync-", "disk-stale-")
+_HARMLESS = (
+    "clock-", "machine-slow", "process-", "memory-leak", "network-", "disk-torn", "disk-fsync-", "disk-stale-",
+    "random-delay",
+)  # fmt: skip
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Steps of the renewal equation, and quantiles from which a distribution function is read.
 _STEPS, _GRID = 16 * BINS, 1 << 17

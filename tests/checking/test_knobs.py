@@ -9,10 +9,12 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.experiments.check.knobs import Knobs
+from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import KIB, MILLISECOND, SECOND, Stream
 from feitian_sim.kernel.knobs import Cost, Interval, Knob, Scales, Threshold
 from feitian_sim.scenario import load, load_text
+from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 _CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
@@ -92,3 +94,14 @@ def test_only_listed_values_are_drawn_without_randomize():
     knobs = Knobs(loaded, ("nuwa",), 100 * MILLISECOND)
     keys = {key for seed in range(5) for key, _ in knobs.draw(Stream(seed), Stream(seed))}
     assert keys == set(loaded.scenario.check.knobs)
+
+
+def test_a_trial_with_settings_and_delays_replays_with_the_same_digest():
+    generator = _generator("three")
+    trials = map(generator.trial, range(50))
+    trial = next(
+        one for one in trials if len(one.knobs) > 6 and any(line["kind"] == "random-delay" for line in one.faults)
+    )
+    platform = Platform(load_text(json.dumps(generator.document(trial, "saved", "Same?"))), 0, tables=False)
+    platform.simulate()
+    assert platform.sim.facts.digest() == evaluate_trial(generator, trial).digest

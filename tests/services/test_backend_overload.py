@@ -146,7 +146,7 @@ def test_the_file_of_a_trial_has_the_policies_that_were_drawn_inside_a_list(tmp_
     generator = TrialGenerator(load(Path(__file__).parents[2] / "scenarios" / "check" / "pages.yaml"))
     trials = [generator.trial(seed) for seed in range(6)]
     drawn = [generator.scenario(trial).scenario for trial in trials]
-    assert len({scenario.ace.applications[0].admission.order for scenario in drawn}) == 2
+    assert len({scenario.ace.applications[0].routing.model_dump_json() for scenario in drawn}) > 1
     for trial, scenario in zip(trials, drawn, strict=True):
         (tmp_path / "trial.yaml").write_text(json.dumps(generator.document(trial, "trial", "Is it the same?")))
         written = load(tmp_path / "trial.yaml").scenario
