@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../feitian.schema.json
 extends: tables.yaml
 name: check-instances
-question: Does each instance of ECS keep runningce and keep its disks, whatever its user requests and whatever fails?
+question: Does each instance of ECS run once and keep its disks, whatever its user requests and whatever fails?
 description: >-
   For `feitian check`: small instances on the cell of `check/tables.yaml`. Their users restart, stop, move and resize them, take
   snapshots, and pass data disks from one to the other. The programs read and write their disks, and keep a history.

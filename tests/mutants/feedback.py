@@ -60,9 +60,7 @@ def _pair(mutant: Mutant, first: int, budget: int) -> Pair:
 
 def _summary(pairs: list[Pair]) -> str:
     hard = [pair for pair in pairs if not pair["easy"] and not any("innocent" in pair[way] for way in _WAYS)]
-    lines = [
-        f"{len(hard)} of {len(pairs)} pairs count; the others ended before any mutation or failed without the bug"
-    ]
+    lines = [f"{len(hard)} of {len(pairs)} pairs count; the others ended before any mutation or failed without the bug"]
     missed = [pair for pair in hard if not any(pair[way]["found"] for way in _WAYS)]
     for way in _WAYS:
         found, events = (sum(pair[way][key] for pair in hard) for key in ("found", "events"))
