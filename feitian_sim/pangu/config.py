@@ -79,7 +79,7 @@ class SpreadConfig(StrictModel):
 class RepairConfig(StrictModel):
     """Repair: how missing replicas are restored, and how much load that may cause."""
 
-    order: Annotated[Literal["priority", "fifo"], OneOf("priority", "fifo")] = Field(
+    order: Literal["priority", "fifo"] = Field(
         default="priority",
         description="Which chunk first: fewest copies left, or longest waiting; default priority. Source: GFS, SOSP "
         "2003, sec. 4.3.",

@@ -54,7 +54,9 @@ def test_every_system_declares_ranges():
     options = [option for name in ("everything", "drains") for option in _generator(name).knobs.options]
     assert {option.system for option in options} == {"kuafu", *(subsystem.name for subsystem in SUBSYSTEMS)}
     # These give up a guarantee, or need a smaller fault budget.
-    assert not {"acknowledged_by", "acknowledge", "allow_data_loss", "replicas"} & {option.name for option in options}
+    assert not {"acknowledged_by", "acknowledge", "allow_data_loss", "replicas", "order"} & {
+        option.name for option in options
+    }
 
 
 @pytest.mark.slow
