@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+from typing import Any
+
 import pytest
 
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario import build, load_text
+from feitian_sim.services.ecs.loads.instances import InstanceUsers
 
 TEXT = """\
 name: refused
@@ -33,3 +37,20 @@ def test_a_program_that_is_not_there_is_rejected_before_the_run():
 def test_a_client_that_is_rejected_is_counted_and_retries_once_a_second(ecs: str, metric: str):
     ran = build(load_text(TEXT.replace("ECS", ecs).replace("PROGRAM", "program: idle"))).run()
     assert (ran.metrics["ecs.instances_count"], ran.metrics[metric]) == (1, 5)
+
+
+def test_a_resize_that_is_under_way_when_the_run_ends_is_closed_without_another_request():
+    requests = []
+
+    def request(_: str, what: str) -> Any:
+        requests.append(what)
+        yield
+
+    users = InstanceUsers.__new__(InstanceUsers)
+    users._client = SimpleNamespace(change=request, resize=request)
+    users._changes, users._names = [("resize", 1)], ("large",)
+    steps = users._change("i-1", [], Simulation(seed=1).stream("test"))
+    next(steps)
+    next(steps)
+    steps.close()
+    assert requests == ["stop", "large"]

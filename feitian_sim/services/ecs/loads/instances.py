@@ -135,8 +135,11 @@ class InstanceUsers:
             try:
                 if change == "resize":
                     yield from client.resize(name, draws.choice(self._names))
-            finally:
+            except EcsError:
+                # Not in a finally clause, which also runs when the generator is closed at the end of the run.
                 yield from client.change(name, "start")
+                raise
+            yield from client.change(name, "start")
 
     def _attach(self, disk: str, name: str, disks: list[str]) -> Steps:
         disks.append(disk)
