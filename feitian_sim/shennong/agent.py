@@ -69,6 +69,8 @@ class AgentServer:
     def _start(self) -> None:
         self._epoch = self._version = 0
         self._feeds: dict[str, Feed] = {}
+        # Messages sent, by subscription name. The count outlives a feed, since a subscriber drops numbers it has seen.
+        self._sent: dict[str, int] = {}
         self._readers: dict[str, Reader] = {}
         self._rounds.join(self, self._turn)
         self.owner.on_death(partial(self._rounds.leave, self, self._turn))
@@ -149,9 +151,9 @@ class AgentServer:
         for name, feed in self._feeds.items():
             values = feed.samples(reading, interval)
             if values:
-                feed.number += 1
+                number = self._sent[name] = self._sent.get(name, 0) + 1
                 clock_ns = self.machine.clock.wall_ns
-                samples = Samples(self.number, self.incarnation, name, feed.number, clock_ns, values, now_ns)
+                samples = Samples(self.number, self.incarnation, name, number, clock_ns, values, now_ns)
                 notes.append((feed.subscription.address, samples))
         return notes, self._config.read_cpu * sum(map(len, reading.values()))
 

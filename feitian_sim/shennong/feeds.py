@@ -32,8 +32,6 @@ class Feed:
         ]
         self._intervals = intervals
         self._readings: list[list[list[float]]] = []
-        #: Messages sent so far.
-        self.number = 0
 
     def samples(self, reading: Reading, interval: int) -> tuple[float, ...] | None:
         """Add a reading; returns the samples to send if the period ends with this interval."""
