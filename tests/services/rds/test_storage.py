@@ -180,3 +180,17 @@ def test_blocks_that_an_earlier_life_has_left_behind_the_end_are_not_read():
     assert reader.take(old[1]) == []
     assert reader.is_over
     assert reader.position == 1
+
+
+def test_recovery_lists_each_epoch_once_if_a_checkpoint_overlapped_a_new_epoch():
+    bench = StorageBench()
+    bench.commit({("a", (1,)): {"v": 1}})
+    # The checkpoint starts after record 1. Its header is written after records 2 and 3.
+    place = bench.storage.log.place_of(1)
+    bench.commit({("a", (2,)): {"v": 2}})
+    bench.do(bench.storage.commit({("a", (3,)): {"v": 3}}, 2))
+    bench.do(bench.storage.pool.write_dirty())
+    bench.do(bench.storage._write_header(place))
+    bench.owner.kill()
+    assert bench.boot() == 2
+    assert bench.storage.log.epochs == [(1, 1), (2, 3)]

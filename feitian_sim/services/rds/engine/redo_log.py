@@ -85,10 +85,10 @@ class RedoLog:
     # Recovery
 
     def start(self, place: LogPlace, epochs: list[tuple[int, int]]) -> None:
-        """Reset the log to continue from ``place``, discarding any later records."""
+        """Reset the log to continue from ``place``, discarding any later records and their epochs."""
         self._needed, self._position, self._seal = place, place.position, place.seal
         self.last_lsn = self.durable_lsn = place.lsn
-        self.epochs = epochs
+        self.epochs = [epoch for epoch in epochs if epoch[1] <= place.lsn]
         self._batches.clear()
         self._pending.clear()
         self._pending_blocks = 0

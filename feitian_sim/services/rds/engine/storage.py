@@ -268,7 +268,7 @@ class Storage:
         yield from self.pool.write_dirty()
         self.is_partial, self.consistent_lsn, self.end_page = False, consistent_lsn, end_page
         place = LogPlace(lsn, *self.log.end)
-        self.log.start(place, [epoch for epoch in epochs if epoch[1] <= lsn])
+        self.log.start(place, list(epochs))
         self.applied_lsn = lsn
         yield from self._write_header(place)
 
