@@ -227,7 +227,7 @@ class Follower:
 
     def _copy_run(self, address: str, epoch: int, first: int, count: int) -> Generator[Any, Any, m.PagesCopied]:
         member = self._member
-        message = m.CopyPages(member.database.name, member.name, epoch, first, count)
+        message = m.CopyPages(member.database.name, member.name, member.is_replica, epoch, first, count)
         reply = yield member.endpoint.query(address, message, self._config.standby_timeout)
         if not isinstance(reply, m.PagesCopied):
             raise _CopyRejected

@@ -428,7 +428,13 @@ class Member:
             if not storage.has(statement.table):
                 call.reply(m.Refused(NO_SUCH_TABLE, f"there is no table {statement.table}"))
                 return
-        results = yield from storage.when_ready(lambda: tuple([self._result(query) for query in message.statements]))
+        # A copy may start while a page is fetched.
+        results = yield from storage.when_ready(
+            lambda: tuple([self._result(query) for query in message.statements]) if storage.is_consistent else None
+        )
+        if results is None:
+            call.reply(m.Refused(READ_ONLY, "this member cannot be read now"))
+            return
         size = sum(
             [storage.rows_bytes(query.table, result) for query, result in zip(message.statements, results, strict=True)]
         )

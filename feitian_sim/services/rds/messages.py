@@ -171,6 +171,7 @@ class CopyPages:
 
     database: str
     member: str
+    is_replica: bool
     epoch: int
     first: int
     count: int

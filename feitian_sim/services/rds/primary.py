@@ -244,6 +244,15 @@ class Primary:
         storage.log.keep_for(message.member, self._sim.now + 10 * self._config.standby_timeout)
         first_lsn = storage.applied_lsn
         images = yield from storage.pool.images(message.first, message.count)
+        if message.is_replica and self.gate.committed_lsn < first_lsn:
+            # The replica takes the records up to first_lsn as committed, and a later primary may not have them.
+            committed = CallEvent(self._sim)
+            if self._member.serves(self):
+                self.gate.wait(first_lsn, self._sim.now, partial(committed.arrived, None))
+                yield committed
+            if self.gate.committed_lsn < first_lsn:
+                call.reply(m.Refused(READ_ONLY, "this server is not the primary any more"))
+                return
         epochs = tuple(storage.log.epochs)
         call.reply(m.PagesCopied(images, first_lsn, storage.applied_lsn, storage.end_page, epochs))
 

@@ -12,7 +12,7 @@ from rds_bench import RdsBench
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.rds.engine.redo import Redo
-from feitian_sim.services.rds.errors import ACCESS_DENIED
+from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY
 from feitian_sim.services.rds.messages import AppendRedo, Refused
 from feitian_sim.services.rds.statements import Select, SelectRange
 
@@ -345,3 +345,34 @@ def test_the_total_of_a_bank_is_constant_whatever_crashes(seed):
     assert all(process.processed for process in running)
     assert all(sum(read) == 100 and min(read) >= 0 for read in sums)
     assert moved > 20
+
+
+def test_a_replica_that_copies_pages_shows_no_transaction_that_has_not_committed():
+    storage = {"keep_redo": "0B", "log": "64KiB", "buffer": "1MiB"}
+    bench = RdsBench(replicas=1, on_standby_timeout="wait", storage=storage)
+    client = bench.client()
+    bench.crash("db-replica-1")
+    for value in range(40):
+        bench.do(client.transaction(put(1, value)))
+    silence_standby(bench)
+    bench.sim.process(client.transaction(put(1, 99)))
+    bench.boot("db-replica-1")
+    bench.run(5)
+    replica = bench.member("db-replica-1")
+    assert (bench.member("db-1").committed_lsn, replica.applied_lsn) == (40, -1)
+    bench.boot("db-2")
+    bench.run(15)
+    assert bench.do(bench.client().read(Select("t", (1,))))[0].results == ({"v": 99},)
+
+
+def test_a_replica_refuses_a_read_if_a_copy_starts_while_the_read_waits_for_a_page(monkeypatch: pytest.MonkeyPatch):
+    bench = RdsBench(replicas=1)
+    storage = bench.member("db-replica-1").storage
+    fetch = storage.pool.fetch
+
+    def overtaken(number: int) -> Any:
+        yield from storage.start_copy()
+        yield from fetch(number)
+
+    monkeypatch.setattr(storage.pool, "fetch", overtaken)
+    assert bench.do(bench.client().read(Select("t", (1,)), until_ns=bench.sim.now + SECOND)) == [READ_ONLY]
