@@ -5,6 +5,7 @@ master. The elected master then makes itself the leader of the log. That fences 
 from then on can be chosen. The new master's state is that of the chosen records; its term (:mod:`.leader_term`) starts,
 and it registers. Replica locations are not logged: the chunk servers report them to each new master. A candidate that is
 elected but cannot lead the log, because it cannot reach a quorum of the masters, steps down, so that another may try.
+One that has lost its disk can never lead the log, and steps down without trying.
 """
 
 from __future__ import annotations
@@ -155,6 +156,8 @@ class MasterServer(ElectedServer[LeaderTerm]):
         )
         parts, config, process = self._parts, self._parts.config, self.process
         self._campaign: Timer | None = None
+        # The earliest time at which it declines an election again.
+        self._next_decline_ns = 0
         reported = self._emit_record if self._sim.facts.wants(RecordChosen) else None
         self.records = MasterLog(parts.origin, config.snapshot_bytes_per_chunk, parts.preloaded_chunks(), reported)
         self._log = ReplicatedLog(
@@ -204,6 +207,8 @@ class MasterServer(ElectedServer[LeaderTerm]):
         """Handle winning the election: become leader of the replicated log, then start serving."""
         if self._log.is_leader:
             self._leads(self._log.epoch)
+        elif not self._log.replica.is_voter:
+            self._campaign = self.process.later(max(0, self._next_decline_ns - self._sim.now), self._decline)
         else:
             self._try_to_lead(self._sim.now + self._parts.config.election.resign_after)
 
@@ -221,6 +226,11 @@ class MasterServer(ElectedServer[LeaderTerm]):
             return
         self._log.campaign()
         self._campaign = self.process.later(self._parts.config.election.retry, self._try_to_lead, until_ns)
+
+    def _decline(self) -> None:
+        """Pass the election on. The only candidate is elected again at once, so this is limited to once per retry."""
+        self._next_decline_ns = self._sim.now + self._parts.config.election.retry
+        self.step_down()
 
     def _stop_campaign(self) -> None:
         if self._campaign is not None:
