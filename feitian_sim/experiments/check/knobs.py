@@ -111,7 +111,9 @@ def _options(scenario: Scenario) -> Iterator[Option]:
                 if isinstance(knob, GivingUp) and not getattr(section, "is_checked_giving_up", False):
                     continue
                 value = getattr(section, name)
-                if not (isinstance(value, BaseModel) and name in section.model_fields_set):
+                # A whole section that the scenario has changed is kept.
+                default = type(section).model_fields[name].get_default(call_default_factory=True)
+                if not isinstance(value, BaseModel) or value == default:
                     yield Option(dotted((*path, name)), system, section, name, knob)
 
 

@@ -16,8 +16,6 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.invariant import Handler, Invariant, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
-from feitian_sim.kuafu.address import TCP
-from feitian_sim.services.ace.ports import ROUTER_ROLE
 
 if TYPE_CHECKING:
     from feitian_sim.services.ace import facts
@@ -326,8 +324,8 @@ class PagesAreServedAgain(AnsweredAgain):
         if error in ("502", "504"):
             blamed = [attempt.address for attempt in attempts]
         elif error == "no-router":
-            blamed = [attempt.router for attempt in attempts] or self._roles[ROUTER_ROLE].placed.split()
-        return any(address.removeprefix(TCP).partition(":")[0] not in self._core for address in blamed)
+            blamed = [attempt.router for attempt in attempts] or self._roles["ace.router"].placed.split()
+        return any(address.removeprefix("tcp://").partition(":")[0] not in self._core for address in blamed)
 
     def _ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
         attempts = self._writes.pop(fact.request, None)
