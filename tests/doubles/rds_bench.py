@@ -158,12 +158,12 @@ class RdsBench:
                 disk.crash()
 
     def member(self, name: str) -> Member:
-        return self.program._members[name]
+        return self.program._members[self.instances[name].owner]
 
     @property
     def primary(self) -> str:
         """The name of the member that is primary; empty if none is."""
-        found = [name for name, member in self.program._members.items() if member.is_primary]
+        found = [member.instance.id for member in self.program._members.values() if member.is_primary]
         assert len(found) < 2, "there are two primaries"
         return found[0] if found else ""
 

@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import SECOND, SimulatedError
+from feitian_sim.kernel import SECOND, Owner, SimulatedError
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.runtime.admission import Admission, Reason
 from feitian_sim.runtime.leader_election import LeaderDirectory
@@ -51,8 +51,8 @@ class ApplicationProgram:
         self._applications = applications
         self._backends = backends
         self._control = control
-        # The servers that run, by the ids of their instances.
-        self._servers: dict[str, ApplicationServer] = {}
+        # The servers that run, by VM process: two boots of an instance can overlap.
+        self._servers: dict[Owner, ApplicationServer] = {}
 
     def start(self, instance: RunningInstance) -> None:
         """See :class:`InstanceProgram`."""
@@ -64,13 +64,13 @@ class ApplicationProgram:
     def _open(self, instance: RunningInstance) -> None:
         application, version, name = instance.settings
         server = ApplicationServer(instance, self._applications[application], version, name, self._backends)
-        self._servers[instance.id] = server
-        instance.owner.on_death(partial(self._servers.pop, instance.id, None))
+        self._servers[instance.owner] = server
+        instance.owner.on_death(partial(self._servers.pop, instance.owner, None))
         server.register(self._control(instance.machine))
 
     def prepare_stop(self, instance: RunningInstance, done: Callable[[], object]) -> None:
         """See :class:`InstanceProgram`."""
-        server = self._servers.get(instance.id)
+        server = self._servers.get(instance.owner)
         if server is None:
             done()
         else:

@@ -63,7 +63,10 @@ class RunningInstance(Protocol):
 
     @property
     def id(self) -> str:
-        """The instance's id, which no other instance ever has."""
+        """The instance's id, which no other instance ever has.
+
+        It does not identify a VM: an earlier boot may still run on a paused host. ``owner`` does.
+        """
         ...
 
     @property

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping
 
 from feitian_sim.hardware import Machine
+from feitian_sim.kernel import Owner
 from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ecs.program import RunningInstance
 from feitian_sim.services.rds.member import Backups, Member, MemberSettings
@@ -25,20 +26,20 @@ class DatabaseProgram:
     def __init__(self, members: Mapping[str, MemberSettings], backups: Backups | None = None) -> None:
         self.settings = dict(members)
         self._backups = backups
-        # The members that run, by the ids of their instances.
-        self._members: dict[str, Member] = {}
+        # The members that run, by VM process: two boots of an instance can overlap.
+        self._members: dict[Owner, Member] = {}
         #: By database: opens when its first primary serves.
         self.served: defaultdict[str, Latch] = defaultdict(Latch)
 
     def start(self, instance: RunningInstance) -> None:
         """See :class:`InstanceProgram`."""
         settings = self.settings[instance.settings]
-        self._members[instance.id] = Member(instance, settings, self._backups, lambda name: self.served[name].open())
-        instance.owner.on_death(lambda: self._members.pop(instance.id, None))
+        self._members[instance.owner] = Member(instance, settings, self._backups, lambda name: self.served[name].open())
+        instance.owner.on_death(lambda: self._members.pop(instance.owner, None))
 
     def prepare_stop(self, instance: RunningInstance, done: Callable[[], object]) -> None:
         """See :class:`InstanceProgram`."""
-        member = self._members.get(instance.id)
+        member = self._members.get(instance.owner)
         if member is None:
             done()
         else:
@@ -48,8 +49,8 @@ class DatabaseProgram:
 
     @property
     def members(self) -> list[Member]:
-        """The database servers whose VMs run."""
-        return list(self._members.values())
+        """The database servers whose VMs run; if several boots of an instance run, only that of the last."""
+        return list({member.instance.id: member for member in self._members.values()}.values())
 
     def primary_of(self, database: str) -> Member | None:
         """The primary of a database, if it has one now."""
@@ -58,7 +59,7 @@ class DatabaseProgram:
 
     def standbys_of(self, database: str) -> list[Member]:
         """The running standbys of a database."""
-        return [member for member in self._members.values() if member.database.name == database and member.is_standby]
+        return [member for member in self.members if member.database.name == database and member.is_standby]
 
     def on(self, machine: Machine) -> list[Member]:
         """Return the database servers that run on a machine."""

@@ -10,6 +10,7 @@ from ace_bench import AceBench
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.services.ace.control.records import AppInstance, Application, packed, unpacked
 from feitian_sim.services.ace.control.rolling import next_step
+from feitian_sim.services.ace.facts import InstanceClosed
 from feitian_sim.services.ace.stalls import stalled
 
 
@@ -172,3 +173,16 @@ def test_a_release_with_little_traffic_stays_open_until_its_errors_are_known():
     bench.run(120)
     assert [fact["outcome"] for fact in bench.facts("ace.release_ended")] == ["rolled-back"]
     assert versions_of(bench) == {"1.0": 2}
+
+
+def test_an_instance_is_drained_although_an_earlier_boot_ended_after_it_began():
+    bench = AceBench(instances=1, versions=[{"version": "1.0", "start": "1s"}])
+    bench.run(10)
+    ((name, earlier),) = bench.ecs.instances.items()
+    bench.ecs._boot(name, earlier.boot + 1, earlier.settings)
+    bench.run(2)
+    earlier.owner.kill()
+    closed: list[object] = []
+    bench.sim.facts.subscribe(InstanceClosed.kind, lambda _, fact: closed.append(fact))
+    bench.cell.program.prepare_stop(bench.ecs.instances[name], lambda: None)
+    assert len(closed) == 1
