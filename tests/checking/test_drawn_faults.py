@@ -155,7 +155,7 @@ def test_clients_stay_in_the_core_when_a_zone_stays_out():
     generator, kinds = TrialGenerator(load(_CHECKS / "zones.yaml")), set()
     clients = {f"clients/m{number}" for number in range(3)}
     for seed in range(60):
-        trial = generator.trial(seed)
+        trial = generator.trial(seed, triggers=False)
         assert clients <= set(trial.core), seed
         if len(set(generator.targets.servers) - set(trial.core)) == 2:
             kinds.add(trial.faults[-1]["kind"])
