@@ -9,10 +9,12 @@ from contextlib import suppress
 from typing import Any
 
 from feitian_sim.services.odps import queries
+from feitian_sim.services.odps.stage_program import DataStage
+from feitian_sim.services.odps.stored_table import StoredTable
 from feitian_sim.services.oss.data_files import DataFiles
 from feitian_sim.services.rds.follower import Follower
 from feitian_sim.services.rds.primary import Primary
-from tests.mutants.edits import edit
+from tests.mutants.edits import edit, together
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant
@@ -51,13 +53,23 @@ def _repeated_commit_inserts_again(patch: Patch, hit: Hit) -> None:
     patch.setattr(queries.Queries, "commit", again)
 
 
+# A scan reads a path once, however often a partition lists it, which would hide the repeated commit.
+_scans_each_listing = together(
+    edit(StoredTable.files_for, "(scan.name,)", "(scan.name,) * [file[0] for file in partition.files].count(path)"),
+    edit(
+        DataStage._scanned,
+        "parts.append(pa.table(columns, schema=schema))",
+        "parts += [pa.table(columns, schema=schema)] * file.inputs.count(scan.name)",
+    ),
+)
+
 MUTANTS = (
     _m("OWN-570", "a primary commits alone before its standby is removed from the in-sync list in Nuwa", "generic",
        ("RD1", "RD3"), _alone_before_nuwa_knows, _DATABASES),
     _m("OWN-571", "a standby is promoted before it has applied its log", "generic",
        ("RD1", "RD2", "RD6"), _promoted_before_applying, _DATABASES),
     _m("OWN-572", "a repeated commit of an insert adds its rows again", "generic",
-       ("OD1",), _repeated_commit_inserts_again, "scenarios/check/queries.yaml"),
+       ("OD1",), together(_repeated_commit_inserts_again, _scans_each_listing), "scenarios/check/queries.yaml"),
     _m("OWN-573", "a copy of a large object shares its source's files, with no snapshot", "generic",
-       ("OS1", "OS2"), _copy_shares_files, "scenarios/check/objects.yaml"),
+       ("OS1", "OS2", "OS4"), _copy_shares_files, "scenarios/check/objects.yaml"),
 )  # fmt: skip
