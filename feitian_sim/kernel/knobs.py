@@ -93,11 +93,11 @@ class Cost(Knob):
     """A CPU time, from twice the scenario's up to a share of the time between two operations of the loads.
 
     A cost that clients wait for, often several times in one operation, reaches 2%. Work in the ``background`` reaches
-    50%: it falls behind in bursts, and still catches up.
+    100%: it builds up a backlog under load, and catches up when the load pauses.
     """
 
     def __init__(self, *, background: bool = False) -> None:
-        self._share = 0.5 if background else 0.02
+        self._share = 1.0 if background else 0.02
 
     def draw(self, stream: Stream, current: Any, scales: Scales) -> int:
         """See :meth:`Knob.draw`."""

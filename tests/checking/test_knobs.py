@@ -37,7 +37,7 @@ def _values(knob: Knob, current: int) -> set[int]:
         (Interval(), 300 * SECOND, SECOND, 8 * SECOND),
         (Interval(), SECOND, SECOND // 2, SECOND),
         (Cost(), 100_000, 200_000, 2 * MILLISECOND),
-        (Cost(background=True), MILLISECOND, 2 * MILLISECOND, 50 * MILLISECOND),
+        (Cost(background=True), MILLISECOND, 3_333_333, 100 * MILLISECOND),
         (Threshold("1kB", "1MB"), 5, 1000, 1_000_000),
     ],
 )

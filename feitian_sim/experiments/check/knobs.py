@@ -23,9 +23,9 @@ Setting = tuple[str, Any]
 
 #: Each seed draws one of these as the share of the options of the systems under check that it changes. With none, the
 #: scenario is checked as it is written.
-_SHARES = (0.0, 0.1, 0.25, 0.25, 0.5, 0.5)
+_SHARES = (0.0, 0.25, 0.25, 0.5, 0.5, 0.75)
 #: Options of the other systems change this much less often.
-_OTHERS = 0.125
+_OTHERS = 0.1
 #: Share of the seeds in which clients may be made to give up early, which weakens the liveness invariants.
 _MAY_GIVE_UP = 1 / 3
 
