@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import accumulate
 
 from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
@@ -25,6 +25,8 @@ _WITHOUT, _MOST = 0.25, 8
 _IN_FOCUS, _HOSTED = 0.55, 0.25
 #: The longest fault, as a share of the first phase.
 _LONGEST = 0.45
+#: The same for a seed that has only chains of faults.
+_LONGEST_IN_CHAINS = 0.2
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,22 +68,82 @@ def draw_triggers(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     return [draw_trigger(stream, kinds) for _ in range(1 + stream.integer(_MOST))]
 
 
-def draw_trigger(stream: Stream, kinds: TriggerKinds) -> Line:
-    """Draw one fault that waits for one of ``kinds.occurrences``, which must not be empty. It ends by ``until_ns``."""
+def draw_chains(stream: Stream, kinds: TriggerKinds) -> list[Line]:
+    """Draw all transient faults of a seed that hits only the systems under check, and lets them recover in between.
+
+    Many faults at once keep a service down, so that its clients do nothing that could go wrong. Here single outages start
+    its recovery protocols, triggers interrupt these and its normal work, and lost replies make its clients repeat
+    requests. ``kinds.targets.aim`` must have targets.
+    """
+    draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
+    own = [one for one in kinds.occurrences if one.in_focus or one.is_hosted]
+    lines = []
+    if draw.chance(0.75):
+        lines += _outages(draw, kinds.until_ns // 1000)
+        # These cost nothing unless the outages lead to them, so there are many.
+        recovery = [one for one in own if one.follows_faults or not one.count]
+        lines += _triggers(stream, kinds, [one for one in recovery if one.in_focus] or recovery, _MOST)
+    lines += _triggers(stream, kinds, own, 1 + stream.integer(3 if lines else _MOST))
+    replies = [one for one in own if one.key == "reply" and one.in_focus and "emitter" in one.processes]
+    if draw.chance(0.5):
+        for place in stream.permutation(len(replies)).tolist()[:_MOST]:
+            every = max(2 + stream.integer(3), replies[place].count // 16)
+            when = {"reply": replies[place].name, "nth": 1 + stream.integer(every), "every": every}
+            timing = {"when": when, "start": "0us", "until": draw.until, "duration": "0us"}
+            lines.append({"kind": "process-reply-loss", "target": {"party": "emitter"}, **timing})
+    return lines
+
+
+def _triggers(stream: Stream, kinds: TriggerKinds, among: Sequence[Occurrence], count: int) -> list[Line]:
+    narrowed = replace(kinds, occurrences=tuple(among))
+    return [draw_trigger(stream, narrowed, _LONGEST_IN_CHAINS) for _ in range(count if among else 0)]
+
+
+def _outages(draw: FaultSampler, phase_us: int) -> list[Line]:
+    """Take out one process under check after the other, each for long enough that its peers notice."""
+    lines: list[Line] = []
+    at_us = int(draw.between(0.1, 0.25) * phase_us)
+    while at_us + (lasts_us := int(_noticed_us(draw, _LONGEST_IN_CHAINS * phase_us))) < phase_us:
+        kind = draw.of(("process-kill", "process-pause") * 2 + ("machine-crash", "network-partition"))
+        line: Line = {"kind": kind, "at": f"{at_us}us", "target": draw.aimed(1.0), _lasting(kind): f"{lasts_us}us"}
+        lines.append(line | {"split": "one"} if kind == "network-partition" else line)
+        at_us += lasts_us + 1 + int(draw.between(0.04, 0.16) * phase_us)
+    return lines
+
+
+def _noticed_us(draw: FaultSampler, longest_us: float) -> float:
+    """Pick the length of an outage that outlasts one of the scenario's timeouts, mostly of a system under check."""
+    pools = ([time_ns / 1000 for time_ns in pool if time_ns / 1000 < longest_us] for pool in draw.targets.aim.timeouts_ns)
+    timeouts_us = draw.of([pool for pool in pools if pool] or [[draw.targets.timeout_ms * 1000]])
+    return float(min(draw.of(timeouts_us) * draw.between(1, 3), longest_us))
+
+
+def _lasting(kind: str) -> str:
+    return "restart_after" if kind == "process-kill" else "duration"
+
+
+def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST) -> Line:
+    """Draw one fault that waits for one of ``kinds.occurrences``, which must not be empty. It ends by ``until_ns``.
+
+    With its repeats it lasts at most the share ``longest`` of the first phase.
+    """
     draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
     awaited = _awaited(draw, kinds.occurrences)
     phase_us, timeout_us = kinds.until_ns // 1000, kinds.targets.timeout_ms * 1000
-    longest_us = max(1.0, _LONGEST * phase_us)
+    longest_us = max(1.0, longest * phase_us)
     line = _action(draw, awaited)
     is_reply_loss = line["kind"] == "process-reply-loss"
-    # At once; or within the next round trips and syncs; or while a timeout runs.
-    delay = draw.of(((), (), (1, 100), (20, 1000), (300, 10_000), (timeout_us / 10, 2 * timeout_us)))
+    # At once; or before what the step has sent is on the wire; or within the next round trips and syncs; or while a
+    # timeout runs.
+    delay = draw.of(((), (1, 2), (1, 2), (1, 100), (20, 1000), (300, 10_000), (timeout_us / 10, 2 * timeout_us)))
     delay_us = int(min(draw.between(*delay), phase_us / 10)) if delay and not is_reply_loss else 0
     if is_reply_loss:
         lasts_us = 0.0 if awaited.key == "reply" and draw.chance(0.6) else draw.between(1000, timeout_us)
-    elif draw.chance(0.4 if line["kind"] in ("process-kill", "machine-crash") else 0.15):
+    elif draw.chance(0.3 if line["kind"] in ("process-kill", "machine-crash") else 0.15):
         # Back before anyone takes over.
         lasts_us = draw.between(1000, timeout_us)
+    elif draw.chance(0.6):
+        lasts_us = _noticed_us(draw, longest_us)
     else:
         lasts_us = draw.between(min(max(timeout_us, longest_us / 10), longest_us), longest_us)
     lasts_us = int(min(lasts_us, longest_us))
@@ -98,7 +160,7 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds) -> Line:
     times = min(2 + stream.integer(20 if is_reply_loss else 5), int(longest_us / max(lasts_us, 1)))
     if times > 1 and draw.chance(0.6):
         when |= {"every": int(draw.between(1, 1.5 + awaited.count / times)), "times": times}
-    lasting = "restart_after" if line["kind"] == "process-kill" else "duration"
+    lasting = _lasting(line["kind"])
     return line | {"when": when, "start": f"{start_us}us", "until": f"{until_us}us", lasting: f"{lasts_us}us"}
 
 
@@ -108,7 +170,7 @@ def _awaited(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrenc
     focus = [one for one in occurrences if (one.in_focus if circle < _IN_FOCUS else one.is_hosted)]
     among = focus if focus and circle < _IN_FOCUS + _HOSTED else occurrences
     # A message and its reply share one weight. A kind that was never seen may not occur at all.
-    weights = [(1.0 if one.key == "fact" else 0.5) / (one.count + 1).bit_length() if one.count else 0.15 for one in among]
+    weights = [(1.0 if one.key == "fact" else 0.5) / (one.count + 1).bit_length() if one.count else 0.25 for one in among]
     bounds = list(accumulate(weights))
     return among[min(bisect_right(bounds, draw.stream.uniform() * bounds[-1]), len(among) - 1)]
 

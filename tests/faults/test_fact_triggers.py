@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.experiments.check.failure_scenario import scenario_text
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.faults.trigger_sampler import TRIGGERED_KINDS, Occurrence, draw_trigger
+from feitian_sim.faults.trigger_sampler import TRIGGERED_KINDS, Occurrence, draw_chains, draw_trigger
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import SECOND, Fact, Owner, ScenarioError, Stream, fact
 from feitian_sim.scenario import load, load_text
@@ -126,6 +126,30 @@ def test_drawn_triggers_end_with_the_first_phase_and_prefer_what_is_rare(generat
     assert all(fault.start < fault.until <= kinds.until_ns - fault.lasting.value for fault in faults)
     # Weights of 1/2 and 1/10: 500 are expected, with a standard deviation of 9.
     assert 470 < sum(fault.when.name == "a.rare" for fault in faults) < 530
+
+
+def test_chains_await_recovery_only_with_outages_that_follow_each_other(generator: TrialGenerator):
+    seen = (
+        Occurrence("fact", "a.step", 100, in_focus=True),
+        Occurrence("fact", "a.recovered", 1, in_focus=True, follows_faults=True),
+        Occurrence("reply", "a.Write", 100, in_focus=True),
+        Occurrence("fact", "b.elsewhere", 1),
+    )
+    kinds, with_outages, with_repeats = replace(generator.trigger_kinds, occurrences=seen), 0, 0
+    for seed in range(40):
+        faults = [FAULT.validate_python(line) for line in draw_chains(Stream(seed), kinds)]
+        outages, triggers = [fault for fault in faults if not fault.when], [fault for fault in faults if fault.when]
+        times = [time_ns for fault in outages for time_ns in (fault.at, fault.at + fault.lasting.value)]
+        assert times == sorted(times)
+        assert max([*times, *(fault.until + fault.lasting.value for fault in triggers)]) <= kinds.until_ns
+        names = [fault.when.name for fault in triggers]
+        assert "b.elsewhere" not in names
+        assert not outages or names.count("a.recovered") >= 8
+        with_outages += bool(outages)
+        with_repeats += any(fault.when.every and not fault.when.times for fault in triggers)
+    # 30 and 20 are expected, each with a standard deviation of about 3.
+    assert 20 < with_outages < 40
+    assert 10 < with_repeats < 30
 
 
 def test_a_trial_with_triggers_replays_from_its_file(generator: TrialGenerator):

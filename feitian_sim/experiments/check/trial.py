@@ -26,7 +26,13 @@ from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets
 from feitian_sim.faults.random_delays import draw_delays
 from feitian_sim.faults.swarm import PROFILES, draw_core, draw_faults, draw_losses, kinds_of_budget, kinds_of_faults
 from feitian_sim.faults.targets import target_problems
-from feitian_sim.faults.trigger_sampler import TRIGGERED_KINDS, TRIGGERED_PROFILES, TriggerKinds, draw_triggers
+from feitian_sim.faults.trigger_sampler import (
+    TRIGGERED_KINDS,
+    TRIGGERED_PROFILES,
+    TriggerKinds,
+    draw_chains,
+    draw_triggers,
+)
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
@@ -46,6 +52,8 @@ _EXPLICIT_TO_THE_END = 0.1
 #: Share of them that do so at least in the whole first phase. The others do so only around these faults, within a margin
 #: of this many election timeouts.
 _EXPLICIT_IN_TROUBLE, _MARGIN = 0.25, 3
+#: Share of a swarm's seeds that have a few chained faults in the systems under check, instead of many anywhere.
+_CHAINED = 0.4
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,7 +176,7 @@ class TrialGenerator:
 
         A fault that would be invalid in a scenario file is dropped, such as a three-way partition of two servers or a
         disk fault on a machine without disks. This does not affect the other random choices. Without ``triggers``,
-        the faults that wait for facts and messages are left out, and nothing is run to draw them.
+        no fault waits for a fact or a message, no seed has chains of faults, and nothing is run to draw the trial.
         """
 
         def stream(purpose: str) -> Stream:
@@ -178,12 +186,16 @@ class TrialGenerator:
         if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.disk_loss_probability:
             lost_instead = 1 + trade.integer(self._down)
         budget = self._budget(lost_instead)
-        faults = draw_faults(self.profile, self.targets, stream, until_ns)
+        chains = stream("chains")
+        is_chained = self.profile == "swarm" and bool(self.targets.aim.targets) and chains.uniform() < _CHAINED
+        faults = [] if is_chained and triggers else draw_faults(self.profile, self.targets, stream, until_ns)
         if self.profile == "swarm":
             faults += draw_delays(FaultSampler(stream("delays"), self.targets, until_ns))
         if self.check.keep_faults:
             faults += map(_plain, self.loaded.data.get("faults", ()))
-        if triggers and self.profile in TRIGGERED_PROFILES:
+        if triggers and is_chained:
+            triggered = draw_chains(chains, self.trigger_kinds)
+        elif triggers and self.profile in TRIGGERED_PROFILES:
             triggered = draw_triggers(stream("triggers"), self.trigger_kinds)
         else:
             triggered = []
