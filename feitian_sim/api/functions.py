@@ -340,7 +340,6 @@ def check(
     *,
     seeds: Integer | None = None,
     budget: Integer | None = None,
-    feedback: bool = False,
     profile: str | None = None,
     overrides: Overrides = None,
     seed: Integer = 0,
@@ -352,8 +351,7 @@ def check(
 ) -> CheckResults:
     """Run a scenario under random faults with ``seeds`` seeds from ``seed`` on, as ``feitian check`` does.
 
-    ``budget`` ends the search after that many simulated events; without it, ``seeds`` is 100 by default. With
-    ``feedback``, the trials that reached new behaviour are also mutated.
+    ``budget`` ends the search after that many simulated events; without it, ``seeds`` is 100 by default.
 
     ``profile`` names the kind of faults. The search stops after three failing seeds, unless ``keep_going`` is set. With
     ``shrink``, these are minimized and written to ``output`` as scenarios. The first ``double`` seeds are repeated, also
@@ -372,9 +370,7 @@ def check(
         for warning in generator.loaded.warnings:
             warnings.warn(str(warning), RuntimeWarning, stacklevel=2)
         prepare([generator], folder)
-        found = hunt(
-            generator, first, total, count, None, None if keep_going else SHRUNK, budget=events, feedback=feedback
-        )
+        found = hunt(generator, first, total, count, None, None if keep_going else SHRUNK, budget=events)
         return CheckResults(conclude(generator, found, repeats, folder))
 
 

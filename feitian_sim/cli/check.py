@@ -32,7 +32,6 @@ _LINES = 8
 @click.option(
     "--budget", type=click.IntRange(min=1), metavar="EVENTS", help="Stop each check after this many simulated events."
 )
-@click.option("--feedback", is_flag=True, help="Also mutate the trials that reached new behaviour.")
 @click.option("--seed", "first", type=click.IntRange(min=0), default=0, show_default=True, help="The first seed.")
 @click.option("--jobs", "-j", type=click.IntRange(min=1), default=1, show_default=True, help="Number of processes.")
 @click.option(
@@ -56,7 +55,6 @@ def check_command(
     files: tuple[Path, ...],
     seeds: int | None,
     budget: int | None,
-    feedback: bool,
     first: int,
     jobs: int,
     profile: str | None,
@@ -106,7 +104,6 @@ def check_command(
                         None if keep_going else SHRUNK,
                         coverage=coverage,
                         budget=budget,
-                        feedback=feedback,
                     )
                 except KeyboardInterrupt as error:
                     partial: Hunt | None = getattr(error, "found", None)
@@ -204,10 +201,7 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     )
     for finding in rest[:5]:
         click.echo(f"seed {finding.seed} violates {finding.label} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
-        # A mutated trial depends on all the trials before it.
-        start, mode = (first, " --feedback --keep-going") if finding.mutated else (finding.seed, "")
-        which = f"--seed {start} --seeds {finding.seed - start + 1}{mode}"
-        click.echo(f"  replay it: {command} --profile {generator.profile} {which}")
+        click.echo(f"  replay it: {command} --profile {generator.profile} --seed {finding.seed} --seeds 1")
     if found.failed:
         failed = [finding.invariant for finding in found.failed]
         if slow := [

@@ -84,13 +84,6 @@ def test_a_saved_trial_has_the_settings_that_ran():
     assert saved.configured() == generator.scenario(trial).scenario.configured() != generator.loaded.scenario.configured()
 
 
-def test_one_more_setting_changes_one_key():
-    knobs, before = _generator("three").knobs, (("nuwa.log.window", 1),)
-    drawn = [knobs.with_another(before, Stream(seed)) for seed in range(5)]
-    assert all(settings[:1] == before for settings in drawn)
-    assert max(map(len, drawn)) == 2
-
-
 def test_only_listed_values_are_drawn_without_randomize():
     loaded = load(_CHECKS / "three.yaml", ["check.randomize=false"])
     knobs = Knobs(loaded, ("nuwa",), 100 * MILLISECOND)

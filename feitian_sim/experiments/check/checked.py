@@ -110,7 +110,7 @@ def _kept(generator: TrialGenerator, found: Hunt, output: Path, notify: Callable
     kept = []
     for finding in found.failed[:SHRUNK]:
         notify(f"seed {finding.seed} violates {finding.label}; shrinking it ...")
-        shrinker = Shrinker(generator, finding.mutated or generator.trial(finding.seed), finding)
+        shrinker = Shrinker(generator, generator.trial(finding.seed), finding)
         try:
             shrunk = shrinker.run()
         except KeyboardInterrupt as error:

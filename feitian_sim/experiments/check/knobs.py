@@ -69,13 +69,6 @@ class Knobs:
                     settings += self._drawn(option, declared, may_give_up=may_give_up and option.system in self._focus)
         return self.applied(tuple(settings))[0]
 
-    def with_another(self, settings: Sequence[Setting], stream: Stream) -> tuple[Setting, ...]:
-        """Return ``settings`` with one more option drawn, or drawn again; in three of four draws one of the focus."""
-        own = [option for option in self.options if option.system in self._focus]
-        options = own if own and stream.uniform() < 0.75 else self.options
-        new = self._drawn(stream.choice(options), stream, may_give_up=False) if options else []
-        return self.applied(tuple((dict(settings) | dict(new)).items()))[0]
-
     def applied(self, settings: tuple[Setting, ...]) -> tuple[tuple[Setting, ...], Scenario]:
         """Return the settings that are valid together, and the scenario with them. Of two in conflict the first stays."""
         if settings not in self._latest[:2]:

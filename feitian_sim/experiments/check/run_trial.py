@@ -42,8 +42,6 @@ class Finding:
     exercised: dict[Item, int] = field(default_factory=dict)
     #: When each behaviour first occurred, in ns (see :class:`.coverage.Behaviours`); empty unless requested.
     behaviours: dict[tuple[str, ...], int] = field(default_factory=dict)
-    #: The trial, if it is not the one that ``seed`` draws; ``seed`` is then its number in the search.
-    mutated: Trial | None = None
 
     @property
     def failed(self) -> bool:

@@ -9,16 +9,15 @@ from __future__ import annotations
 
 import sys
 from collections import Counter, deque
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import cache
 from itertools import islice
 from time import monotonic
 
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.experiments.check.coverage import Coverage
-from feitian_sim.experiments.check.feedback import Task, with_feedback
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
@@ -117,28 +116,26 @@ def hunt(
     *,
     coverage: bool = False,
     budget: int | None = None,
-    feedback: bool = False,
 ) -> Hunt:
     """Run the seeds from ``first`` on. An interruption keeps the results so far.
 
     The search ends after ``seeds`` seeds, with the seed that exhausts ``budget`` simulated events, or after
     ``max_failures``, whichever comes first. Without ``seeds`` and ``budget`` it runs :data:`DEFAULT_SEEDS` seeds.
-    With ``feedback``, some seeds are replaced by mutations of earlier trials (:mod:`.feedback`).
     """
     if seeds is None and budget is None:
         seeds = DEFAULT_SEEDS
     found, started_s = Hunt(), monotonic()
     numbers = range(first, first + (seeds or sys.maxsize))
-    size = 1 if budget or feedback else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
+    size = 1 if budget else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
     pools = [one_process() for _ in range(min(jobs, len(numbers)))] if jobs > 1 else []
 
-    def run(tasks: Iterable[Task]) -> Iterator[Finding]:
-        if pools:
-            return _run_in_workers(generator, iter(tasks), pools, size, coverage)
-        return (_evaluate(generator, task, coverage) for task in tasks)
-
+    findings = (
+        _run_in_workers(generator, iter(numbers), pools, size, coverage)
+        if pools
+        else (_evaluate(generator, seed, coverage) for seed in numbers)
+    )
     try:
-        for finding in with_feedback(generator, numbers, run) if feedback else run((seed, None) for seed in numbers):
+        for finding in findings:
             found.take(finding)
             share = min(1.0, max(found.seeds / len(numbers), found.events / budget if budget else 0.0))
             if reported is not None:
@@ -156,16 +153,14 @@ def hunt(
     return found
 
 
-def _evaluate(generator: TrialGenerator, task: Task, coverage: bool) -> Finding:
-    seed, mutated = task
-    finding = evaluate_trial(generator, mutated or generator.trial(seed), coverage=coverage, behaviours=True)
-    return replace(finding, seed=seed, mutated=mutated)
+def _evaluate(generator: TrialGenerator, seed: int, coverage: bool) -> Finding:
+    return evaluate_trial(generator, generator.trial(seed), coverage=coverage, behaviours=True)
 
 
 def _run_in_workers(
-    generator: TrialGenerator, tasks: Iterator[Task], pools: list[ProcessPoolExecutor], size: int, coverage: bool
+    generator: TrialGenerator, seeds: Iterator[int], pools: list[ProcessPoolExecutor], size: int, coverage: bool
 ) -> Iterator[Finding]:
-    """Yield the findings in the order of ``tasks``, so that a search that ends early does not depend on timing."""
+    """Yield the findings in the order of ``seeds``, so that a search that ends early does not depend on timing."""
     loaded = generator.loaded
     running: dict[Future[list[Finding]], ProcessPoolExecutor] = {}
     in_order: deque[Future[list[Finding]]] = deque()
@@ -173,7 +168,7 @@ def _run_in_workers(
     kinds = generator.trigger_kinds if generator.profile in TRIGGERED_PROFILES else None
 
     def launch(pool: ProcessPoolExecutor) -> None:
-        if batch := list(islice(tasks, size)):
+        if batch := list(islice(seeds, size)):
             in_order.append(
                 pool.submit(evaluate_batch, loaded.origin, loaded.overrides, generator.profile, batch, coverage, kinds)
             )
@@ -198,13 +193,13 @@ def _generator(path: Origin, overrides: tuple[str, ...], profile: str) -> TrialG
 
 
 def evaluate_batch(
-    path: Origin, overrides: tuple[str, ...], profile: str, tasks: list[Task], coverage: bool, kinds: TriggerKinds | None
+    path: Origin, overrides: tuple[str, ...], profile: str, seeds: list[int], coverage: bool, kinds: TriggerKinds | None
 ) -> list[Finding]:
     """Run a batch of seeds in a worker process. Each process loads the scenario only once."""
     generator = _generator(path, overrides, profile)
     if kinds is not None:
         generator.trigger_kinds = kinds
-    return [_evaluate(generator, task, coverage) for task in tasks]
+    return [_evaluate(generator, seed, coverage) for seed in seeds]
 
 
 def remedies(generator: TrialGenerator, unevaluated: Collection[str]) -> dict[str, tuple[str, str]]:

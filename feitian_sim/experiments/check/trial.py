@@ -239,12 +239,6 @@ class TrialGenerator:
             lost_instead=lost_instead,
         )
 
-    def validated(self, trial: Trial) -> Trial:
-        """Return the trial without the faults that would be invalid in a scenario file with its settings."""
-        scenario = self.knobs.applied(trial.knobs)[1]
-        where = places(scenario.cluster, roles(scenario))
-        return replace(trial, faults=tuple(line for line in trial.faults if _is_valid(line, where)))
-
     # Making
 
     def scenario(self, trial: Trial) -> Loaded:
