@@ -79,8 +79,13 @@ def _times_s(tables: Tables, kind: str, database: str, **values: object) -> Floa
 def failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
     """Yield three times per failover: primary lost, successor elected, successor serving.
 
-    A time is infinity if the event has not happened.
+    A time is infinity if the event has not happened. The successor may be the same member in a new term.
     """
+    return (times_s for _, _, times_s in _ended_terms(tables))
+
+
+def _ended_terms(tables: Tables) -> Iterator[tuple[str, int, tuple[float, float, float]]]:
+    """Yield the database, the index and the :func:`failover_times` of each term of a primary that has ended."""
     unreachable = unreachable_hosts(tables)
     for name, terms in _by_database(tables.columns("rds.primary_located")):
         ready_s, epochs = [*terms["time_s"].tolist(), math.inf], [*terms["epoch"].tolist(), None]
@@ -94,7 +99,7 @@ def failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
             if math.isfinite(lost_s):
                 # Earlier elections, whose winner did not serve, are part of the wait for the lease.
                 elected_s = _times_s(tables, _ELECTED, name, epoch=epochs[term + 1]).tolist()
-                yield lost_s, max(lost_s, min([served_s, *elected_s])), served_s
+                yield name, term, (lost_s, max(lost_s, min([served_s, *elected_s])), served_s)
 
 
 def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
@@ -152,7 +157,8 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the loss of each primary until the next one serves (rds.primary_ready). A primary is lost when it "
         "stops (rds.primary_stopped), or from the fault that paused its host or cut it off (ecs.host_reachability). One "
-        "that keeps its lease but cannot commit, as when its disk stalls, shows in rds.longest_commit_pause_s.",
+        "that keeps its lease but cannot commit, as when its disk stalls, shows in rds.longest_commit_pause_s. The "
+        "next primary may be the same member, if it returns before another one is promoted.",
         _failover(0, 2),
         statistics=True,
         label="RDS failover time",
@@ -332,10 +338,29 @@ METRICS: tuple[Metric, ...] = (
 
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
-    """Yield the RDS span of an incident timeline: from the loss of a primary until the new primary serves."""
-    failovers = [times_s for times_s in failover_times(incident.run) if times_s[0] >= incident.start_s]
-    if failovers:
-        lost_s, _, served_s = np.array(failovers).T
-        yield overall_span(
-            "no primary", lost_s, served_s, f"{counted(len(failovers), 'failover')}: lease expiry, promotion"
-        )
+    """Yield the RDS span of an incident timeline: from the loss of a primary until one serves, and how that came about."""
+    ended = [
+        (name, term, times_s) for name, term, times_s in _ended_terms(incident.run) if times_s[0] >= incident.start_s
+    ]
+    if not ended:
+        return
+    promoted = lossy = returned = missing = refused = 0
+    for name, term, (from_s, _, until_s) in ended:
+        ready = rows(incident.run.columns(_READY), database=name)
+        if math.isinf(until_s):
+            missing += 1
+        elif ready["member"][term + 1] == ready["member"][term]:
+            returned += 1
+        else:
+            promoted += 1
+            lossy += bool(ready["is_lossy"][term + 1])
+        refused_s = _times_s(incident.run, "rds.takeover_refused", name)
+        refused += int(np.count_nonzero((from_s <= refused_s) & (refused_s <= until_s)))
+    causes = (
+        (refused, f"{counted(refused, 'takeover')} refused (not in sync)"),
+        (promoted, f"{counted(promoted, 'failover')} to the standby" + (f" ({lossy} not in sync)" if lossy else "")),
+        (returned, "the same primary returned" + (f" {returned} times" if returned > 1 else "")),
+        (missing, f"{counted(missing, 'database')} left without a primary"),
+    )
+    lost_s, _, served_s = np.array([times_s for _, _, times_s in ended]).T
+    yield overall_span("no primary", lost_s, served_s, "; ".join(text for number, text in causes if number))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
@@ -10,9 +11,10 @@ from rds_bench import RdsBench
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.runtime.incident import Incident
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.instances import instances_of
-from feitian_sim.services.rds.metrics import METRICS
+from feitian_sim.services.rds.metrics import METRICS, incident_spans
 
 
 def config(*databases: dict[str, Any]) -> RdsConfig:
@@ -82,6 +84,29 @@ def test_metrics_tell_a_failover_part_by_part_and_the_longest_pause():
     assert 0 <= found["rds.replica_lag_s.max"] < 2
     assert found["rds.unreplicated_commits_ratio"] > 0
     assert 0 < found["rds.commit_latency_s.p50"] < 0.005
+
+
+@pytest.mark.parametrize(
+    ("may_lose", "returns", "cause"),
+    [
+        (False, True, r"\d+ takeovers? refused \(not in sync\); the same primary returned"),
+        (False, False, r"\d+ takeovers? refused \(not in sync\); 1 database left without a primary"),
+        (True, True, r"1 failover to the standby \(1 not in sync\)"),
+    ],
+)
+def test_the_incident_says_how_an_outage_ended(may_lose: bool, returns: bool, cause: str):
+    bench = RdsBench(replication={"standby_timeout": "1s", "session": "3s"}, allow_data_loss=may_lose)
+    bench.crash("db-2")
+    bench.do(bench.client().transaction(lambda t: t.insert("t", (1,), {})))
+    bench.crash("db-1")
+    bench.boot("db-2")
+    bench.run(10)
+    if returns:
+        bench.boot("db-1")
+        bench.run(10)
+    tables = Tables(bench.tables.columns, duration_s=bench.sim.now / SECOND)
+    (span,) = incident_spans(Incident(tables, 0, 0))
+    assert re.fullmatch(cause, span[3])
 
 
 def test_transactions_that_an_allowed_take_over_has_lost_are_counted():
