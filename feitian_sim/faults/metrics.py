@@ -20,7 +20,21 @@ def ineffective_faults(tables: Tables) -> list[str]:
     started = dict.fromkeys(tables.column("faults.started", "fault").tolist())
     columns = (tables.column("faults.absorbed", name).tolist()[::-1] for name in ("fault", "target", "reason"))
     first = {fault: (target, reason) for fault, target, reason in zip(*columns, strict=True) if fault not in started}
-    return [f"fault {fault} had no effect on {target}: {reason}" for fault, (target, reason) in sorted(first.items())]
+    return [
+        f"fault {fault} had no effect on {target}: {reason}{_hint(tables, target, reason)}"
+        for fault, (target, reason) in sorted(first.items())
+    ]
+
+
+def _hint(tables: Tables, target: str, reason: str) -> str:
+    """Return advice on a trigger without effect. It is kept out of the reason, which is part of the run's digest."""
+    if target == "the emitter":
+        return ". Clients are never a party: for a message that a client sends, `party: peer` is the server that gets it"
+    if target == "the peer":
+        return ". Clients are never a party: for a reply to a client, `party: emitter` is the server that sends it"
+    if reason.startswith("it never fired") and np.any(tables.column(target, "time_s") == 0):
+        return ". Start-up facts at time 0 do not count: they are emitted before the faults are installed"
+    return ""
 
 
 def _absorbed(tables: Tables) -> Measured:

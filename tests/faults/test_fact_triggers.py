@@ -90,6 +90,19 @@ def test_a_trigger_that_never_fires_gets_a_warning():
 
 
 @pytest.mark.parametrize(
+    ("when", "party", "said"),
+    [
+        ("fact: replog.leader_elected", "emitter", "saw 0. Start-up facts at time 0 do not count"),
+        ("message: nuwa.Write", "emitter", "`party: peer` is the server"),
+        ("reply: nuwa.Write", "peer", "`party: emitter` is the server"),
+    ],
+)
+def test_the_warning_of_a_trigger_without_effect_says_why(when: str, party: str, said: str):
+    fault = f"{{kind: process-kill, when: {{{when}}}, target: {{party: {party}}}}}"
+    assert any(said in text for text in Platform(_scenario(fault), 0).run().warnings)
+
+
+@pytest.mark.parametrize(
     ("keys", "said"),
     [
         ("when: {fact: rds.standby_lef}", "did you mean rds.standby_left?"),
