@@ -94,11 +94,11 @@ def _first_line(text: str | None) -> str:
 @click.argument("key")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def explain_command(key: str, as_json: bool) -> None:
-    """Explain KEY: a scenario key, a metric, a table of facts, or an id.
+    """Explain KEY: a scenario key, a metric, a table of facts, a message, or an id.
 
-    Examples: pangu.placement (a scenario key), pangu.read_latency_s.p95 (a metric), pangu.repair (a table of facts), and
-    disk-fail, copyset or quickstart (the id of a fault, a load, a policy or a scenario). Any other word, such as
-    throughput, is searched for in all names and descriptions.
+    Examples: pangu.placement (a scenario key), pangu.read_latency_s.p95 (a metric), pangu.repair (a table of facts),
+    nuwa.Write (a message), and disk-fail, copyset or quickstart (the id of a fault, a load, a policy or a scenario).
+    Any other word, such as throughput, is searched for in all names and descriptions.
     """
     from dataclasses import asdict
 

@@ -110,6 +110,18 @@ def declared_facts() -> dict[str, bool]:
     return {kind: "canonical=False" not in options for of_file in found for kind, options in of_file}
 
 
+def declared_records(part: str) -> dict[str, str]:
+    """Map the name of each message or other record class of the subsystem ``part`` (``nuwa.Write``) to its module."""
+    folders = [found for found in (*_PACKAGE.iterdir(), *_PACKAGE.glob("services/*")) if found.name == part]
+    # Of two classes with the same name, the one in a module of messages wins.
+    files = sorted((file for folder in folders for file in folder.rglob("*.py")), key=lambda f: ("messages" in f.stem, f))
+    return {
+        f"{part}.{name}": ".".join(file.relative_to(_PACKAGE.parent).with_suffix("").parts)
+        for file in files
+        for name in re.findall(r"^@(?:record|dataclass).*\nclass (\w+)", file.read_text("utf-8"), re.MULTILINE)
+    }
+
+
 def name_problem(when: When, own_parts: Sequence[str]) -> str:
     """Return an error if ``when`` names no fact or message; "" if it does or belongs to the user's ``own_parts``."""
     part = when.name.partition(".")[0]
@@ -118,12 +130,9 @@ def name_problem(when: When, own_parts: Sequence[str]) -> str:
     if when.fact is not None:
         names = [*declared_facts(), *(getattr(kind, "kind", "") for kind in Fact.__subclasses__())]
     else:
-        folders = [found for found in (*_PACKAGE.iterdir(), *_PACKAGE.glob("services/*")) if found.name == part]
-        if not folders:
+        names = list(declared_records(part))
+        if not names:
             return f"there is no message {when.name!r}: write its subsystem and its class, such as pangu.Heartbeat"
-        sources = (file.read_text("utf-8") for file in folders[0].rglob("*.py"))
-        declared = (re.findall(r"^@(?:record|dataclass).*\nclass (\w+)", text, re.MULTILINE) for text in sources)
-        names = [f"{part}.{name}" for of_file in declared for name in of_file]
     if when.name in names:
         return ""
     alike = sorted({name for name in names if name.startswith(f"{part}.")} or set(filter(None, names)))

@@ -1,4 +1,4 @@
-"""All names that ``explain`` knows: scenario keys, metrics, fact tables, policies, roles, faults and workloads.
+"""All names that ``explain`` knows: scenario keys, metrics, fact tables, messages, policies, roles, faults and workloads.
 
 One name can mean several things: ``pangu.repair`` is both a scenario section and a fact table.
 """
@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from dataclasses import fields
 from functools import cache
 from importlib import import_module
 from pathlib import Path
@@ -14,6 +15,7 @@ from typing import get_type_hints
 
 from pydantic import BaseModel
 
+from feitian_sim.faults.triggers import declared_records
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario.explain import Explanation, explain, explain_model, format_text, keys
@@ -106,6 +108,8 @@ def meanings(name: str) -> tuple[Explanation, ...]:
             found.append(explain_model(name, table[name], f"a policy, as in {key}: {name}"))
     head = name.partition(".")[0]
     found += [explain(f"{section}.{name}") for section in _LISTS if head in keys(section) and _is_key(section, name)]
+    if not found and (module := declared_records(head).get(name)):
+        found.append(_explain_record(name, module))
     if rejection is not None and not found:
         raise ScenarioError(_with_nearest(name, str(rejection))) from None
     return tuple(found)
@@ -121,6 +125,7 @@ def _with_nearest(name: str, rejection: str) -> str:
     if " was renamed to " in rejection:
         return rejection
     ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
+    ids += declared_records(name.partition(".")[0]) if name != name.lower() else ()
     near = nearest(
         name,
         [*keys(), *library().ids(), *fact_kinds(), *METRICS, *GAUGES, *ROLES, *ids, *ids_and_names(known_invariants())],
@@ -129,6 +134,15 @@ def _with_nearest(name: str, rejection: str) -> str:
     key = re.search(r"did you mean '([^']+)'", rejection)
     near = nearest(name, [candidate for candidate in (near, key and key[1]) if candidate])
     return f"there is no {name!r}; did you mean {near!r}?" if near else rejection
+
+
+def _explain_record(name: str, module: str) -> Explanation:
+    """Explain a message: its meaning and its fields."""
+    what = getattr(import_module(module), name.partition(".")[2])
+    kind = "a message or a part of one" if module.endswith("messages") else "a record"
+    usage = f"a fault can wait for one that is sent as a request or one-way message: when: {{message: {name}}}"
+    inside = tuple((field.name, str(field.type)) for field in fields(what))
+    return Explanation(name, f"{kind}; {usage}", "", "", "", format_text(what.__doc__), inside)
 
 
 def _explain_facts(what: type[Fact]) -> Explanation:

@@ -38,6 +38,14 @@ def test_a_list_has_what_is_there(kind: str, name: str, capsys: pytest.CaptureFi
     assert name in capsys.readouterr().out
 
 
+@pytest.mark.parametrize("name", ["nuwa.Write", "pangu.Heartbeat", "oss.ListParts"])
+def test_a_message_is_explained(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+    found = _document(["explain", name], capsys)
+    assert f"when: {{message: {name}}}" in str(found)
+    assert found["description"]
+    assert found["inside"]
+
+
 @pytest.mark.parametrize(
     "key", ["pangu.placement", "pangu.chunks_lost", "pangu.chunk_repair_after_detection_s.p95", "disk-fail", "duration"]
 )
