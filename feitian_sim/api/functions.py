@@ -351,7 +351,8 @@ def check(
 ) -> CheckResults:
     """Run a scenario under random faults with ``seeds`` seeds from ``seed`` on, as ``feitian check`` does.
 
-    ``budget`` ends the search after that many simulated events; without it, ``seeds`` is 100 by default.
+    ``budget`` ends the search with the seed that reaches that many simulated events, which runs in full; without it,
+    ``seeds`` is 100 by default.
 
     ``profile`` names the kind of faults. The search stops after three failing seeds, unless ``keep_going`` is set. With
     ``shrink``, these are minimized and written to ``output`` as scenarios. The first ``double`` seeds are repeated, also

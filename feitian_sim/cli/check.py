@@ -30,7 +30,11 @@ _LINES = 8
     "--seeds", "-n", type=click.IntRange(min=1), help="Number of seeds. Default: 100, unless --budget is given."
 )
 @click.option(
-    "--budget", type=click.IntRange(min=1), metavar="EVENTS", help="Stop each check after this many simulated events."
+    "--budget",
+    type=click.IntRange(min=1),
+    metavar="EVENTS",
+    help="Start no further seed after this many simulated events. "
+    "The last seed runs in full, so the total is usually higher.",
 )
 @click.option("--seed", "first", type=click.IntRange(min=0), default=0, show_default=True, help="The first seed.")
 @click.option("--jobs", "-j", type=click.IntRange(min=1), default=1, show_default=True, help="Number of processes.")
@@ -214,8 +218,8 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         click.echo(f"not repeatable: {leak}")
     # A violation ends its run, so many invariants go unevaluated for that reason alone.
     is_cut_short = len(found.failed) * 2 > found.seeds
-    for name, (claim, remedy) in remedies(generator, () if is_cut_short else found.unevaluated).items():
-        click.echo(f"never evaluated: {name}: {claim}")
+    for name, (claim, remedy) in ({} if is_cut_short else remedies(generator, found)).items():
+        click.echo(f"{'always excused' if found.excuses_of(name) else 'never evaluated'}: {name}: {claim}")
         click.echo(f"  to have it evaluated: {'' if checked.unevaluated else 'run more seeds, or '}{remedy}")
     for name, uses in sorted(found.excused.items()):
         click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {found.seeds} seeds")
@@ -230,7 +234,8 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         ("behaviours", f"{len(found.behaviours):,}", _growth(found)),
     ]
     if unevaluated := checked.unevaluated:
-        rows.append(("never evaluated", str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
+        label = "never evaluated" + (" or always excused" if any(map(found.excuses_of, unevaluated)) else "")
+        rows.append((label, str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
     click.echo("")
     print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
 

@@ -13,6 +13,8 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, InvariantViolated
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.check.seed_search import Hunt, remedies
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.fuxi.invariants.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
 from feitian_sim.fuxi.loads.facts import ServicePlaces, ServiceRequest
 from feitian_sim.fuxi.service import partition_context, table_file
@@ -26,10 +28,12 @@ from feitian_sim.pangu.stripe_facts import StripeTold
 from feitian_sim.pangu.trace_facts import DamageSurveyed, PromiseBroken, ReplicasVanished
 from feitian_sim.replog.facts import GroupFounded, MemberBlank
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus
+from feitian_sim.scenario import load
 from feitian_sim.services.ace.facts import PageAsked, RequestEnded, RequestSent
 from feitian_sim.services.ace.invariants import PagesAreServedAgain
-from feitian_sim.services.rds.facts import CommitAnswered, DataLossAllowed, PrimaryReady
-from feitian_sim.services.rds.invariants import CommitsAreKept
+from feitian_sim.services.rds.facts import CommitAnswered, DataLossAllowed, PrimaryElected, PrimaryReady
+from feitian_sim.services.rds.invariants import CommitsAreKept, NoIsolationAnomalies, SerializableBank
+from feitian_sim.workloads.facts import Invoked, Returned
 
 _CORE, _OUTSIDE = "r0/m0 r1/m0 r2/m0", "r3/m0"
 _CONFIG = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2s", "core": _CORE.split()}})
@@ -171,6 +175,44 @@ def test_a_primary_cannot_allow_itself_to_lose_commits(is_allowed: bool):
     answered = CommitAnswered(database="db", member="a", epoch=1, lsn=5, written_ns=0, is_alone=False)
     facts = [DataLossAllowed("db" if is_allowed else "other"), answered, PrimaryReady("db", "b", 2, 4, True)]
     assert _excuses(CommitsAreKept(), facts) == ({"data-loss-allowed": 1} if is_allowed else None)
+
+
+@pytest.mark.parametrize(
+    ("oracle", "service", "operations"),
+    [
+        (NoIsolationAnomalies, "rds-append", [("t", '[[1, "x"]]', '[[1, "x"]]'), ("t", "[[1, []]]", "[[1, []]]")]),
+        (SerializableBank, "rds", [("open", "5 5", ""), ("transfer", "0>1:2", ""), ("read", "", "0:5 1:5")]),
+    ],
+)
+@pytest.mark.parametrize(
+    ("allowed", "is_lossy", "elections", "is_excused"),
+    [("db", True, 1, True), ("db", False, 2, True), ("db", False, 1, False), ("other", True, 2, False)],
+)
+def test_a_lost_write_is_excused_only_after_a_promotion_that_may_lose_it(
+    oracle: type[Invariant], service: str, operations: Any, allowed: str, is_lossy: bool, elections: int, is_excused: bool
+):
+    invariant = oracle()
+    for number, (op, argument, result) in enumerate(operations):
+        of = {"load": "l", "client": "c", "number": number}
+        _tell([invariant], Invoked(**of, service=service, key="db", op=op, argument=argument), time_s=2 * number)
+        _tell([invariant], Returned(**of, outcome="ok", result=result), time_s=2 * number + 1)
+    elected = [PrimaryElected("db", "b", 2)] * elections
+    _tell([invariant], *elected, DataLossAllowed(allowed), PrimaryReady("db", "b", 2, 4, is_lossy))
+    if is_excused:
+        invariant.at_end(20 * SECOND)
+        assert (invariant.excused, invariant.evaluated) == ({"data-loss-allowed": 1}, 0)
+    else:
+        with pytest.raises(InvariantViolated):
+            invariant.at_end(20 * SECOND)
+
+
+def test_the_remedy_for_an_invariant_that_was_always_excused_names_the_excuse():
+    found = Hunt()
+    found.evaluated.update({"NW1": 0, "NW9L": 0})
+    found.excused.update({"NW1/some-excuse": 2})
+    advice = remedies(TrialGenerator(load(Path(__file__).parents[2] / "scenarios/check/nuwa.yaml"), "none"), found)
+    assert advice["NW1"][1].endswith("does not fall under NW1/some-excuse")
+    assert "add a load of kind lock" in advice["NW9L"][1]
 
 
 def test_members_that_only_say_that_they_lost_their_disks_do_not_suspend_liveness():

@@ -78,7 +78,7 @@ class Checked:
             "excused": {
                 name: {"uses": uses, "seeds": found.excused_seeds[name]} for name, uses in sorted(found.excused.items())
             },
-            "remedies": {name: remedy for name, (_, remedy) in remedies(generator, found.unevaluated).items()},
+            "remedies": {name: remedy for name, (_, remedy) in remedies(generator, found).items()},
             "reached": dict(sorted(found.reached.items())),
             "never_reached": list(found.unreached),
         }

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import sys
 from collections import Counter, deque
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from dataclasses import dataclass, field
 from functools import cache
@@ -99,6 +99,10 @@ class Hunt:
     def unevaluated(self) -> tuple[str, ...]:
         """Invariants that were never evaluated."""
         return tuple(name for name, count in self.evaluated.items() if not count)
+
+    def excuses_of(self, invariant: str) -> list[str]:
+        """Return the excuses (``invariant id/name``) that the invariant with this id has used."""
+        return sorted(name for name in self.excused if name.startswith(f"{invariant}/"))
 
     @property
     def unreached(self) -> tuple[str, ...]:
@@ -202,14 +206,16 @@ def evaluate_batch(
     return [_evaluate(generator, seed, coverage) for seed in seeds]
 
 
-def remedies(generator: TrialGenerator, unevaluated: Collection[str]) -> dict[str, tuple[str, str]]:
-    """Map each ``unevaluated`` invariant to its claim and a hint on how to get it evaluated."""
+def remedies(generator: TrialGenerator, found: Hunt) -> dict[str, tuple[str, str]]:
+    """Map each invariant that was never evaluated to its claim and a hint on how to get it evaluated."""
     faults = "; most also need faults, and the profile none draws none" if generator.profile == "none" else ""
-    return {
-        invariant.id: (invariant.claim, invariant.advice() + faults)
-        for invariant in _invariants(generator)
-        if invariant.id in unevaluated
-    }
+
+    def remedy(invariant: Invariant) -> str:
+        if excuses := found.excuses_of(invariant.id):
+            return f"change the faults or settings so that some case does not fall under {' or '.join(excuses)}"
+        return invariant.advice() + faults
+
+    return {one.id: (one.claim, remedy(one)) for one in _invariants(generator) if one.id in found.unevaluated}
 
 
 def reject_idle_invariants(generator: TrialGenerator) -> None:

@@ -71,7 +71,38 @@ class _Seen(NamedTuple):
     result: Any
 
 
-class SerializableBank(Invariant):
+class _AllowsDataLoss(Invariant):
+    """Base of the invariants that do not hold once ``allow_data_loss`` has promoted a member that was not in sync."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._may_lose: dict[str, None] = {}
+        # By database: the winners of the elections since it last got a primary.
+        self._elected: dict[str, list[str]] = {}
+        #: The databases that have had such a promotion.
+        self._lossy: dict[str, None] = {}
+
+    @on("rds.data_loss_allowed")
+    def _allowed(self, now_ns: int, fact: facts.DataLossAllowed) -> None:
+        self._may_lose[fact.database] = None
+
+    @on("rds.primary_elected")
+    def _was_elected(self, now_ns: int, fact: facts.PrimaryElected) -> None:
+        self._elected.setdefault(fact.database, []).append(fact.member)
+
+    @on("rds.primary_ready")
+    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
+        if self._may_have_lost(fact):
+            self._lossy[fact.database] = None
+
+    def _may_have_lost(self, fact: facts.PrimaryReady) -> bool:
+        """Return whether this promotion was allowed to lose commits. Call it once for each promotion."""
+        # An interrupted promotion may have put the member on the in-sync list, so that the next does not report the loss.
+        is_repeated = self._elected.pop(fact.database, []).count(fact.member) > 1
+        return fact.database in self._may_lose and (fact.is_lossy or is_repeated)
+
+
+class SerializableBank(_AllowsDataLoss):
     """RD1: strict serializability, checked on the history of the bank load.
 
     A read from a replica may be stale by up to the lag that the replica reported. A read from a restored database must
@@ -148,6 +179,8 @@ class SerializableBank(Invariant):
             if seen.to_ns is not None:
                 history.ok(operation, seen.result, seen.to_ns)
         for verdict in check_all(history, lambda _: Bank()):
+            if not verdict.legal and self.excuse("data-loss-allowed", verdict.name in self._lossy):
+                continue
             self.evaluated += 1
             if not verdict.legal:
                 failed = verdict.failed
@@ -162,7 +195,7 @@ class SerializableBank(Invariant):
                 self.violate(now_ns, f"the history of the bank {verdict.name} {how}{what}")
 
 
-class NoIsolationAnomalies(Invariant):
+class NoIsolationAnomalies(_AllowsDataLoss):
     """RD7: the dependency graph of the list-append load has no cycle (:mod:`feitian_sim.checking.isolation`).
 
     RDS promises strict serializability except for phantoms, so all anomalies of single rows are violations.
@@ -178,12 +211,6 @@ class NoIsolationAnomalies(Invariant):
         super().__init__()
         # By client and number: the database, the table, and the transaction as far as it is known.
         self._seen: dict[tuple[str, int], tuple[str, str, Transaction]] = {}
-        self._lossy: dict[str, None] = {}
-
-    @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
-        if fact.is_lossy:
-            self._lossy[fact.database] = None
 
     @on("history.invoked")
     def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
@@ -200,14 +227,16 @@ class NoIsolationAnomalies(Invariant):
             self._seen[fact.client, fact.number] = database, table, ended
 
     def at_end(self, now_ns: int) -> None:
-        """Check the history of each database, unless it has failed over with the loss that ``allow_data_loss`` allows."""
+        """Check the history of each database. A failover with the loss that ``allow_data_loss`` allows excuses it."""
         histories: dict[str, list[Transaction]] = {}
         for database, _, transaction in self._seen.values():
-            if database not in self._lossy:
-                histories.setdefault(database, []).append(transaction)
+            histories.setdefault(database, []).append(transaction)
         for database, history in histories.items():
+            anomaly = find_anomaly(history)
+            if anomaly and self.excuse("data-loss-allowed", database in self._lossy):
+                continue
             self.evaluated += sum(transaction.outcome == "ok" for transaction in history)
-            if anomaly := find_anomaly(history):
+            if anomaly:
                 self.violate(now_ns, f"the history of {database} has the anomaly {anomaly.name}: {anomaly.text}")
 
 
@@ -247,7 +276,7 @@ class MoneyIsConserved(Invariant):
             )
 
 
-class CommitsAreKept(Invariant):
+class CommitsAreKept(_AllowsDataLoss):
     """RD3: an acknowledged commit is in the log of every later primary."""
 
     id = "RD3"
@@ -259,11 +288,6 @@ class CommitsAreKept(Invariant):
         super().__init__()
         # The last record of each database whose commit was answered.
         self._last: dict[str, tuple[int, str]] = {}
-        self._may_lose: dict[str, None] = {}
-
-    @on("rds.data_loss_allowed")
-    def _allowed(self, now_ns: int, fact: facts.DataLossAllowed) -> None:
-        self._may_lose[fact.database] = None
 
     @on("rds.commit_answered")
     def _answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
@@ -273,7 +297,8 @@ class CommitsAreKept(Invariant):
     @on("rds.primary_ready")
     def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         lsn, member = self._last.get(fact.database, (0, ""))
-        if lsn > fact.lsn and self.excuse("data-loss-allowed", fact.is_lossy and fact.database in self._may_lose):
+        is_allowed = self._may_have_lost(fact)
+        if lsn > fact.lsn and self.excuse("data-loss-allowed", is_allowed):
             self._last[fact.database] = (fact.lsn, member)
             return
         self.evaluated += lsn > 0
