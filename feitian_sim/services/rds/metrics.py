@@ -338,7 +338,7 @@ METRICS: tuple[Metric, ...] = (
 
 
 def incident_spans(incident: Incident) -> Iterator[Span]:
-    """Yield the RDS span of an incident timeline: from the loss of a primary until one serves, and how that came about."""
+    """Yield the RDS span of an incident timeline: from the loss of a primary until one serves, with the outcome."""
     ended = [
         (name, term, times_s) for name, term, times_s in _ended_terms(incident.run) if times_s[0] >= incident.start_s
     ]
@@ -357,10 +357,10 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
         refused_s = _times_s(incident.run, "rds.takeover_refused", name)
         refused += int(np.count_nonzero((from_s <= refused_s) & (refused_s <= until_s)))
     causes = (
-        (refused, f"{counted(refused, 'takeover')} refused (not in sync)"),
         (promoted, f"{counted(promoted, 'failover')} to the standby" + (f" ({lossy} not in sync)" if lossy else "")),
         (returned, "the same primary returned" + (f" {returned} times" if returned > 1 else "")),
         (missing, f"{counted(missing, 'database')} left without a primary"),
+        (refused, f"{counted(refused, 'takeover')} refused"),
     )
     lost_s, _, served_s = np.array([times_s for _, _, times_s in ended]).T
     yield overall_span("no primary", lost_s, served_s, "; ".join(text for number, text in causes if number))
