@@ -189,15 +189,25 @@ class ObjectClient:
                 ],
                 until_ns,
             )
-            named = [(part.number, part.etag) for part in parts]
-            info: m.ObjectInfo = yield from self.query(
-                m.CompleteUpload(bucket, key, upload, tuple(named), conditions), until_ns
-            )
-            return info
+            return (yield from self._complete(bucket, key, upload, parts, conditions, until_ns))
         except OssError:
             # If this abort fails, the service eventually aborts the upload itself.
             self.request(m.AbortUpload(bucket, key, upload), noop)
             raise
+
+    def _complete(
+        self,
+        bucket: str,
+        key: str,
+        upload: str,
+        parts: Sequence[m.PartInfo],
+        conditions: m.Conditions | None,
+        until_ns: int | None = None,
+    ) -> Generator[Any, Any, m.ObjectInfo]:
+        named = tuple([(part.number, part.etag) for part in parts])
+        info: m.ObjectInfo = yield from self.query(m.CompleteUpload(bucket, key, upload, named, conditions), until_ns)
+        # The answer to a retry has no size if the object has been replaced meanwhile.
+        return replace(info, size_bytes=info.size_bytes or sum([part.size_bytes for part in parts]))
 
     def _in_parallel(self, messages: Sequence[object], until_ns: int | None) -> Generator[Any, Any, list[Any]]:
         """Send the requests with limited concurrency, and return their answers in order. Raises the first error."""
@@ -281,7 +291,10 @@ class ObjectClient:
     def copy(
         self, source: tuple[str, str], bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        """Copy the object ``source``, given as (bucket, name), to ``key`` in ``bucket``."""
+        """Copy the object ``source``, given as (bucket, name), to ``key`` in ``bucket``.
+
+        The result has no entity tag and no size if an answer was lost, and both objects were gone before the retry.
+        """
         requested = m.CopyObject(bucket, key, *source, version, conditions)
         info: m.ObjectInfo = yield from self._operation("copy", bucket, self.query(requested))
         return info
@@ -341,8 +354,7 @@ class ObjectClient:
         conditions: m.Conditions | None = None,
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """Complete a multipart upload by assembling the given parts into the object."""
-        named = tuple([(part.number, part.etag) for part in parts])
-        steps = self.query(m.CompleteUpload(bucket, key, upload, named, conditions))
+        steps = self._complete(bucket, key, upload, tuple(parts), conditions)
         info: m.ObjectInfo = yield from self._operation("complete-upload", bucket, steps)
         return info
 

@@ -190,7 +190,7 @@ class Index:
             except OssError as error:
                 after, rejection = before, error
             if after is before:
-                is_done = bool(request) and (yield from self._was_done(key, request))
+                is_done = yield from self.was_done(key, request)
                 if rejection is None:
                     return None
                 if not is_done:
@@ -210,8 +210,10 @@ class Index:
                 # If it was done before, that may have been this very write, whose answer was lost.
                 return Change(before, after, is_done or (yield from self.object(key)).stamp == after.stamp)
 
-    def _was_done(self, key: RowKey, request: str) -> Generator[Any, Any, bool]:
+    def was_done(self, key: RowKey, request: str) -> Generator[Any, Any, bool]:
         """Return whether a request's change was already applied; if not, prevent any server from applying it."""
+        if not request:
+            return False
         never = RowWrite("update", key, {}, condition=Condition(equals=((STAMP, ""),)))
         try:
             yield from self.tables.write_once(OBJECTS, never, request, final=True)

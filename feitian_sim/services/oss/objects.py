@@ -29,6 +29,7 @@ from feitian_sim.services.oss.errors import (
     NO_SUCH_BUCKET,
     NO_SUCH_KEY,
     NO_SUCH_VERSION,
+    UNCERTAIN,
     OssError,
 )
 from feitian_sim.services.oss.facts import ObjectRead
@@ -118,7 +119,14 @@ class Objects:
             version=requested.source_version,
             conditions=requested.conditions,
         )
-        written, found = yield from self._use(source, copied, until_ns)
+        try:
+            written, found = yield from self._use(source, copied, until_ns)
+        except OssError as error:
+            # An earlier attempt may have made the copy, before the source changed.
+            if error.code in UNCERTAIN or not (yield from self._index.was_done(key, requested.request)):
+                raise
+            made = (yield from self._index.object(key)).made_by(requested.request)
+            return info_of(requested.key, made or self.new_version(bucket, requested.request, "", 0, ()))
         new = self.new_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
         return info_of(requested.key, (yield from self.publish(bucket, key, written, new)))
 

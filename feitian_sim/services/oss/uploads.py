@@ -139,6 +139,16 @@ class Uploads:
             raise OssError(INVALID_PART_ORDER, "parts are named in the order of their numbers")
         bucket = yield from self._index.bucket_to_write(requested.bucket)
         key = key_in(bucket, requested.key)
+        try:
+            return (yield from self._complete(bucket, key, requested))
+        except OssError as error:
+            if error.code != NO_SUCH_UPLOAD or not (yield from self._index.was_done(key, requested.request)):
+                raise
+        # An earlier attempt completed it, and the object has been replaced or deleted since. The client adds the size.
+        etag = etag_of_parts([etag for _, etag in requested.parts])
+        return info_of(requested.key, self._objects.new_version(bucket, requested.upload, etag, 0, ()))
+
+    def _complete(self, bucket: Bucket, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
         state = _COMPLETING + self._index.new_stamp()
         while True:
             upload = yield from self._find(key, requested.upload)

@@ -117,3 +117,29 @@ def test_a_part_that_comes_while_an_upload_ends_is_whole_in_the_object_or_leaves
         if op == "complete":
             assert bench.do(client.get("films", "a"))[0].content == content
         assert len(bench.files()) == (op == "complete")
+
+
+@pytest.mark.parametrize("since", ["replaced", "deleted"])
+def test_a_retried_completion_succeeds_although_its_object_is_gone(bench, since):
+    """NoSuchUpload would say that nothing was written, but others may have read the object."""
+    # Clients of the same name use the same request ids, as a retry does.
+    client, first, retry = bench.objects(), bench.objects(name="same"), bench.objects(name="same")
+    ((upload, infos),) = bench.do(uploaded(client, {1: content_of("one", MIB), 2: content_of("two", 10)}))
+    (info,) = bench.do(first.complete_upload("films", "a", upload, infos))
+    bench.do(client.put("films", "a", content_of("new", 5)) if since == "replaced" else client.delete("films", "a"))
+    before = bench.do(code_of(client.head("films", "a")))
+    (again,) = bench.do(retry.complete_upload("films", "a", upload, infos))
+    assert (again.etag, again.size_bytes, again.version) == (info.etag, MIB + 10, "null")
+    assert bench.do(code_of(client.head("films", "a"))) == before
+    assert bench.do(code_of(client.complete_upload("films", "a", upload, infos))) == ["NoSuchUpload"]
+
+
+def test_a_retried_copy_succeeds_although_its_source_is_gone(bench):
+    client, first, retry, late = bench.objects(), *(bench.objects(name="same") for _ in range(3))
+    bench.do(client.put("films", "a", content_of("one", 10)))
+    copied = bench.do(first.copy(("films", "a"), "films", "b"))
+    bench.do(client.delete("films", "a"))
+    assert bench.do(retry.copy(("films", "a"), "films", "b")) == copied
+    bench.do(client.delete("films", "b"))
+    assert bench.do(late.copy(("films", "a"), "films", "b"))[0].etag == ""
+    assert bench.do(code_of(client.copy(("films", "a"), "films", "b"))) == ["NoSuchKey"]
