@@ -26,7 +26,7 @@ from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.kuafu.service_client import NameResolver
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.config import OssClientConfig
-from feitian_sim.services.oss.content import Content, content_of, joined, part_of, size_of
+from feitian_sim.services.oss.content import Content, content_of, etag_of, etag_of_parts, joined, part_of, size_of
 from feitian_sim.services.oss.errors import (
     ACCESS_DENIED,
     ENTITY_TOO_LARGE,
@@ -175,17 +175,26 @@ class ObjectClient:
         info: m.ObjectInfo = yield from self._operation("put", bucket, steps, size_bytes)
         return info
 
+    def etag_after_put(self, content: Content) -> str:
+        """Return the entity tag that :meth:`put` gives an object with this content. It depends on the part size."""
+        if size_of(content) <= self._config.part:
+            return etag_of(content)
+        return etag_of_parts([etag_of(part) for part in self._split(content)])
+
+    def _split(self, content: Content) -> Sequence[Content]:
+        part_bytes = self._config.part
+        return [part_of(content, start, start + part_bytes) for start in range(0, size_of(content), part_bytes)]
+
     def _put_parts(
         self, bucket: str, key: str, content: Content, conditions: m.Conditions | None, until_ns: int | None
     ) -> Generator[Any, Any, m.ObjectInfo]:
         initiated: m.UploadInitiated = yield from self.query(m.InitiateUpload(bucket, key), until_ns)
-        upload, part_bytes = initiated.upload, self._config.part
-        starts = range(0, size_of(content), part_bytes)
+        upload = initiated.upload
         try:
             parts = yield from self._in_parallel(
                 [
-                    m.UploadPart(bucket, key, upload, number, part_of(content, start, start + part_bytes))
-                    for number, start in enumerate(starts, start=1)
+                    m.UploadPart(bucket, key, upload, number, part)
+                    for number, part in enumerate(self._split(content), start=1)
                 ],
                 until_ns,
             )

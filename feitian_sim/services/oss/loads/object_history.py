@@ -195,7 +195,7 @@ class ObjectHistory(HistoryOfSteps):
 
     def _content(self, value: str) -> Content:
         content = content_of(value, self.config.object_size)
-        self._values[etag_of(content)] = value
+        self._values[self._clients[0].etag_after_put(content)] = value
         return content
 
     def _unchanged(self, value: str) -> Conditions:
