@@ -33,6 +33,7 @@ class OrderedDelivery:
         # Answers that wait: the number of notices due before each, its callback, and the callback if it is dropped.
         self._held: list[tuple[int, Say, Say]] = []
         self._missing: Timer | None = None
+        self._is_released = False
 
     def restart(self) -> None:
         """Reset the state for a new server, which restarts the notification count and reports missed changes.
@@ -47,15 +48,19 @@ class OrderedDelivery:
             dropped()
 
     def release(self) -> None:
-        """Deliver all waiting answers now, because the session is over and no more notifications will arrive."""
+        """Deliver waiting and later answers at once: the session is over and no more notifications will arrive."""
+        self._is_released = True
         held, self._held = self._held, []
         self._rest()
         for _, say, _ in held:
             say()
 
     def after(self, notices: int, say: Say, dropped: Say) -> None:
-        """Call ``say()`` once ``notices`` notifications have arrived, or ``dropped()`` if they never will."""
-        if notices <= self.received:
+        """Call ``say()`` once ``notices`` notifications have arrived or the session is over.
+
+        ``dropped()`` is called instead if the client switches servers first.
+        """
+        if notices <= self.received or self._is_released:
             say()
             return
         self._held.append((notices, say, dropped))
