@@ -90,7 +90,7 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
 #: The figures about each subsystem, the most informative first. Subsystems that users see directly come first.
 SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
     {
-        "faults": ("layers", "goodput"),
+        "faults": ("layers",),
         "dayu": ("rollout",),
         "ace": ("pages",),
         "rds": ("databases",),
@@ -103,7 +103,7 @@ SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
         "shennong": ("alarms", "detection"),
         "nuwa": ("coordination",),
         "zhongkui": ("attempts",),
-        "workloads": ("waiting", "flows"),
+        "workloads": ("goodput", "waiting", "flows"),
         "hardware": ("traffic", "machine-use", "power"),
     }
 )
