@@ -148,9 +148,10 @@ class SamplesSent(Fact):
 
 @fact("shennong.samples_counted", canonical=False, detail=True)
 class SamplesCounted(Fact):
-    """A subscriber has accepted a message of samples. Used by checkers."""
+    """A subscriber has accepted a message of samples in the process at ``address``. Used by checkers."""
 
     machine: str
     incarnation: int
     subscriber: str
     number: int
+    address: str

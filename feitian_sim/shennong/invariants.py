@@ -66,8 +66,10 @@ class AlarmsMatchSamples(Invariant):
     def __init__(self) -> None:
         super().__init__()
         self._rules: dict[str, facts.Watched] = {}
-        # When samples of each machine were taken into account.
-        self._counted_ns: dict[str, list[int]] = {}
+        # When samples of each machine were taken into account, by the address of the monitor.
+        self._counted_ns: dict[str, dict[str, list[int]]] = {}
+        # When each monitor subscribed, and its address.
+        self._monitors: list[tuple[int, str]] = []
         self._firing: dict[tuple[str, str], None] = {}
         # Machines that the operator has ever taken out of service: their missing samples no longer raise an alarm.
         self._excused: dict[str, None] = {}
@@ -84,11 +86,16 @@ class AlarmsMatchSamples(Invariant):
     @on("shennong.samples_counted")
     def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
         if fact.subscriber.startswith("shennong.monitor"):
-            self._counted_ns.setdefault(fact.machine, [0]).append(now_ns)
+            self._counted_ns.setdefault(fact.address, {}).setdefault(fact.machine, [0]).append(now_ns)
 
-    def _last_sample_ns(self, subject: str, until_ns: int) -> int:
-        """Return the last time, up to ``until_ns``, that a sample arrived from this entity's machine."""
-        times = self._counted_ns.get(_machine_of(subject), [0])
+    @on("shennong.subscribed")
+    def _subscribed(self, now_ns: int, fact: facts.Subscribed) -> None:
+        if fact.name.startswith("shennong.monitor"):
+            self._monitors.append((now_ns, fact.address))
+
+    def _last_sample_ns(self, monitor: str, subject: str, until_ns: int) -> int:
+        """Return the last time, up to ``until_ns``, that a sample from this entity's machine arrived at a monitor."""
+        times = self._counted_ns.get(monitor, {}).get(_machine_of(subject), [0])
         return times[bisect_right(times, until_ns) - 1]
 
     @on("shennong.alarm_fired")
@@ -102,12 +109,17 @@ class AlarmsMatchSamples(Invariant):
         if rule.scope:
             return
         is_of_silence = rule.rule_kind in _OF_SILENCE
+        # The alarm is that of the monitor that subscribed last: an earlier one can no longer persist any. Samples that
+        # reach a deposed monitor, for example at the end of a pause, are no evidence for or against it.
+        subscribed = (address for since_ns, address in reversed(self._monitors) if since_ns <= fact.fired_ns)
+        # On bare machines, no master reports the subscription of the first monitor.
+        monitor = next(subscribed, next(iter(self._counted_ns), ""))
         # At both times there was a score, and a silence cannot have been shorter than its limit.
         for time_ns in (fact.since_ns, fact.fired_ns):
-            silent_ns = time_ns - self._last_sample_ns(fact.subject, time_ns)
+            silent_ns = time_ns - self._last_sample_ns(monitor, fact.subject, time_ns)
             if silent_ns < rule.limit * 1e9 if is_of_silence else silent_ns > 2 * rule.period_ns:
                 self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, {silent_ns} ns after its last sample")
-        last_seen_ns = self._last_sample_ns(fact.subject, fact.fired_ns)
+        last_seen_ns = self._last_sample_ns(monitor, fact.subject, fact.fired_ns)
         if is_of_silence and last_seen_ns > fact.since_ns:
             text = f"{fact.rule} fires for {fact.subject} for a silence since {fact.since_ns} ns"
             self.violate(now_ns, f"{text}, which a sample has ended at {last_seen_ns} ns")
@@ -119,7 +131,9 @@ class AlarmsMatchSamples(Invariant):
             self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
         rule = self._rules[fact.rule]
         is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE
-        is_silent = is_of_one and self._last_sample_ns(fact.subject, now_ns) < fact.fired_ns
+        is_silent = is_of_one and all(
+            self._last_sample_ns(monitor, fact.subject, now_ns) < fact.fired_ns for monitor in self._counted_ns
+        )
         if is_silent and not self.excuse("out-of-service", _machine_of(fact.subject) in self._excused):
             self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, from which no sample has come")
 

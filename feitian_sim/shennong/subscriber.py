@@ -104,7 +104,8 @@ class Subscriber(ElectedServer[Term]):
         self.costs.arrived(samples)
         if self.sim.facts.wants(SamplesCounted):
             machine = self.reporting.machines[samples.machine][0]
-            self.sim.emit(SamplesCounted(machine, samples.incarnation, samples.subscription, samples.number))
+            address = self.process.address
+            self.sim.emit(SamplesCounted(machine, samples.incarnation, samples.subscription, samples.number, address))
 
     def _event(self, term: Term, call: IncomingCall) -> None:
         event: Event = call.message
