@@ -31,7 +31,7 @@ _LONGEST_PAUSE_NS = 60 * SECOND
 
 
 def to_bytes(subscriptions: dict[str, Subscription]) -> bytes:
-    """Serialize subscriptions for their file in Nuwa."""
+    """Serialize subscriptions for their file in Nuwa. The default epoch, 0, is omitted."""
     return encode(
         tuple(
             (
@@ -40,6 +40,7 @@ def to_bytes(subscriptions: dict[str, Subscription]) -> bytes:
                 subscription.period_ns,
                 tuple(map(_columns, subscription.wanted)),
                 subscription.events,
+                *((subscription.epoch,) if subscription.epoch else ()),
             )
             for subscription in subscriptions.values()
         )
@@ -53,8 +54,8 @@ def _columns(wanted: Wanted) -> tuple[str, str, str]:
 def from_bytes(content: bytes) -> dict[str, Subscription]:
     """Deserialize the subscriptions file into subscriptions by name."""
     return {
-        name: Subscription(name, address, period_ns, tuple(Wanted(*columns) for columns in wanted), events)
-        for name, address, period_ns, wanted, events in decode(content)
+        name: Subscription(name, address, period_ns, tuple(Wanted(*columns) for columns in wanted), events, *epoch)
+        for name, address, period_ns, wanted, events, *epoch in decode(content)
     }
 
 
@@ -141,9 +142,19 @@ class MasterServer(ElectedServer[MasterTerm]):
 
     def _write(self, term: MasterTerm) -> None:
         """Write all pending subscriptions to Nuwa; requests that arrive meanwhile wait for the next write."""
+        waiting, term.waiting = term.waiting, []
+        after = dict(term.subscriptions)
+        requested: list[IncomingCall] = []
+        for call in waiting:
+            subscription: Subscription = call.message.subscription
+            if subscription.epoch < after.get(subscription.name, subscription).epoch:
+                call.fail("a later leader of this service has subscribed")
+            else:
+                after[subscription.name] = subscription
+                requested.append(call)
+        if not requested:
+            return
         term.is_writing = True
-        requested, term.waiting = term.waiting, []
-        after = term.subscriptions | {call.message.subscription.name: call.message.subscription for call in requested}
 
         def written(answer: Answer) -> None:
             if self.term is not term:

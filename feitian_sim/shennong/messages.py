@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import field
+
 from feitian_sim.kernel import record
 from feitian_sim.kuafu import Need
 from feitian_sim.shennong.alarms import Alarm
@@ -34,7 +36,9 @@ class Wanted:
 class Subscription:
     """A named subscription: metrics that are sent each period, and events that are sent at once.
 
-    ``events``: names of events, with * and ?. ``address``: the process that receives them.
+    ``events``: names of events, with * and ?. ``address``: the process that receives them. ``epoch``: the term
+    of that process as the leader of its service, 0 for the leader at time 0. It is a fencing token for the master; agents
+    ignore it, so it is not compared.
     """
 
     name: str
@@ -42,11 +46,12 @@ class Subscription:
     period_ns: int
     wanted: tuple[Wanted, ...]
     events: tuple[str, ...] = ()
+    epoch: int = field(default=0, compare=False)
 
 
 @record
 class Subscribe:
-    """Subscriber to master: store this subscription, replacing any with the same name."""
+    """Subscriber to master: store this subscription, replacing any with the same name and no later epoch."""
 
     subscription: Subscription
 

@@ -1,11 +1,13 @@
 """Subscribers: elected services that receive samples and events from the agents.
 
-Subscriptions are named, so a new leader takes over its predecessor's by resubscribing with its own address.
+Subscriptions are named, so a new leader takes over its predecessor's by resubscribing with its own address. The
+master rejects requests of earlier epochs, so a deposed leader cannot take them back.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Protocol, TypeVar
 
@@ -71,7 +73,7 @@ class Subscriber(ElectedServer[Term]):
         for table in term.tables.values():
             send_until_answered(
                 self.process.owner,
-                partial(finder.call, Subscribe(table.subscription), _CALL_NS),
+                partial(finder.call, Subscribe(replace(table.subscription, epoch=self.epoch)), _CALL_NS),
                 SECOND,
                 partial(_kept, start, table),
                 is_needed=lambda: self.term is term,
