@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.scenario.invariants import known_ids
+from tests.mutants import blind
 from tests.mutants.first_try import FIRST_TRY, format_first_try
 from tests.mutants.mutant import Hunted, Mutant, hunted, planted, shrunk
 from tests.mutants.oracles import format_finder, idle, unjustified
@@ -71,6 +72,7 @@ def test_ids_are_unique_and_accounted_for():
 def test_each_published_bug_has_its_first_try():
     assert list(FIRST_TRY) == [mutant.id for mutant in PUBLISHED]
     assert "11 of 30 (37 %)" in format_first_try()
+    assert list(blind.FIRST_SET) == [mutant.id for mutant in blind.MUTANTS]
 
 
 @pytest.mark.slow
@@ -119,7 +121,7 @@ def test_only_what_there_is_is_justified():
 
 def test_every_bug_still_fits_the_code_that_it_edits():
     misfits = {}
-    for mutant in MUTANTS:
+    for mutant in (*MUTANTS, *blind.MUTANTS):
         try:
             with planted(mutant):
                 pass
