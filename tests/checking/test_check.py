@@ -178,7 +178,7 @@ def test_default_timeouts_in_a_short_run_raise_no_false_alarm():
 
 def test_a_bound_that_is_too_short_is_kept_with_a_warning():
     generator = TrialGenerator(load_text(f"{_USUAL}duration: 20s\ncheck: {{converge: 5s}}\n"))
-    assert evaluate_trial(generator, generator.trial(3)).invariant in ("PG3", "PG3c")
+    assert evaluate_trial(generator, generator.trial(7)).invariant in ("PG3", "PG3c")
     assert "may fail for that reason alone" in generator.note
 
 
@@ -256,9 +256,9 @@ def test_a_misspelt_knob_is_rejected_with_its_line():
 def test_the_line_that_replays_a_seed_has_the_settings(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     file = tmp_path / "usual.yaml"
     file.write_text(f"{_USUAL}duration: 20s\ncheck: {{}}\n")
-    invoke(["check", str(file), "--set", "check.converge=5s", "--seed", "3", "-n", "1", "--no-shrink", "--double", "0"])
+    invoke(["check", str(file), "--set", "check.converge=5s", "--seed", "7", "-n", "1", "--no-shrink", "--double", "0"])
     out = capsys.readouterr().out
-    assert f"replay it: feitian check {file} --set check.converge=5s --profile swarm --seed 3" in out
+    assert f"replay it: feitian check {file} --set check.converge=5s --profile swarm --seed 7" in out
     assert "FAILED" in out
 
 

@@ -15,11 +15,15 @@ def _facts(**columns: list[object]) -> dict[str, Column]:
     return {name: np.array(values) for name, values in columns.items()}
 
 
-def _located(**served_s: float) -> dict[str, Column]:
+def _primaries(**served_s: float) -> dict[str, dict[str, Column]]:
     """The first primary of each database at 2 s, and its successor at the given time."""
     count = len(served_s)
     times_s, epochs = [2.0] * count + list(served_s.values()), [1] * count + [2] * count
-    return _facts(time_s=[*times_s], database=[*served_s] * 2, epoch=[*epochs], host=["r0/m0"] * 2 * count)
+    terms = _facts(time_s=[*times_s], database=[*served_s] * 2, epoch=[*epochs])
+    return {
+        "rds_primary_located": terms | _facts(host=["r0/m0"] * 2 * count),
+        "rds_primary_ready": terms | _facts(member=["db-1"] * count + ["db-2"] * count, is_lossy=[False] * 2 * count),
+    }
 
 
 def _requests(start_s: list[float], end_s: list[float], failed: list[bool]) -> dict[str, LoadRequests]:
@@ -32,7 +36,7 @@ def test_each_layer_has_its_span_since_the_first_fault() -> None:
         faults_ended=started("rack-power-loss", 50.0, target="r0"),
         replog_leader_absent=_facts(time_s=[3.0, 12.0], start_s=[1.0, 10.0], group=["nuwa", "nuwa"]),
         rds_primary_stopped=_facts(time_s=[10.0], database=["orders"], epoch=[1]),
-        rds_primary_located=_located(orders=21.0),
+        **_primaries(orders=21.0),
         fuxi_partition_unloaded=_facts(time_s=[10.0, 15.0], partition=[1, 2], reason=["died", "lease"]),
         fuxi_partition_loaded=_facts(time_s=[30.0], partition=[1]),
         ace_page=_facts(
@@ -72,7 +76,7 @@ def test_errors_after_a_quiet_time_are_a_wave_of_their_own() -> None:
 def test_an_incident_ends_with_the_recovery_and_a_gray_failure_with_the_fault() -> None:
     failover = {
         "rds_primary_stopped": _facts(time_s=[10.0], database=["orders"], epoch=[1]),
-        "rds_primary_located": _located(orders=21.0),
+        **_primaries(orders=21.0),
     }
     crash = tables(faults_started=started("machine-crash", 10.0), **failover)
     gray = tables(faults_started=started("disk-slow", 10.0), faults_ended=started("disk-slow", 60.0))
@@ -114,7 +118,7 @@ def test_a_layer_is_back_when_all_that_it_had_lost_is_back_for_the_first_time() 
     databases = _link(
         "RDS",
         rds_primary_stopped=_facts(time_s=[10.0, 10.0], database=["orders", "bank"], epoch=[1, 1]),
-        rds_primary_located=_located(orders=20.0, bank=45.0),
+        **_primaries(orders=20.0, bank=45.0),
     )
     # The partition is moved later, for balance.
     partitions = _link(
