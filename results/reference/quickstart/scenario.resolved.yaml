@@ -65,6 +65,8 @@ kuafu:
     backoff: 100ms
     backoff_multiplier: 2.0
     backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -148,30 +150,36 @@ pangu:
     write_cost: 0s
   share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
     location_cache_ttl: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    tie: false
   snapshot_bytes_per_chunk: 64B
 load:
 - name: ingest
   start: 0s
+  stages: []
+  crowds: []
   clients: 4
   think: 4s
   ramp: 0s
-  max_in_flight: 10000
   class: normal
   kind: write
   file_size: 64MiB
 - name: serving
   start: 0s
+  stages: []
+  crowds: []
   clients: 4
   think: 1s
   ramp: 0s
-  max_in_flight: 10000
   class: normal
   kind: read
   read_size: 64MiB
@@ -186,6 +194,7 @@ faults:
   jitter: 0s
   kind: rack-power-loss
   target:
+    busy: false
     rack: r3
   duration: 4m
   by: rack
