@@ -38,9 +38,9 @@ class Violation:
 def caused_by(scenario: Scenario) -> tuple[Category, ...]:
     """Return which of the metric categories ``loss`` and ``failure`` this scenario can cause on purpose.
 
-    Faults can cause both. Planned changes, rollouts, disruptive loads and the error-provoking loads of a check can cause
-    failures, but must lose nothing. Overload and bugs in a user's program are not covered: a scenario does not reveal
-    them.
+    Faults can cause both. Planned changes, rollouts, disruptive loads, spikes, a load's own bounded queue and the
+    error-provoking loads of a check can cause failures, but must lose nothing. Steady overload and bugs in a user's
+    program are not covered: a scenario does not reveal them.
     """
     if scenario.faults:
         return "loss", "failure"
@@ -51,6 +51,8 @@ def caused_by(scenario: Scenario) -> tuple[Category, ...]:
         dayu is not None and (dayu.commands or dayu.bare),
         ace is not None and any(application.releases for application in ace.applications),
         any(kind.disruptive and kind.name in scenario.load_kinds for kind in scenario.known_load_kinds),
+        any(getattr(load, "crowds", ()) for load in scenario.load),
+        any(getattr(getattr(load, "admission", None), "max_queue", None) is not None for load in scenario.load),
     )
     return ("failure",) if any(disruptions) else ()
 
