@@ -12,6 +12,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from typing import Any
 
 from feitian_sim.kernel.metric import Category, Metric
 from feitian_sim.scenario.metrics import MetricTable
@@ -35,11 +36,16 @@ class Violation:
         return f"{self.name} {self.problem}"
 
 
+def _overloads_rpc(load: Any) -> bool:
+    """Whether this is an ``rpc`` load with a spike or a bounded queue."""
+    return load.kind == "rpc" and bool(load.crowds or (load.admission and load.admission.max_queue is not None))
+
+
 def caused_by(scenario: Scenario) -> tuple[Category, ...]:
     """Return which of the metric categories ``loss`` and ``failure`` this scenario can cause on purpose.
 
-    Faults can cause both. Planned changes, rollouts, disruptive loads, spikes, a load's own bounded queue and the
-    error-provoking loads of a check can cause failures, but must lose nothing. Steady overload and bugs in a user's
+    Faults can cause both. Planned changes, rollouts, disruptive loads, deliberately overloaded RPC loads and the
+    error-provoking loads of a check can cause failures, but must lose nothing. Other overload and bugs in a user's
     program are not covered: a scenario does not reveal them.
     """
     if scenario.faults:
@@ -51,8 +57,7 @@ def caused_by(scenario: Scenario) -> tuple[Category, ...]:
         dayu is not None and (dayu.commands or dayu.bare),
         ace is not None and any(application.releases for application in ace.applications),
         any(kind.disruptive and kind.name in scenario.load_kinds for kind in scenario.known_load_kinds),
-        any(getattr(load, "crowds", ()) for load in scenario.load),
-        any(getattr(getattr(load, "admission", None), "max_queue", None) is not None for load in scenario.load),
+        any(map(_overloads_rpc, scenario.load)),
     )
     return ("failure",) if any(disruptions) else ()
 

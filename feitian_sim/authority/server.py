@@ -105,7 +105,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         """Reply with the keys and revocations. A server that does not lead reads them from Nuwa.
 
         The next candidate may be the one that asks: without the newest key it rejects Nuwa's notice that its turn has
-        come, and nobody would be elected until its session expires.
+        come, and no authority would be elected until its session expires.
         """
         if self.term is not None:
             call.reply(_updates(self.term))

@@ -49,7 +49,7 @@ class Linearizable(Invariant, ABC):
     def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
         for name, read in self._listings.pop((fact.client, fact.number), {}).items():
             if fact.outcome == "ok":
-                # A key that is listed twice gets a value that nobody wrote.
+                # A key that is listed twice gets a value that no client wrote.
                 values = [entry.partition("=")[2] for entry in fact.result.split() if entry.startswith(f"{name}=")]
                 self.history.ok(read, "&".join(values) or None, now_ns)
             else:

@@ -62,10 +62,12 @@ class Anomaly(NamedTuple):
 def find_anomaly(history: Sequence[Transaction]) -> Anomaly | None:
     """Return the most basic anomaly of a history, or None if its reads and appends are strictly serializable.
 
-    Besides the names above: ``garbage`` (a value that nobody appended), ``duplicate``, ``internal`` (a transaction
+    Besides the names above: ``garbage`` (a value that was never appended), ``duplicate``, ``internal`` (a transaction
     misreads its own appends) and ``incompatible-order`` (of two lists of one key, neither is a prefix of the other).
     """
-    writers: _Writers = {(key, value): one for one in history for key, value in one.steps if isinstance(value, str)}
+    writers: _Writers = {
+        (key, value): transaction for transaction in history for key, value in transaction.steps if isinstance(value, str)
+    }
     orders: dict[str, tuple[str, ...]] = {}
     # The reader, the key, and the list without the reader's own appends.
     reads: list[tuple[str, str, tuple[str, ...]]] = []
@@ -107,7 +109,7 @@ def _dependencies(
     """Yield the edges of Adya's direct serialization graph."""
     # A transaction of unknown outcome has committed if one of its appends was read.
     was_read = {writers[key, value].name for key, order in orders.items() for value in order}
-    # A committed append that nobody has read comes after all that were read.
+    # A committed append that was never read comes after all that were read.
     unread: dict[str, list[str]] = {}
     for (key, value), writer in writers.items():
         if (writer.outcome == "ok" or writer.name in was_read) and value not in orders.get(key, ()):
@@ -127,11 +129,11 @@ def _dependencies(
 
 def _real_time(history: Sequence[Transaction]) -> Iterator[_Edge]:
     """Yield a path from each commit to all transactions that start later, through a chain of instants."""
-    for one in history:
-        yield f"{one.start_ns} ns", one.name, "rt", ""
-        if one.outcome == "ok":
-            yield one.name, f"{one.end_ns + 1} ns", "rt", ""
-    instants = sorted({time_ns for one in history for time_ns in (one.start_ns, one.end_ns + 1)})
+    for transaction in history:
+        yield f"{transaction.start_ns} ns", transaction.name, "rt", ""
+        if transaction.outcome == "ok":
+            yield transaction.name, f"{transaction.end_ns + 1} ns", "rt", ""
+    instants = sorted({time_ns for transaction in history for time_ns in (transaction.start_ns, transaction.end_ns + 1)})
     yield from ((f"{before} ns", f"{after} ns", "rt", "") for before, after in pairwise(instants))
 
 
@@ -154,7 +156,7 @@ def _cycle(edges: Sequence[_Edge], suffix: str) -> Anomaly | None:
         for source, target, kind, key in edges:
             if kind == closing and nx.has_path(graph, target, source):
                 path = pairwise(nx.shortest_path(graph, target, source))
-                steps = [(f"{kind} {key}", target), *((graph[one][other]["label"], other) for one, other in path)]
+                steps = [(f"{kind} {key}", target), *((graph[node][other]["label"], other) for node, other in path)]
                 shown = [f" -{label}-> {node}" for label, node in steps if not node.endswith(" ns")]
                 return Anomaly(name + suffix, source + "".join(shown))
     raise AssertionError("real time alone has no cycle")

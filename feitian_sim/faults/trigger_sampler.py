@@ -20,7 +20,7 @@ TRIGGERED_KINDS = ("machine-crash", "network-partition", "process-kill", "proces
 #: The profiles that draw them. The others stand for particular kinds of faults.
 TRIGGERED_PROFILES = ("swarm", "crash-heavy", "races", "leader-conflicts")
 #: Share of the seeds without triggers, and the most triggers of a seed.
-_WITHOUT, _MOST = 0.25, 8
+_WITHOUT, _MAX_TRIGGERS = 0.25, 8
 #: Shares of the triggers that wait for the systems under check, and for anything in their processes.
 _IN_FOCUS, _HOSTED = 0.55, 0.25
 #: The longest fault, as a share of the first phase.
@@ -65,7 +65,7 @@ def draw_triggers(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     """Draw the triggered faults of one seed."""
     if not kinds.occurrences or stream.uniform() < _WITHOUT:
         return []
-    return [draw_trigger(stream, kinds) for _ in range(1 + stream.integer(_MOST))]
+    return [draw_trigger(stream, kinds) for _ in range(1 + stream.integer(_MAX_TRIGGERS))]
 
 
 def draw_chains(stream: Stream, kinds: TriggerKinds) -> list[Line]:
@@ -76,17 +76,17 @@ def draw_chains(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     requests. ``kinds.targets.aim`` must have targets.
     """
     draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
-    own = [one for one in kinds.occurrences if one.in_focus or one.is_hosted]
+    own = [kind for kind in kinds.occurrences if kind.in_focus or kind.is_hosted]
     lines = []
     if draw.chance(0.75):
         lines += _outages(draw, kinds.until_ns // 1000)
         # These cost nothing unless the outages lead to them, so there are many.
-        recovery = [one for one in own if one.follows_faults or not one.count]
-        lines += _triggers(stream, kinds, [one for one in recovery if one.in_focus] or recovery, _MOST)
-    lines += _triggers(stream, kinds, own, 1 + stream.integer(3 if lines else _MOST))
-    replies = [one for one in own if one.key == "reply" and one.in_focus and "emitter" in one.processes]
+        recovery = [kind for kind in own if kind.follows_faults or not kind.count]
+        lines += _triggers(stream, kinds, [kind for kind in recovery if kind.in_focus] or recovery, _MAX_TRIGGERS)
+    lines += _triggers(stream, kinds, own, 1 + stream.integer(3 if lines else _MAX_TRIGGERS))
+    replies = [kind for kind in own if kind.key == "reply" and kind.in_focus and "emitter" in kind.processes]
     if draw.chance(0.5):
-        for place in stream.permutation(len(replies)).tolist()[:_MOST]:
+        for place in stream.permutation(len(replies)).tolist()[:_MAX_TRIGGERS]:
             every = max(2 + stream.integer(3), replies[place].count // 16)
             when = {"reply": replies[place].name, "nth": 1 + stream.integer(every), "every": every}
             timing = {"when": when, "start": "0us", "until": draw.until, "duration": "0us"}
@@ -167,10 +167,12 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST)
 def _awaited(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrence:
     """Pick what to wait for: mostly of the systems under check, and with a weight of 1 / log(count)."""
     circle = draw.stream.uniform()
-    focus = [one for one in occurrences if (one.in_focus if circle < _IN_FOCUS else one.is_hosted)]
+    focus = [kind for kind in occurrences if (kind.in_focus if circle < _IN_FOCUS else kind.is_hosted)]
     among = focus if focus and circle < _IN_FOCUS + _HOSTED else occurrences
     # A message and its reply share one weight. A kind that was never seen may not occur at all.
-    weights = [(1.0 if one.key == "fact" else 0.5) / (one.count + 1).bit_length() if one.count else 0.25 for one in among]
+    weights = [
+        (1.0 if kind.key == "fact" else 0.5) / (kind.count + 1).bit_length() if kind.count else 0.25 for kind in among
+    ]
     bounds = list(accumulate(weights))
     return among[min(bisect_right(bounds, draw.stream.uniform() * bounds[-1]), len(among) - 1)]
 

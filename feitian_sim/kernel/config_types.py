@@ -6,6 +6,7 @@ and milliseconds to the next. Dumping a model writes text that loads to the same
 
 from __future__ import annotations
 
+from abc import abstractmethod
 from collections.abc import Callable, Mapping
 from difflib import get_close_matches
 from functools import cache
@@ -45,9 +46,9 @@ class WithOwnPolicy(StrictModel):
     _create: Callable[[], Any] | None = None
 
     @staticmethod
+    @abstractmethod
     def policy_base() -> type[Any]:
         """The class that a user's policy extends."""
-        raise NotImplementedError
 
     def bound_to(self, create: Callable[[], Any]) -> Self:
         """A copy whose :meth:`own_policy` calls ``create``. A run binds each section to the class that it has loaded."""

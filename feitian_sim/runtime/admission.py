@@ -195,7 +195,7 @@ class AdmissionQueue(Generic[Item]):
         if self._sweeps:
             self._sweep(now_ns)
         while self.waiting:
-            among = self.waiting if fits is None else deque(one for one in self.waiting if fits(one.item))
+            among = self.waiting if fits is None else deque(entry for entry in self.waiting if fits(entry.item))
             if not among:
                 break
             request = self._take(among, now_ns)
@@ -259,7 +259,7 @@ class AdmissionQueue(Generic[Item]):
         """Whether less time remains than RFC 6298's bound on the service time, plus a margin for the reply.
 
         An overloaded FIFO queue serves requests that only just pass this test, so the mean would not be enough. The
-        server cannot measure the reply's way back, and reserves a tenth of the time that the request had on arrival.
+        server cannot measure the reply's transit time, and reserves a tenth of the time that the request had on arrival.
         """
         mean_ns, deviation_ns = self._service_ns.get(request.kind, (0, 0))
         return (

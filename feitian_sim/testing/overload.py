@@ -14,7 +14,7 @@ from feitian_sim.runtime.admission import AdmissionPolicy, Waiting
 
 _OPERATIONS = 300
 #: An operation with more attempts than this in its two seconds is taken to retry in a tight loop.
-_MOST_ATTEMPTS = 10_000
+_MAX_ATTEMPTS = 10_000
 _NOT_DETERMINISTIC = "two copies decide differently on the same input: keep state in the object, and use no random module"
 
 
@@ -39,7 +39,7 @@ def _operations(policy: ClientPolicy, config: ClientPolicyConfig) -> list[int]:
         _check_time("start", until_ns, now_ns + 1, min(callers_ns, now_ns + (config.deadline or callers_ns)))
         while policy.allows(now_ns):
             attempts += 1
-            assert attempts <= _MOST_ATTEMPTS, f"an operation made {attempts} attempts: pause, or return None to give up"
+            assert attempts <= _MAX_ATTEMPTS, f"an operation made {attempts} attempts: pause, or return None to give up"
             timeout_ns = policy.timeout_ns(now_ns, until_ns)
             _check_time("timeout_ns", timeout_ns, 1, until_ns - now_ns)
             if number * 3 // _OPERATIONS != 1:

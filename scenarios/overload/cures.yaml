@@ -3,7 +3,7 @@ name: cures
 question: Which policy of the clients, or of the server, ends a retry storm?
 description: >-
   A worker of OTS serves 10 reads a second, and 6 arrive; for 20 s, four times as many do. Each policy of the clients meets
-  each admission policy of the worker. With neither, the worker goes on serving requests that are about to time out, and
+  each admission policy of the worker. With neither, the worker keeps serving requests that are about to time out, and
   goodput does not recover.
 duration: 3m
 warmup: 30s

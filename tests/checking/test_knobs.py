@@ -95,7 +95,7 @@ def test_a_trial_with_settings_and_delays_replays_with_the_same_digest():
     generator = _generator("three")
     trials = map(generator.trial, range(50))
     trial = next(
-        one for one in trials if len(one.knobs) > 6 and any(line["kind"] == "random-delay" for line in one.faults)
+        drawn for drawn in trials if len(drawn.knobs) > 6 and any(line["kind"] == "random-delay" for line in drawn.faults)
     )
     platform = Platform(load_text(json.dumps(generator.document(trial, "saved", "Same?"))), 0, tables=False)
     platform.simulate()

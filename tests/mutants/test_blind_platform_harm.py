@@ -64,7 +64,7 @@ def _compare(bug: str, situation: Callable[[], object], *, sound: object, harmed
         assert situation() == harmed
 
 
-def test_bl_01_a_lock_that_nobody_holds_is_never_granted() -> None:
+def test_bl_01_a_free_lock_is_never_granted() -> None:
     def is_granted() -> bool:
         bench = NuwaBench()
         first, second = bench.client(name="first"), bench.client("r1/m2", "second")
@@ -99,7 +99,7 @@ def test_bl_02_a_watcher_never_learns_that_a_file_is_gone() -> None:
     _compare("BL-02", notices, sound=1, harmed=0)
 
 
-def test_bl_03_a_caller_is_told_that_an_executed_call_did_not_run() -> None:
+def test_bl_03_an_executed_call_is_reported_as_not_run() -> None:
     def outcome() -> tuple[int, list[str]]:
         bench = KuafuBench()
         server = bench.process("r0/m0", 7000)
@@ -122,7 +122,11 @@ def test_bl_04_a_revoked_capability_is_accepted_again() -> None:
             cell.query(cell.operator, AUTHORITY, Revoke(serial=capability.serial))
         assert not cell.echoes(ann)
         leader = next(server for server in cell.platform.cell(AuthorityCell).servers if server.term is not None)
-        next(one for one in cell.platform.daemons if one.role == AUTHORITY_ROLE and one.machine is leader.machine).kill()
+        next(
+            daemon
+            for daemon in cell.platform.daemons
+            if daemon.role == AUTHORITY_ROLE and daemon.machine is leader.machine
+        ).kill()
         cell.sim.run_until(cell.sim.now + MINUTE)
         cell.query(cell.operator, AUTHORITY, Rotate())
         return cell.echoes(ann)

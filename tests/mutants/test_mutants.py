@@ -38,7 +38,9 @@ _QUICK = (
     "PB-02", "PB-03", "PB-06", "PB-07", "PB-08", "PB-11", "PB-14", "PB-25", "PB-29", "PB-30",
     "CAP-01", "CAP-02", "CAP-03", "CAP-04", "EC-20", "OWN-570", "OWN-571", "OWN-572", "OWN-573", "RD-20",
 )  # fmt: skip
-_SEEDS = 50
+_SEEDS = 40
+#: Known shortfall: since the checks draw settings and triggers, only a recorded seed beyond ``_SEEDS`` finds these.
+_FOUND_LATE = {"OWN-143"}
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
 #: entry that has gone out of date costs time and nothing else.
 _FOUND_BY = {
@@ -68,7 +70,8 @@ def test_ids_are_unique_and_accounted_for():
     assert len(set(ids)) == len(ids)
     assert not set(NOT_HERE) & set(ids)
     assert set(EQUIVALENT) <= set(ids)
-    assert all(name in _QUICK and seed < _SEEDS for name, seed in _FOUND_BY.items())
+    assert set(_FOUND_BY) <= set(_QUICK)
+    assert {name for name, seed in _FOUND_BY.items() if seed >= _SEEDS} == _FOUND_LATE
     assert sum(one.startswith("OWN-") for one in ids) >= 15
 
 

@@ -254,7 +254,7 @@ def test_a_degraded_read_replaces_a_piece_on_a_busy_disk(option):
     client, path = bench.client("r7/m1"), bench.cell.dataset_path(0)
     client._reading._path.nearest_first = sorted
     lost, *others = (bench.holders(chunk)[0] for chunk in bench.core.context.stripes.table.members(0))
-    path = next(one for one in map(bench.cell.dataset_path, range(4)) if bench.holders(bench.chunks(one)[0]) == [lost])
+    path = next(name for name in map(bench.cell.dataset_path, range(4)) if bench.holders(bench.chunks(name)[0]) == [lost])
     client._suspects.failed((lost,), bench.sim.now)
     for _ in range(5):
         bench.do(client.read_file(path))

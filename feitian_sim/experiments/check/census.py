@@ -36,13 +36,15 @@ def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTarget
     until_ns, focus = calm.scenario.check.faults_until, focus_roles(calm.scenario)
     roles = [role for of_system in focus.values() for role in of_system if role in targets.restartable]
     found = _seen(calm, targets, roles, until_ns)
-    for key, one in _seen(with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns).items():
-        found.setdefault(key, replace(one, follows_faults=True))
+    for key, seen in _seen(with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns).items():
+        found.setdefault(key, replace(seen, follows_faults=True))
     for kind, is_canonical in declared_facts().items():
         if is_canonical and kind.partition(".")[0] in focus:
             found.setdefault(("fact", kind), Occurrence("fact", kind))
     return tuple(
-        replace(one, in_focus=one.name.partition(".")[0] in focus) for _, one in sorted(found.items()) if one.processes
+        replace(seen, in_focus=seen.name.partition(".")[0] in focus)
+        for _, seen in sorted(found.items())
+        if seen.processes
     )
 
 
@@ -93,17 +95,17 @@ def _seen(
     ended, platform = platform, None
     if ended is not None:
         ended.dissolve()
-    return {which: replace(one, count=counts[which]) for which, one in found.items()}
+    return {which: replace(seen, count=counts[which]) for which, seen in found.items()}
 
 
 def _described(
     key: str, name: str, of_fact: Mapping[str, Sequence[Any]], targets: FaultTargets, roles: Collection[str]
 ) -> Occurrence:
     role_of = {
-        party: one.role
+        party: process.role
         for party in (("peer", "emitter") if key == "message" else ("emitter", "peer"))
-        for one in of_fact[party]
-        if one.role in targets.restartable and one.machine in targets.servers
+        for process in of_fact[party]
+        if process.role in targets.restartable and process.machine in targets.servers
     }
     # The party under check comes first; else the one that serves.
     processes = tuple(sorted(role_of, key=lambda party: role_of[party] not in roles))

@@ -215,7 +215,11 @@ def remedies(generator: TrialGenerator, found: Hunt) -> dict[str, tuple[str, str
             return f"change the faults or settings so that some case does not fall under {' or '.join(excuses)}"
         return invariant.advice() + faults
 
-    return {one.id: (one.claim, remedy(one)) for one in _invariants(generator) if one.id in found.unevaluated}
+    return {
+        invariant.id: (invariant.claim, remedy(invariant))
+        for invariant in _invariants(generator)
+        if invariant.id in found.unevaluated
+    }
 
 
 def reject_idle_invariants(generator: TrialGenerator) -> None:

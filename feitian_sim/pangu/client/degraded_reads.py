@@ -183,7 +183,9 @@ class CodedReads:
             have = sound(replies)
             avoided = missing | mask_of(source for source in (piece, *replies, *slow) if source not in have)
             unused = [source for source, server in enumerate(stripe.servers) if server != NONE and source not in have]
-            return self._still_wanted(stripe, piece, avoided, have) or [one for one in unused if not avoided >> one & 1]
+            return self._still_wanted(stripe, piece, avoided, have) or [
+                spare for spare in unused if not avoided >> spare & 1
+            ]
 
         tied: list[int] = []
         if backups.ties and piece in first:

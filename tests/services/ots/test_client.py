@@ -269,7 +269,7 @@ def test_no_answer_and_no_permission(bench: Bench) -> None:
 
 @pytest.mark.parametrize("is_cached", [True, False])
 def test_an_operation_ends_by_its_callers_deadline(is_cached: bool) -> None:
-    """Also while it waits for the schema, whose lookup goes on for other operations."""
+    """Also while it waits for the schema, whose lookup continues for other operations."""
     bench = Bench()
     bench.fill("a")
     client = bench.client if is_cached else bench.another("new")

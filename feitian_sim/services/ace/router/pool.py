@@ -295,7 +295,9 @@ class Pool:
         queue, threads = self._queue, self._config.threads
         # Without affinity, a free instance suits every request.
         fits = self._free_for if self._routing.affinity else None
-        while queue.waiting and any(one.health.is_healthy and one.in_flight < threads for one in self._targets.values()):
+        while queue.waiting and any(
+            target.health.is_healthy and target.in_flight < threads for target in self._targets.values()
+        ):
             request = queue.pop(self._sim.now, fits)
             if request is None:
                 return

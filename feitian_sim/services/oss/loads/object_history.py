@@ -199,7 +199,7 @@ class ObjectHistory(HistoryOfSteps):
         return content
 
     def _unchanged(self, value: str) -> Conditions:
-        """Return the condition that an object has this value. It never holds for a value that nobody wrote."""
+        """Return the condition that an object has this value. It never holds for a value that no client wrote."""
         return Conditions(if_match=next((etag for etag, known in self._values.items() if known == value), "none"))
 
     def _move(self, client: ObjectClient, key: str, value: str) -> Steps:
