@@ -149,7 +149,7 @@ class ReplicatedLog:
         #: Whether the member takes part in the group. False while it recovers its log.
         self.ready = False
         self._cpu = self.machine.cpu
-        self._proposals: deque[tuple[Any, Any, int]] = deque()
+        self._proposals: deque[tuple[Any, Any, int, int]] = deque()
         self.state = state
         self.on_lead: list[Callable[[int], object]] = []
         self.on_follow: list[Callable[[], object]] = []
@@ -286,11 +286,15 @@ class ReplicatedLog:
         # first.
         # The members apply this very object, many in one event.
         self._sim.starts(id(command))
-        self._proposals.append(((on_result, on_lost), command, size_bytes))
+        self._proposals.append(((on_result, on_lost), command, size_bytes, self.epoch))
         self._cpu.submit(cost_ns, self._owner, self._propose)
 
     def _propose(self) -> None:
-        ticket, command, size_bytes = self._proposals.popleft()
+        ticket, command, size_bytes, epoch = self._proposals.popleft()
+        if epoch != self.epoch:
+            # It waited for the CPU beyond the end of its term. The state that the next term starts from lacks it.
+            ticket[1]("this member does not lead")
+            return
         self._execute(self.replica.propose(ticket, command, size_bytes, self._clock.monotonic_ns))
 
     def read(self, on_ready: Callable[[], object], on_lost: Callable[[str], object]) -> None:
