@@ -357,12 +357,26 @@ class LogRecordAcknowledged(Fact):
 
 @fact("pangu.records_read", canonical=False, detail=True)
 class RecordsRead(Fact):
-    """A client has read all records of a file."""
+    """A client has read the records of a file that start from ``offset_bytes`` to before ``end_bytes`` (-1: the end)."""
 
     client: str
     path: str
     started_ns: int
     content: str
+    offset_bytes: int = 0
+    end_bytes: int = -1
+
+
+@fact("pangu.file_read", canonical=False, detail=True)
+class FileRead(Fact):
+    """A client has read a file from ``offset_bytes`` to before ``end_bytes`` (-1: the end), and got ``size_bytes``."""
+
+    client: str
+    path: str
+    started_ns: int
+    size_bytes: int
+    offset_bytes: int = 0
+    end_bytes: int = -1
 
 
 def values_of(values: Iterable[bytes]) -> str:

@@ -404,3 +404,18 @@ def _hang(bench, servers, hung):
     for server in servers:
         for disk in bench.machine(server).disks:
             disk.trouble.hung = hung
+
+
+def test_a_reader_with_old_locations_gets_no_record_that_a_takeover_has_discarded():
+    bench = bench_of(log_file={"slow_after": "5s"})
+    (old,) = bench.do(bench.client(name="old").create_log("/log"))
+    bench.do(old.append(100, b"0"))
+    server = replicas(bench, "/log")[0]
+    reader = bench.client(bench.machine(server).name, name="reader")
+    assert values(bench, "/log", reader) == [0]
+    # The next append has reached the reader's nearest replica alone.
+    local, chunk, extent = bench.cell.local_replicas[server], bench.chunks("/log")[0], Extent(old.name, 2, 0, 100, b"1")
+    local.extend(chunk, 1, local.disk_for_write(chunk, 100), (extent,), (checksum((extent,)),))
+    (new,) = bench.do(bench.client(name="new").recover_log("/log"))
+    assert bench.do(new.append(100, b"2")) == [100]
+    assert values(bench, "/log", reader, offset=100, length=100) == [2]

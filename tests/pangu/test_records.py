@@ -175,7 +175,7 @@ def test_records_of_a_log_that_grows_are_read_without_the_master(bench):
         log = yield from writer.create_log("/growing")
         for number in range(300):
             offset = yield from log.append(1 << 20, b"%d" % number)
-            (record,) = yield from reader.read_records("/growing", offset, 1 << 20)
+            (record,) = yield from reader.read_records("/growing", offset, 1 << 20, cached=True)
             assert int(record.value) == number
 
     before = bench.kuafu.method_of(Locate).calls

@@ -58,7 +58,7 @@ from feitian_sim.pangu.messages import (
     UndeleteFile,
 )
 from feitian_sim.pangu.suspects import SuspectList
-from feitian_sim.pangu.trace_facts import BlocksOpened, RecordsRead, content_of
+from feitian_sim.pangu.trace_facts import BlocksOpened, FileRead, RecordsRead, content_of
 from feitian_sim.runtime.leader_finder import LeaderFinder
 
 
@@ -166,27 +166,35 @@ class PanguClient:
 
     def read_file(self, path: str, offset: int = 0, length: int | None = None, *, until_ns: int | None = None) -> Steps:
         """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read."""
-        return (
-            yield from self._operation(
-                "read", path, length or 0, partial(self._reading.read, path, offset, length), until_ns
+        started_ns, steps = self._sim.now, partial(self._reading.read, path, offset, length)
+        size_bytes = yield from self._operation("read", path, length or 0, steps, until_ns)
+        if self.load and self._sim.facts.wants(FileRead):
+            self._sim.emit(
+                FileRead(self.name, path, started_ns, size_bytes, offset, -1 if length is None else offset + length)
             )
-        )
+        return size_bytes
 
     def read_records(
-        self, path: str, offset: int = 0, length: int | None = None, *, until_ns: int | None = None
+        self, path: str, offset: int = 0, length: int | None = None, *, until_ns: int | None = None, cached: bool = False
     ) -> Steps:
         """Read the records that start in a byte range, or in the whole file, and return their stored extents.
 
         A record is the data of one write or append, and is always read whole. Clients of the traffic class ``normal``
         read records in the class ``online``; other clients keep their own class.
+
+        ``cached``: read a range of a growing log without asking the master whether its last chunk is still open. This is
+        safe only if no record is appended after a failed append or a takeover: such a record may get the offset of an
+        unacknowledged one, which a replica of the sealed chunk still holds.
         """
         records: list[Extent] = []
         started_ns = self._sim.now
-        yield from self._operation(
-            "read", path, length or 0, lambda p: self._reading.read_records(path, offset, length, p, records), until_ns
-        )
-        if length is None and not offset and self._sim.facts.wants(RecordsRead):
-            self._sim.emit(RecordsRead(self.name, path, started_ns, content_of(records)))
+        steps = partial(self._reading.read_records, path, offset, length, records=records, cached=cached)
+        size_bytes = yield from self._operation("read", path, length or 0, steps, until_ns)
+        if self._sim.facts.wants(RecordsRead):
+            end = -1 if length is None else offset + length
+            self._sim.emit(RecordsRead(self.name, path, started_ns, content_of(records), offset, end))
+        if self.load and length is None and not offset and self._sim.facts.wants(FileRead):
+            self._sim.emit(FileRead(self.name, path, started_ns, size_bytes))
         return tuple(records)
 
     # Log files

@@ -60,10 +60,10 @@ class ReadOperations:
         return moved_bytes
 
     def read_records(
-        self, path: str, offset: int, length: int | None, retry: RetryPolicy, records: list[Extent]
+        self, path: str, offset: int, length: int | None, retry: RetryPolicy, records: list[Extent], cached: bool
     ) -> Generator[Any, Any, int]:
         """Append the records that start in a byte range of a file to ``records``, and return their size in bytes."""
-        if length is not None and (part := self._in_open_chunk(path, offset, length, retry)) is not None:
+        if cached and length is not None and (part := self._in_open_chunk(path, offset, length, retry)) is not None:
             got = yield from self._read_chunk(path, part, retry, records=True)
             if got is not None and got.length_bytes >= part[1] + length:
                 records += got.extents

@@ -245,8 +245,9 @@ class DataFiles:
         """Read the whole blocks that cover a byte range of an object extent. ``start_bytes`` must be block-aligned."""
         offset_bytes = piece.offset_bytes + start_bytes
         if not piece.source:
+            # A shared file gets no more records after a failed append or a takeover.
             records = yield from self._pangu.read_records(
-                piece.file, offset_bytes, end_bytes - start_bytes, until_ns=until_ns
+                piece.file, offset_bytes, end_bytes - start_bytes, until_ns=until_ns, cached=True
             )
             return joined([from_record(record.value)[0] for record in records])
         length_bytes = min(end_bytes + -end_bytes % piece.block_bytes, piece.size_bytes) - start_bytes
