@@ -4,7 +4,7 @@ name: check-blocks
 question: Does each block of a random access file hold its last write, across changes of writer and any faults?
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml`. Clients take turns with two files of two chunks each. They read, write
-  and flush single blocks. Some leave without closing the file, as if they had died, and some of these wake up when another
+  and flush blocks, in two parts at once. Some leave without closing the file, as if they had died, and some of these wake up when another
   client has taken the file over.
 pangu:
   chunk_size: 64KiB
@@ -21,6 +21,7 @@ load:
     file_size: 96KiB
     max_opens: 40
     operations: 12
+    outstanding: 2
     think: 5ms
     abandon_probability: 50%
     abandon_duration: {kind: uniform, low: 100ms, high: 800ms}

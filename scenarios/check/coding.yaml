@@ -49,7 +49,17 @@ pangu:
 load:
   - {kind: write, name: files, file_size: 6MiB, clients: 2, think: 250ms, stop: 11s}
   - {kind: append, name: log, record_size: 256KiB, clients: 2, think: 120ms, stop: 11s}
-  - {kind: read, name: reads, read_size: 1MiB, clients: 2, think: 150ms, stop: 11s}
+  - {kind: read, name: reads, read_size: 1MiB, clients: 1, think: 150ms, stop: 11s}
+  # Chunks of a stripe lose their files while it is coded, read and rebuilt.
+  - kind: mix
+    name: changes
+    clients: 1
+    think: 150ms
+    stop: 6s
+    over: own
+    record_size: 256KiB
+    file_size: 1MiB
+    ratios: {append: 3, read: 3, write: 3, snapshot: 1, truncate: 1, rename: 1, delete: 2}
   - {kind: read, name: back, over: files, clients: 1, think: 200ms, stop: 11s}
   - {kind: read, name: tail, over: log, clients: 1, think: 500ms, stop: 11s}
   - {kind: file-history, name: tree, clients: 3, operations: 25, files: 3, think: 150ms}
@@ -59,4 +69,5 @@ check:
   faults_until: 4s
   converge: 6s
   budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25, replicas: 3}
+  sometimes: {changes: 0.5}
   knobs: {pangu.redundancy: [rs-3-3, lrc-4-2-1]}

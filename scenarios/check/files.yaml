@@ -17,9 +17,10 @@ load:
     think: 80ms
     stop: 6s
     files: 2
+    over: own
     record_size: 128KiB
     file_size: 256KiB
-    ratios: {append: 8, write: 1, snapshot: 2, truncate: 1, rename: 1, delete: 1}
+    ratios: {append: 8, read: 2, write: 1, snapshot: 2, truncate: 1, rename: 1, delete: 1}
   - {kind: read, name: tail, over: log, clients: 2, think: 200ms, stop: 7s}
   - kind: file-history
     name: tree

@@ -4,7 +4,7 @@ name: check-logs
 question: Does a log keep every acknowledged record, in order, when servers fail and other clients take it over?
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml`. Clients append small records to two logs and take them over from each
-  other, while the previous writer continues. In the end each log is sealed and read by all.
+  other, while the previous writer continues, and a reader follows each log. In the end each log is sealed and read by all.
 # A sync takes 3 ms, so that appends are mostly in flight when a fault occurs.
 cluster:
   machine:
@@ -21,8 +21,9 @@ load:
     name: journal
     logs: 2
     clients: 3
+    readers: 1
     outstanding: 3
     record_size: {kind: uniform, low: 100B, high: 8KiB}
-    think: {kind: exponential, mean: 40ms}
+    think: {kind: exponential, mean: 55ms}
     keep: {kind: exponential, mean: 500ms}
     stop: 6500ms

@@ -12,6 +12,7 @@ from feitian_sim.pangu.master.chunk_table import ChunkTable
 from feitian_sim.pangu.master.file_leases import FileLeases
 from feitian_sim.pangu.master.file_requests import FileRequests
 from feitian_sim.pangu.master.namespace import Namespace
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant
@@ -108,4 +109,6 @@ MUTANTS: tuple[Mutant, ...] = (
        _silent_at_once, _FILES, "crash-heavy"),
     _m("OWN-205", "a deleted file is reclaimed at the next occasion", "generic", ("PG8",), _reclaimed_at_once, _FILES),
     _m("OWN-206", "a read returns what a truncation has cut off", "generic", ("PG8",), _cut_chunks_read_whole, _FILES),
+    _m("OWN-207", "a read of a whole file trusts cached locations, and misses the chunks added since", "generic", ("PG25",),
+       edit(read_operations.ReadOperations._find, "fresh=length is None", "fresh=False"), "scenarios/check/chunks.yaml"),
 )  # fmt: skip

@@ -17,7 +17,9 @@ def reported(invariant, *facts, start_ns=0):
     for place, fact in enumerate(facts, start_ns):
         now_ns = place * 10
         if isinstance(fact, str):
-            read = SimpleNamespace(client="c", path="/log", started_ns=now_ns - 1, content=fact)
+            read = SimpleNamespace(
+                client="c", path="/log", started_ns=now_ns - 1, content=fact, offset_bytes=0, end_bytes=-1
+            )
             invariant.subscriptions()["pangu.records_read"](now_ns, read)
         else:
             offset, record = fact

@@ -14,7 +14,12 @@ from feitian_sim.pangu.invariants.chunks import (
 )
 from feitian_sim.pangu.invariants.disk_space import ReservedSpaceComesBack
 from feitian_sim.pangu.invariants.drops import GoodCopiesStay, PiecesStay
-from feitian_sim.pangu.invariants.file_contents import NothingIsLeftOver, ReadsAreAsWritten, TreeIsTheLog
+from feitian_sim.pangu.invariants.file_contents import (
+    NothingIsLeftOver,
+    ReadsAreAsWritten,
+    ReadsAreComplete,
+    TreeIsTheLog,
+)
 from feitian_sim.pangu.invariants.files import (
     FilesAreServedAgain,
     MastersKnowTheTruth,
@@ -48,6 +53,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         ReplicasHoldThePromise(reads),
         DamageIsNotServed(reads),
         FlushedBlocksAreHeld(blocks),
+        ReadsAreComplete(),
         TreeIsTheLog(),
         LogsAreWhole(),
         SealedLogsStay(),

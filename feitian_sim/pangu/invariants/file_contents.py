@@ -5,15 +5,18 @@ Files whose blocks are overwritten have an invariant of their own (:mod:`.blocks
 
 from __future__ import annotations
 
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.invariants.file_tree_model import FileTreeModel
+from feitian_sim.pangu.trace_facts import damaged_chunks
 
 if TYPE_CHECKING:
-    from feitian_sim.pangu import stripe_facts, trace_facts
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.pangu import facts, stripe_facts, trace_facts
 
 _PANGU = ("pangu",)
 
@@ -49,6 +52,70 @@ class ReadsAreAsWritten(Invariant):
         wrong = self.model.read(fact)
         if wrong:
             self.violate(now_ns, f"{fact.client} read {fact.path}: {wrong}")
+
+
+@dataclass(slots=True)
+class _File:
+    """A file: when it was last truncated or named, its chunks, and its bytes, as (time of acknowledgement, count)."""
+
+    changed_ns: int = -1
+    chunks: tuple[int, ...] = ()
+    added: list[tuple[int, int]] = field(default_factory=list)
+
+
+class ReadsAreComplete(Invariant):
+    """PG25: a read leaves out no part of a file; PG2F checks only the chunks that it does return."""
+
+    id = "PG25"
+    name = "pangu.reads-complete"
+    needs = ("read", "log-history")
+    claim = "a read returns at least the bytes that acknowledged writes, appends, truncations and snapshots have left"
+    remedy = "add a load of kind read over a load that writes or appends"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._records = 0
+        self._files: dict[str, _File] = {}
+        self._damaged: set[int] = set()
+
+    @on("hardware.disk_damaged")
+    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+        self._damaged.update(damaged_chunks(fact.what))
+
+    @on("pangu.record_chosen")
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
+        # Every master emits each record.
+        if fact.index <= self._records:
+            return
+        self._records = fact.index
+        file = self._files.setdefault(fact.path, _File())
+        if fact.op == "add":
+            file.chunks += (fact.chunk,)
+        elif fact.op == "truncate":
+            self._files[fact.path] = _File(now_ns, file.chunks, [(now_ns, fact.number)])
+        if fact.op in ("rename", "snapshot"):
+            self._files[fact.other] = _File(now_ns, file.chunks, [*file.added])
+        if fact.op in ("rename", "delete"):
+            self._files[fact.path] = _File(changed_ns=now_ns)
+
+    @on("pangu.operation")
+    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
+        if fact.ok and fact.op in ("write", "append"):
+            file = self._files.setdefault(fact.path, _File())
+            if fact.start_ns > file.changed_ns:
+                file.added.append((now_ns, fact.size_bytes))
+
+    @on("pangu.file_read")
+    def _read(self, now_ns: int, fact: trace_facts.FileRead) -> None:
+        self.evaluated += 1
+        file = self._files.get(fact.path, _File())
+        # A read of a range may use cached locations, from before the change.
+        if file.changed_ns >= (fact.started_ns if fact.end_bytes < 0 else 0):
+            return
+        size_bytes = sum(size for at_ns, size in file.added if at_ns < fact.started_ns)
+        least = (size_bytes if fact.end_bytes < 0 else min(size_bytes, fact.end_bytes)) - fact.offset_bytes
+        if fact.size_bytes < least and not self.excuse("chunk-damaged", self._damaged.intersection(file.chunks)):
+            self.violate(now_ns, f"{fact.client} read {fact.size_bytes} bytes of {fact.path}, not at least {least}")
 
 
 class TreeIsTheLog(Invariant):

@@ -11,10 +11,12 @@ from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.pangu.facts import SERVICES, ClientPaused, Operation
 from feitian_sim.pangu.trace_facts import damaged_chunks
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.kernel.unfinished import Unfinished
     from feitian_sim.pangu import facts, trace_facts
     from feitian_sim.workloads import facts as load_facts
 
@@ -298,7 +300,10 @@ class RoomIsKept(Invariant):
 
 
 class FilesAreServedAgain(Invariant):
-    """PG8L: new file operations succeed once enough machines stay healthy (NW15 for files)."""
+    """PG8L: new file operations succeed once enough machines stay healthy (NW15 for files).
+
+    Nor may an earlier operation stall for most of ``check.converge`` after that: its client would start no new one.
+    """
 
     id = "PG8L"
     name = "pangu.available"
@@ -312,6 +317,9 @@ class FilesAreServedAgain(Invariant):
         super().__init__()
         assert config.liveness is not None
         self._from_ns = config.liveness.after + config.converge
+        self._stall_ns = config.converge * 3 // 4
+        self._has_damage = False
+        self._unfinished: dict[str, dict[str, str]] = {}
         self._started: dict[tuple[str, int], str] = {}
         # Clients that record a history: for them a rejection is a valid result.
         self._recorded: dict[str, None] = {}
@@ -326,6 +334,26 @@ class FilesAreServedAgain(Invariant):
             self._writers[fact.path] = fact.other.partition("~")[0]
         else:
             self._writers.pop(fact.path, None)
+
+    @on("hardware.disk_damaged")
+    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
+        self._has_damage |= fact.what.startswith(("chunk", "record"))
+
+    @on("run.unfinished")
+    def _left(self, now_ns: int, fact: Unfinished) -> None:
+        if fact.load != SERVICES and self._is_overdue(now_ns, fact.start_ns):
+            work = self._unfinished.setdefault(fact.load, {})
+            work[fact.ends_as] = fact.what
+            # An operation that does not stall is merely long, and a log writer's stall may outlast its last append.
+            if Operation.kind in work and ClientPaused.kind in work:
+                self._stalled(now_ns, f"{work[Operation.kind]} of load {fact.load}")
+
+    def _is_overdue(self, now_ns: int, start_ns: int) -> bool:
+        return now_ns - max(start_ns, self._from_ns) >= self._stall_ns
+
+    def _stalled(self, now_ns: int, what: str) -> None:
+        if not self.excuse("data-damaged", self._has_damage):
+            self.violate(now_ns, f"{what} has stalled for {self._stall_ns / 1e9:g} s in a healthy core")
 
     @on("history.invoked")
     def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
@@ -344,6 +372,8 @@ class FilesAreServedAgain(Invariant):
 
     @on("pangu.operation")
     def _ended(self, now_ns: int, fact: facts.Operation) -> None:
+        if fact.load and not fact.ok and self._is_overdue(now_ns, fact.start_ns):
+            self._stalled(now_ns, f"{fact.op} {fact.path} of {fact.client} ({fact.error})")
         if fact.start_ns < self._from_ns or fact.op not in _EVALUATED or fact.client in self._recorded or not fact.load:
             return
         if fact.op not in ("read", "write") and self._writers.get(fact.path, fact.client) != fact.client:

@@ -45,7 +45,7 @@ class LogsAreWhole(Invariant):
     def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
         self.evaluated += 1
         records = fact.content.split()
-        places, offset_bytes, last = {}, 0, dict[str, int]()
+        places, offset_bytes, last = {}, fact.offset_bytes, dict[str, int]()
         for record in records:
             places[offset_bytes] = record
             writer, _, rest = record.rpartition("#")
@@ -58,8 +58,13 @@ class LogsAreWhole(Invariant):
                 self.violate(now_ns, f"{fact.client} read {record} of {fact.path} after number {last[writer]}")
             last[writer] = number
             offset_bytes += int(rest.partition(":")[2].partition("=")[0])
-        for place, (since_ns, record) in self._acknowledged.get(fact.path, {}).items():
-            if since_ns < fact.started_ns and places.get(place) != record:
+        known = self._acknowledged.get(fact.path, {})
+        if fact.offset_bytes and fact.offset_bytes not in known:
+            # The range may start within a record: then the offsets of the records read are unknown.
+            return
+        for place, (since_ns, record) in known.items():
+            is_inside = place >= fact.offset_bytes and not 0 <= fact.end_bytes <= place
+            if is_inside and since_ns < fact.started_ns and places.get(place) != record:
                 there = places.get(place, "nothing")
                 self.violate(
                     now_ns, f"{fact.client} read {there} at {place} of {fact.path}, where {record} was acknowledged"
@@ -98,7 +103,7 @@ class SealedLogsStay(Invariant):
 
     @on("pangu.records_read")
     def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
-        if fact.started_ns <= self._sealed_ns.get(fact.path, now_ns):
+        if fact.offset_bytes or fact.end_bytes >= 0 or fact.started_ns <= self._sealed_ns.get(fact.path, now_ns):
             return
         self.evaluated += 1
         first = self._contents.setdefault(fact.path, fact.content)

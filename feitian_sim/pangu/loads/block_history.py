@@ -1,7 +1,7 @@
 """Workload for checking random access files: clients share a few files, and every written value is unique.
 
 A client opens a file, waiting for the previous client if necessary. It reads the whole file to check what that client
-left, then reads and writes single blocks in sequence. The facts that checkers need come from the client library
+left, then reads and writes blocks. The facts that checkers need come from the client library
 (:mod:`feitian_sim.pangu.client.block_file`).
 """
 
@@ -78,18 +78,35 @@ class BlockHistory:
         return (yield from client.create_blocks(path, self.config.file_size, self.config.block_size))
 
     def _use(self, number: int, file: BlockFile) -> Steps:
-        """Read the file, then read, write and flush single blocks."""
-        draw, size_bytes = self._draws[number], file.block_bytes
+        """Read the file, then read, write and flush blocks in ``outstanding`` parts of it at once."""
         yield from file.read()
-        for _ in range(self.config.operations):
+        blocks, count = file.size_bytes // file.block_bytes, self.config.outstanding
+        parts = [range(blocks * part // count, blocks * (part + 1) // count) for part in range(count)]
+        others = [self._sim.process(self._use_part(number, file, part)) for part in parts[1:]]
+        failures = [(yield from self._use_part(number, file, parts[0]))]
+        for other in others:
+            failures.append((yield other))
+        for failure in filter(None, failures):
+            raise failure
+
+    def _use_part(self, number: int, file: BlockFile, part: range) -> Steps:
+        """Run this part's share of the operations in sequence. Returns the error that ended them, or None."""
+        config, draw, block_bytes = self.config, self._draws[number], file.block_bytes
+        for _ in range(0, config.operations, config.outstanding):
             yield self._pause(number)
-            choice, offset = draw.uniform(), draw.integer(file.size_bytes // size_bytes) * size_bytes
-            if choice < 0.5:
-                yield from file.write(offset, size_bytes, [self._value(number)])
-            elif choice < 0.85:
-                yield from file.read(offset, size_bytes)
-            else:
-                yield from file.flush()
+            choice, first = draw.uniform(), part[draw.integer(len(part))]
+            count = min(1 + draw.integer(3), part.stop - first) if config.outstanding > 1 else 1
+            offset, size_bytes = first * block_bytes, count * block_bytes
+            try:
+                if choice < 0.5:
+                    yield from file.write(offset, size_bytes, [self._value(number) for _ in range(count)])
+                elif choice < 0.85:
+                    yield from file.read(offset, size_bytes)
+                else:
+                    yield from file.flush()
+            except SimulatedError as error:
+                return error
+        return None
 
     def _last_write(self, number: int, file: BlockFile) -> Steps:
         place = self._draws[number].integer(file.size_bytes // file.block_bytes)

@@ -30,6 +30,12 @@ class BlockHistoryLoad(Load):
         ge=1,
         description="Reads, writes and flushes of a client before another one may have the file (count); default 10.",
     )
+    outstanding: int = Field(
+        default=1,
+        ge=1,
+        description="Operations of a client in flight at once, each in its own part of the file; above 1 they cover up "
+        "to three blocks (count); default 1. Source: set by the experiment.",
+    )
     think: DurationDistribution = Field(
         default=written("10ms"), description="Pause of a client between operations; default 10ms."
     )
@@ -49,6 +55,8 @@ class BlockHistoryLoad(Load):
     def _whole_blocks(self) -> BlockHistoryLoad:
         if self.file_size % self.block_size:
             raise ValueError(f"blocks of {self.block_size} bytes do not divide a file of {self.file_size}")
+        if self.outstanding > self.file_size // self.block_size:
+            raise ValueError(f"outstanding exceeds the {self.file_size // self.block_size} blocks of a file")
         return self
 
     def problems(self, scope: LoadScope) -> list[str]:

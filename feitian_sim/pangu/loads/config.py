@@ -131,6 +131,12 @@ class LogHistoryLoad(Load):
     clients: int = Field(
         default=2, ge=2, description="Number of clients that take a log over in turn, for each log (count); default 2."
     )
+    readers: int = Field(
+        default=0,
+        ge=0,
+        description="Further clients of each log that read records as soon as they are acknowledged, and its snapshots, "
+        "with a pause of think (count); default 0. Source: set by the experiment.",
+    )
     record_size: SizeDistribution = Field(
         default=written("4KiB"), description="Size of a record; default 4KiB. Source: a page, as databases log them."
     )

@@ -2,11 +2,13 @@
 
 One client writes a log. After a while the next one makes a snapshot of it. Later it recovers the log, reads it, and
 continues writing, although the previous writer may be alive and unaware. In the end each log is recovered, read, sealed,
-and read again. Invariants check what was read (:mod:`feitian_sim.pangu.invariants.logs`).
+and read again. Readers follow the log and its snapshots meanwhile. Invariants check what was read
+(:mod:`feitian_sim.pangu.invariants.logs`).
 """
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -19,6 +21,8 @@ from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.workloads.context import LoadContext
 
 _PAUSE_NS = 20 * MILLISECOND
+#: Share of the readers' reads that cover a whole snapshot; small, because these cost the most.
+_SNAPSHOT_SHARE = 0.04
 
 
 class LogHistory:
@@ -32,8 +36,11 @@ class LogHistory:
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
-        self._context = context
-        self._clients = pangu_clients(context, self.name, self.config.logs * self.config.clients, "online")
+        self._context, config = context, self.config
+        self._clients = pangu_clients(context, self.name, config.logs * (config.clients + config.readers), "online")
+        # By log: the event of its next acknowledgement, with the record's offset and size; and its latest snapshot.
+        self._acknowledged: dict[str, Any] = {}
+        self._snapshots: dict[str, str] = {}
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
@@ -51,7 +58,10 @@ class LogHistory:
         terms = self._context.stream(self.name, f"log-{log}", "term")
         yield self._sim.timeout(config.start)
         turn = 0
-        writer: Any = yield from self._retry_until_done(partial(clients[0].create_log, path))
+        writer: Any = yield from self._retry_until_done(partial(clients[0].create_log, path), unless="exists")
+        writer = writer or (yield from self._take_over(clients[0], path))
+        for reader in self._clients[config.logs * config.clients + log :: config.logs]:
+            self._sim.process(self._follow(reader, path))
         while self._sim.now < config.stop:
             for number in range(config.outstanding):
                 self._sim.process(self._append(writer, f"log-{log}/{turn}/{number}"))
@@ -60,7 +70,8 @@ class LogHistory:
             keep_ns = config.keep.sample(terms)
             yield self._sim.timeout(keep_ns // 2)
             # The snapshot seals what has been written; the writer may continue.
-            yield from self._retry_until_done(partial(client.snapshot, path, f"{path}.{turn}"))
+            yield from self._retry_until_done(partial(client.snapshot, path, f"{path}.{turn}"), unless="exists")
+            self._snapshots[path] = f"{path}.{turn}"
             yield self._sim.timeout(keep_ns // 2)
             writer = yield from self._take_over(client, path)
         yield from self._finish(writer, path, clients)
@@ -75,14 +86,32 @@ class LogHistory:
         config, number = self.config, 0
         sizes, pauses = (self._context.stream(self.name, entity, purpose) for purpose in ("size", "think"))
         while self._sim.now < config.stop:
+            size_bytes = config.record_size.sample(sizes)
             try:
-                yield from writer.append(config.record_size.sample(sizes), f"{entity}/{number}".encode())
+                offset_bytes = yield from writer.append(size_bytes, f"{entity}/{number}".encode())
+                if writer.path in self._acknowledged:
+                    self._acknowledged.pop(writer.path).succeed((offset_bytes, size_bytes))
             except PanguRejected:
                 return
             except SimulatedError:
                 yield self._sim.timeout(_PAUSE_NS)
             number += 1
             yield self._sim.timeout(config.think.sample(pauses))
+
+    def _follow(self, reader: PanguClient, path: str) -> Steps:
+        """Read a record that has just been acknowledged, or the log from there on, or the latest snapshot."""
+        choices, pauses = (self._context.stream(self.name, reader.name, purpose) for purpose in ("choice", "think"))
+        while True:
+            offset_bytes, size_bytes = yield self._acknowledged.setdefault(path, self._sim.event())
+            # A read must return only what was acknowledged strictly before it.
+            yield self._sim.timeout(1)
+            choice = choices.uniform()
+            with suppress(SimulatedError):
+                if choice < _SNAPSHOT_SHARE:
+                    yield from reader.read_records(self._snapshots.get(path, path))
+                else:
+                    yield from reader.read_records(path, offset_bytes, size_bytes if choice < 0.75 else None)
+            yield self._sim.timeout(self.config.think.sample(pauses))
 
     def _finish(self, writer: LogWriter, path: str, clients: list[PanguClient]) -> Steps:
         yield from self._retry_until_done(writer.close)
@@ -95,10 +124,15 @@ class LogHistory:
                 continue
             self._problems.append(f"{what} {path} succeeded after the log was sealed")
 
-    def _retry_until_done(self, steps: Any) -> Steps:
-        """Retry an operation until it succeeds, like a server that needs its log."""
+    def _retry_until_done(self, steps: Any, unless: str | None = None) -> Steps:
+        """Retry an operation until it succeeds, like a server that needs its log.
+
+        Returns None on the error code ``unless``, which says that an attempt that timed out has taken effect.
+        """
         while True:
             try:
                 return (yield from steps())
-            except SimulatedError:
+            except SimulatedError as error:
+                if isinstance(error, PanguRejected) and error.code == unless:
+                    return None
                 yield self._sim.timeout(_PAUSE_NS)
