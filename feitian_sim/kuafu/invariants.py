@@ -78,23 +78,33 @@ class AtMostOnce(Invariant):
 
 
 class RepliesMatch(Invariant):
-    """KF2: replies belong to their requests."""
+    """KF2: replies belong to their requests, and errors do not hide an execution."""
 
     id = "KF2"
     name = "kuafu.replies-match-requests"
     needs = ("rpc",)
-    claim = "a caller gets the reply to its own request, and only if that has run"
+    claim = "a caller gets the reply to its own request, and only if that has run; a refused call never runs"
 
     def __init__(self) -> None:
         super().__init__()
         self._ran: dict[tuple[str, int], None] = {}
+        # Calls whose error says that they have not run.
+        self._refused: dict[tuple[str, int], str] = {}
 
     @on("kuafu.rpc_run")
     def _served(self, now_ns: int, fact: protocols.RpcRun) -> None:
         self._ran[fact.load, fact.number] = None
+        self._check_refused(now_ns, fact.load, fact.number)
+
+    def _check_refused(self, now_ns: int, load: str, number: int) -> None:
+        if (load, number) in self._refused and (load, number) in self._ran:
+            self.violate(now_ns, f"request {number} of {load} has run, and ended as {self._refused[load, number]}")
 
     @on("kuafu.rpc_ended")
     def _ended(self, now_ns: int, fact: _RpcEnded) -> None:
+        if fact.error in ("refused", "unavailable", "too-large"):
+            self._refused[fact.load, fact.number] = fact.error
+            self._check_refused(now_ns, fact.load, fact.number)
         if fact.error:
             return
         self.evaluated += 1

@@ -24,6 +24,7 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.nuwa.commands import Change, Create, Delete, Multi, Put
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.facts import (
+    AnswerDelivered,
     CommandSent,
     ContactMade,
     NoticeDelivered,
@@ -38,7 +39,7 @@ from feitian_sim.nuwa.messages import Attach, Close, Fired, Open, Ping, Read, Re
 from feitian_sim.nuwa.ordered_delivery import OrderedDelivery
 from feitian_sim.nuwa.permissions import CLIENT_NEEDS
 from feitian_sim.nuwa.results import Answer, failed
-from feitian_sim.nuwa.trace import sent
+from feitian_sim.nuwa.trace import delivered, sent
 from feitian_sim.nuwa.watches import Watch, WatchProgress, What
 
 Done = Callable[[Answer], object]
@@ -501,6 +502,9 @@ class NuwaClient:
 
     def _failed(self, operation: PendingOperation, server: int, error: CallError) -> None:
         if error.kind in ("denied", "too-large"):
+            if isinstance(operation.message, Write) and operation.message.sequence not in self._unanswered:
+                # Another attempt has been answered, or it has ended with the session.
+                return
             self._finish(
                 operation, failed(self._seen_zxid, "too-large" if error.kind == "too-large" else "denied", error.text)
             )
@@ -538,12 +542,17 @@ class NuwaClient:
         message = operation.message
         if isinstance(message, Write):
             self._unanswered.pop(message.sequence, None)
-            while self._answered < self._sequence and self._answered + 1 not in self._unanswered:
+            # A write that waits for a connection has no answer either.
+            parked = (other.message.sequence for other in self._parked if isinstance(other.message, Write))
+            unsent = min(parked, default=self._sequence + 1)
+            while self._answered + 1 < unsent and self._answered + 1 not in self._unanswered:
                 self._answered += 1
         elif message.watch is not None:
             self._watch_answered(message.watch, answer)
         path, since_ns = operation.path, operation.since_ns
         self._sim.trace(Operation, self.name, operation.op, path, since_ns, answer.error, answer.zxid)
+        if self._sim.facts.wants(AnswerDelivered):
+            self._sim.emit(delivered(message, operation.op, path, answer))
         operation.done(answer)
 
     def _watch_answered(self, watch: Watch, answer: Answer) -> None:

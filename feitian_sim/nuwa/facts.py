@@ -148,6 +148,22 @@ class CommandApplied(Fact):
     result: str
 
 
+@fact("nuwa.answered", canonical=False, detail=True)
+class AnswerDelivered(Fact):
+    """A client's process has received an answer; ``op`` is as in :class:`Operation`.
+
+    ``number`` is a write's number in its session, or the number of the watch that a read sets, or 0.
+    """
+
+    session: int
+    number: int
+    op: str
+    path: str
+    zxid: int
+    error: str
+    result: str
+
+
 @fact("nuwa.state", canonical=False, detail=True)
 class StateReported(Fact):
     """Checksum of a server's file tree at a log slot; ``reason``: recovered, restored or end."""

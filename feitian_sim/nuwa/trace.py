@@ -7,7 +7,8 @@ from typing import Any
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.nuwa.commands import Change, Command, Create, Delete, EndSession, Multi, OpenSession, Put
-from feitian_sim.nuwa.facts import CommandApplied, CommandSent, NodeFounded, SessionFounded
+from feitian_sim.nuwa.facts import AnswerDelivered, CommandApplied, CommandSent, NodeFounded, SessionFounded
+from feitian_sim.nuwa.messages import Read, Write
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.state import NuwaState
 from feitian_sim.nuwa.tree import Tree
@@ -34,6 +35,23 @@ def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandAppl
 def sent(session: int, sequence: int, change: Change) -> CommandSent:
     """Build the ``CommandSent`` fact for a change that a client requests."""
     return CommandSent(session, sequence, *_reported(change))
+
+
+def delivered(message: Write | Read, op: str, path: str, answer: Answer) -> AnswerDelivered:
+    """Build the ``AnswerDelivered`` fact for the answer that ends a client's operation."""
+    value = answer.value
+    if isinstance(message, Write):
+        number = message.sequence
+    else:
+        number = message.watch.number if message.watch else 0
+        if answer.ok and message.kind == "get":
+            value = value.hex()
+        elif answer.ok and message.kind == "stat":
+            value = value.version, value.session, value.children
+        elif answer.ok and message.kind == "values":
+            value = tuple((name, content.hex()) for name, content in value)
+    result = "" if value is None else str(value)
+    return AnswerDelivered(message.session, number, op, path, answer.zxid, answer.error, result)
 
 
 def _reported(change: Change) -> tuple[str, str, str, int, bool, bool]:

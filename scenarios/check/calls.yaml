@@ -30,10 +30,10 @@ load:
     callers: {machines: [r0/m1, r1/m1, r2/m1], per_machine: 1}
     discovery: {service: echo, balance: round-robin}
     arrival: {kind: poisson, rate: 150/s}
-    service: {kind: exponential, mean: 2ms}
+    service: {kind: exponential, mean: 10ms}
     deadline: 500ms
     idempotent: false
-    stop: 1500ms
+    stop: 1200ms
   - {kind: nuwa-history, name: after, clients: 2, operations: 2, files: 1, think: 20ms, start: 2600ms}
 
 check:

@@ -4,7 +4,8 @@ name: check-locks
 question: Does a lock-guarded resource ever accept work from two holders, when holders are paused and sessions are short?
 description: >-
   For `feitian check`: three servers and four clients that contend for one lock, whose processes are paused as well. A client
-  that wakes up late continues with its old token; the guarded resource must reject it.
+  that wakes up late continues with its old token; the guarded resource must reject it. Three more clients contend for
+  another lock, and two of them cancel their requests.
 duration: 2800ms
 sample_every: 2800ms
 cluster: {racks: 3, clients: {machines: 4}}
@@ -23,11 +24,18 @@ load:
     locks: 1
     hold: 300ms
     think: 20ms
-    touch_every: 15ms
+    touch_every: 40ms
     session: 250ms
     stop: 1200ms
     pause_every: {kind: exponential, mean: 300ms}
     pause_for: 400ms
+  - kind: lock
+    name: impatient
+    clients: 3
+    hold: 40ms
+    think: {kind: exponential, mean: 100ms}
+    give_up_after: {kind: exponential, mean: 15ms}
+    stop: 1s
   - {kind: invalid-requests, name: wrong, service: nuwa, requests: 8, think: 100ms}
   - {kind: nuwa-history, name: watchers, clients: 2, operations: 5, files: 1, think: 100ms, ratios: {watch: 8, create: 4}}
   - {kind: nuwa-history, name: after, clients: 2, operations: 2, files: 1, think: 20ms, start: 2600ms}

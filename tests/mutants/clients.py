@@ -5,10 +5,16 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.election import Candidate
+from feitian_sim.nuwa.server import NuwaServer
+from feitian_sim.nuwa.watches import WatchTable
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant
 _THREE = "scenarios/check/three.yaml"
+_LOCKS = "scenarios/check/locks.yaml"
+_WATCHES = "scenarios/check/watches.yaml"
 _SESSIONS = "scenarios/check/sessions.yaml"
 
 
@@ -49,5 +55,51 @@ MUTANTS: tuple[Mutant, ...] = (
         ("NW15",),
         _never_requested_again,
         _THREE,
+    ),
+    _m(
+        "NW-40",
+        "a client confirms the answers to writes that it has not sent yet",
+        "this simulator had it",
+        ("NW20",),
+        edit(NuwaClient._finish, "min(parked, default=self._sequence + 1)", "self._sequence + 1"),
+        _LOCKS,
+    ),
+    _m(
+        "NW-41",
+        "a listing with values omits the last file",
+        "generic",
+        ("NW20",),
+        edit(NuwaServer._read_tree, "for name in files)", "for name in files[:-1])"),
+        _WATCHES,
+    ),
+    _m(
+        "NW-42",
+        "a candidate that resigns before it is elected keeps its file",
+        "generic",
+        ("NW21",),
+        edit(
+            Candidate.resign, "self._wants = False", "self._wants, self._path = False, self._path if self.holds else ''"
+        ),
+        _LOCKS,
+    ),
+    _m(
+        "NW-43",
+        "a candidate whose predecessor has left takes the lock without looking for earlier ones",
+        "ZooKeeper's lock recipe: list the candidates again after each notification",
+        ("NW11",),
+        edit(
+            Candidate._candidates_read,
+            "watch=self.check)",
+            "watch=lambda _: self._client.read('stat', self._path or '/', partial(self._first_confirmed, self._path or '/')))",
+        ),
+        _LOCKS,
+    ),
+    _m(
+        "NW-44",
+        "a subscription misses deletions",
+        "generic",
+        ("NW10a",),
+        edit(WatchTable.fired_by, 'change.kind != "children"', 'change.kind in ("created", "changed")'),
+        _WATCHES,
     ),
 )

@@ -188,3 +188,14 @@ def test_a_session_is_of_no_use_to_another_subject(operation: str) -> None:
     assert bench.do(getattr(thief, operation), *arguments).error == "denied"
     assert bench.do(client.read, "get", "/d/f", fresh=True).value == b"old"
     _continues(bench)
+
+
+def test_a_write_that_is_denied_after_its_session_has_ended_ends_once() -> None:
+    bench, client = _bench()
+    bench.guard.rejected[client.subject] = "revoked"
+    ended: list[Any] = []
+    client.put("/d/f", b"new", ended.append)
+    client.close()
+    bench.run(1)
+    assert [answer.error for answer in ended] == ["session-expired"]
+    _continues(bench)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.nuwa.invariants.coordination import (
+    AnswersAreTrue,
     CommandsAreAsSent,
     CommandsOnce,
     FencedExclusion,
@@ -16,7 +17,13 @@ from feitian_sim.nuwa.invariants.coordination import (
     TreeIsAsCommanded,
 )
 from feitian_sim.nuwa.invariants.histories import LinearizableNodes
-from feitian_sim.nuwa.invariants.liveness import NodesAreServedAgain, NoticesArrive, OneLeaderStays, SilentSessionsEnd
+from feitian_sim.nuwa.invariants.liveness import (
+    LocksAreGranted,
+    NodesAreServedAgain,
+    NoticesArrive,
+    OneLeaderStays,
+    SilentSessionsEnd,
+)
 from feitian_sim.nuwa.invariants.member_changes import ChangesOfMembersEnd
 from feitian_sim.nuwa.invariants.read_freshness import FreshReadsAreFresh, ReadsQueryTheNewestLeader
 from feitian_sim.nuwa.invariants.service_discovery import DeadServersAreUnlisted, FoundAgain
@@ -30,11 +37,12 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         tree,
         StateIsTheLog(tree),
         ReadsNeverGoBack(),
-        NoticesInOrder(tree),
+        NoticesInOrder(),
         NoticeBeforeEffect(tree),
-        FencedExclusion(),
+        FencedExclusion(tree),
         SessionsEndLate(),
         CommandsAreAsSent(),
+        AnswersAreTrue(tree),
         LinearizableNodes(),
         FreshReadsAreFresh(),
         ReadsQueryTheNewestLeader(),
@@ -48,6 +56,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         ChangesOfMembersEnd(context.config, context.recoverable),
         SilentSessionsEnd(context.config, tree, context.recoverable),
         NoticesArrive(context.config, tree, context.recoverable),
+        LocksAreGranted(context.config, tree, context.recoverable),
         DeadServersAreUnlisted(context.config, context.recoverable),
         FoundAgain(context.config, context.recoverable),
     ]

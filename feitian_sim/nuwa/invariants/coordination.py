@@ -5,9 +5,11 @@ The tree is compared with a small reference model, command by command and at eac
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.nuwa.election import token_of
 from feitian_sim.nuwa.invariants.tree_model import TreeModel
 
 if TYPE_CHECKING:
@@ -105,6 +107,45 @@ def _change_of(fact: facts.CommandSent | facts.CommandApplied) -> tuple[Any, ...
     return fact.op, fact.path, fact.value, fact.version, fact.ephemeral, fact.sequential
 
 
+class AnswersAreTrue(Invariant):
+    """NW20: what a client's process is told matches the reference model of the tree."""
+
+    id = "NW20"
+    name = "nuwa.answers-match-model"
+    needs = ("nuwa",)
+    surely_with = ("nuwa-history",)
+    claim = "a read shows the tree as of its slot, and a write ends once, with the answer of its first execution"
+    remedy = "add a load of kind nuwa-history"
+
+    def __init__(self, tree: TreeIsAsCommanded) -> None:
+        super().__init__()
+        self._model = tree.model
+        self._ended: dict[tuple[int, int], None] = {}
+
+    @on("nuwa.answered")
+    def _answered(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
+        model, kind, key = self._model, fact.op.removeprefix("fresh "), (fact.session, fact.number)
+        what = f"{fact.op} {fact.path} of session {fact.session}"
+        if kind in _READS:
+            if fact.error not in _REPORTING:
+                return
+            expected = model.read(kind, fact.path, fact.zxid)
+        else:
+            if fact.session and key in self._ended:
+                self.violate(now_ns, f"{what} ended twice")
+            self._ended[key] = None
+            # These errors do not come from an execution of the write.
+            if fact.error in ("session-expired", "no-leader", "detached", "denied", "too-large"):
+                return
+            if fact.error == "bad-request":
+                self.violate(now_ns, f"{what} was rejected as answered already, while its client waited for the answer")
+            expected = model.answers.get(model.given.get(key, 0), ("no answer: it is not in the log", ""))
+        self.evaluated += 1
+        if expected[0] != fact.error or (not fact.error and expected[1] != fact.result):
+            found, must = fact.error or fact.result, expected[0] or expected[1]
+            self.violate(now_ns, f"{what} returned {found!r:.200} as of slot {fact.zxid}, not {must!r:.200}")
+
+
 class StateIsTheLog(Invariant):
     """NW13: a server that recovers from a snapshot has the same state as a replay of the whole log."""
 
@@ -182,10 +223,9 @@ class NoticesInOrder(Invariant):
     claim = "a watch fires once, for a change after the state that its client had read, and notifications come in order"
     remedy = "give the nuwa-history load more operations on fewer files, so that a watched file changes"
 
-    def __init__(self, tree: TreeIsAsCommanded) -> None:
+    def __init__(self) -> None:
         super().__init__()
-        self._tree = tree
-        self._last: dict[int, int] = {}
+        self._last: dict[tuple[int, int], int] = {}
         self._set: dict[tuple[int, int], facts.WatchSet] = {}
         self._fired: dict[tuple[int, int], None] = {}
 
@@ -204,9 +244,11 @@ class NoticesInOrder(Invariant):
             if (fact.session, fact.number) in self._fired:
                 self.violate(now_ns, f"watch {fact.number} of {fact.owner} fired twice for {fact.path}")
             self._fired[fact.session, fact.number] = None
-        if fact.zxid < self._last.get(fact.session, 0):
-            self.violate(now_ns, f"{fact.owner} was notified of slot {fact.zxid} after slot {self._last[fact.session]}")
-        self._last[fact.session] = fact.zxid
+        # After a change of server, each subscription catches up in an order of its own.
+        stream = fact.session, fact.number if watch.what == "below" else 0
+        if fact.zxid < self._last.get(stream, 0):
+            self.violate(now_ns, f"{fact.owner} was notified of slot {fact.zxid} after slot {self._last[stream]}")
+        self._last[stream] = fact.zxid
 
 
 class NoticeBeforeEffect(Invariant):
@@ -215,56 +257,62 @@ class NoticeBeforeEffect(Invariant):
     id = "NW10a"
     name = "nuwa.notify-before-read"
     needs = ("nuwa-history",)
-    claim = "a client that watches a file is notified before its server shows it the change, and only of real changes"
+    claim = "a watcher is notified of a change before its server shows it that or a later state, and only of real changes"
     remedy = "give the nuwa-history load more operations on fewer files, so that a watched file changes"
 
     def __init__(self, tree: TreeIsAsCommanded) -> None:
         super().__init__()
-        self._tree = tree
-        # By client: watches that have not fired, each with the slot shown by the read that set it.
-        self._open: dict[str, dict[int, tuple[str, int]]] = {}
-        self._requested: dict[str, list[tuple[int, str]]] = {}
-        self._fired: dict[tuple[str, int], None] = {}
+        self._model = tree.model
+        # By session and number: watches that can still fire, and the slot shown by the read that set each.
+        self._open: dict[int, dict[int, facts.WatchSet]] = {}
+        self._since: dict[tuple[int, int], int] = {}
+        # By session, number and path: the slot of a subscription's last notification.
+        self._notified: dict[tuple[int, int, str], int] = {}
+        self._over: dict[int, None] = {}
 
     @on("nuwa.watch_set")
     def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
-        if fact.what == "node":
-            self._requested.setdefault(fact.owner, []).append((fact.number, fact.path))
+        self._open.setdefault(fact.session, {})[fact.number] = fact
 
     @on("nuwa.notice")
     def _on_report(self, now_ns: int, fact: facts.NoticeDelivered) -> None:
-        self._fired[fact.owner, fact.number] = None
-        path, since = self._open.get(fact.owner, {}).pop(fact.number, ("", 0))
-        self.evaluated += bool(path)
-        if path and not any(since < slot <= fact.zxid for slot in self._tree.model.changes.get(path, ())):
-            text = (
-                f"{fact.owner} was notified that {path} changed by slot {fact.zxid}, and nothing has since slot {since}"
-            )
-            self.violate(now_ns, text)
+        watch = self._open.get(fact.session, {}).get(fact.number)
+        if watch is None:
+            return
+        self.evaluated += 1
+        key = fact.session, fact.number
+        since = max(self._since.get(key, 0), self._notified.get((*key, fact.path), 0))
+        slots = self._model.changes.get(fact.path, [])
+        if watch.what == "below":
+            self._notified[*key, fact.path] = fact.zxid
+        else:
+            del self._open[fact.session][fact.number]
+            # The creation or deletion of a directory may fire a watch on its names.
+            slots = slots + self._model.watched(watch.path, watch.what)[watch.path]
+        if not any(since < slot <= fact.zxid for slot in slots):
+            text = f"{fact.owner} was notified that {fact.path} changed by slot {fact.zxid}"
+            self.violate(now_ns, f"{text}, and nothing has since slot {since}")
 
     @on("nuwa.session_lost")
     def _lost(self, now_ns: int, fact: facts.SessionLost) -> None:
-        self._open.pop(fact.owner, None)
-        self._requested.pop(fact.owner, None)
+        self._over[fact.session] = None
 
-    @on("nuwa.operation")
-    def _read(self, now_ns: int, fact: facts.Operation) -> None:
+    @on("nuwa.answered")
+    def _read(self, now_ns: int, fact: facts.AnswerDelivered) -> None:
         # A fresh read is answered by the leader, which may be ahead of the server that sends the notifications.
-        if fact.op not in _READS or fact.error not in _REPORTING:
+        if fact.op not in _READS or fact.error not in _REPORTING or fact.session in self._over:
             return
-        for path, since in list(self._open.get(fact.owner, {}).values()):
-            if path != fact.path:
+        self._since[fact.session, fact.number] = fact.zxid
+        for number, watch in self._open.get(fact.session, {}).items():
+            since = self._since.get((fact.session, number))
+            if since is None:
                 continue
             self.evaluated += 1
-            changed = [slot for slot in self._tree.model.changes.get(path, ()) if since < slot <= fact.zxid]
-            if changed:
-                text = f"{fact.owner} was shown {path} as of slot {fact.zxid} and never notified of its change in slot"
-                self.violate(now_ns, f"{text} {changed[0]}")
-        requested = self._requested.get(fact.owner)
-        if requested and requested[0][1] == fact.path and fact.op == "get":
-            number, path = requested.pop(0)
-            if (fact.owner, number) not in self._fired:
-                self._open.setdefault(fact.owner, {})[number] = (path, fact.zxid)
+            for path, slots in self._model.watched(watch.path, watch.what).items():
+                shown = bisect_right(slots, fact.zxid)
+                if shown and slots[shown - 1] > max(since, self._notified.get((fact.session, number, path), 0)):
+                    text = f"{watch.owner} was shown slot {fact.zxid} and never notified that {path} changed in slot"
+                    self.violate(now_ns, f"{text} {slots[shown - 1]}")
 
 
 class FencedExclusion(Invariant):
@@ -276,8 +324,9 @@ class FencedExclusion(Invariant):
     claim = "a resource guarded by a lock accepts work in the order of fencing tokens, and each token has one holder"
     remedy = "add a load of kind lock"
 
-    def __init__(self) -> None:
+    def __init__(self, tree: TreeIsAsCommanded) -> None:
         super().__init__()
+        self._model = tree.model
         self._newest: dict[str, int] = {}
         self._holders: dict[tuple[str, int], str] = {}
         self._offices: dict[str, tuple[int, str]] = {}
@@ -305,6 +354,9 @@ class FencedExclusion(Invariant):
                 now_ns, f"{fact.owner} holds {fact.path} under token {fact.token}, not above {before} of {holder}"
             )
         self._offices[fact.path] = (fact.token, fact.owner)
+        first = self._model.first_candidate(fact.path)
+        if first and token_of(max(1, self._model.changes[first][-1]), first) < fact.token:
+            self.violate(now_ns, f"{fact.owner} holds {fact.path} although the earlier candidate {first} exists")
 
 
 class SessionsEndLate(Invariant):

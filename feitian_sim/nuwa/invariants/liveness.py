@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import on
@@ -145,13 +145,13 @@ class NoticesArrive(BoundedLiveness):
     def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
         # A server outside the core may never receive anything again.
         _, is_server, machine = fact.owner.partition("@")
-        if fact.what == "node" and (not is_server or machine in self._core):
+        if fact.what != "below" and (not is_server or machine in self._core):
             self._waiting[fact.owner, fact.number] = fact
             self._requested.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
 
     @on("nuwa.operation")
     def _read(self, now_ns: int, fact: facts.Operation) -> None:
-        if fact.op not in ("get", "stat"):
+        if fact.op not in ("get", "stat", "names"):
             return
         number = self._requested.get(fact.owner, {}).pop((fact.path, fact.start_ns), None)
         if number is None:
@@ -202,7 +202,7 @@ class NoticesArrive(BoundedLiveness):
             since = self._since.get((owner, number))
             if owner in self._over or since is None or self._is_over(watch.session):
                 continue
-            changed = (slot for slot in self._tree.model.changes.get(watch.path, ()) if slot > since)
+            changed = (slot for slot in self._tree.model.watched(watch.path, watch.what)[watch.path] if slot > since)
             first = next(changed, None)
             if first is not None:
                 yield watch, since, first
@@ -218,3 +218,73 @@ class NoticesArrive(BoundedLiveness):
             if due_ns <= now_ns and not self._recoverable.rejection_reason():
                 text = f"watch {watch.number} of {watch.owner} never reported that {watch.path} changed in slot {changed}"
                 self.violate(now_ns, f"{text}, after slot {since}")
+
+
+class _LockRequested(Protocol):
+    """The fields of the fact ``nuwa.lock_requested``."""
+
+    lock: str
+    may_pause: bool
+
+
+class LocksAreGranted(BoundedLiveness):
+    """NW21: no lock stays blocked by a candidate that has given up, or that was never woken."""
+
+    id = "NW21"
+    name = "nuwa.locks-granted"
+    needs = ("lock",)
+    claim = "with a healthy core, the first candidate for a lock acquires it or leaves the queue"
+    remedy = "add a load of kind lock whose clients are not paused"
+
+    def __init__(self, config: CheckConfig, tree: TreeIsAsCommanded, recoverable: Recoverable) -> None:
+        super().__init__(config, recoverable)
+        self._model = tree.model
+        # By lock: its first candidate, and since when that one could have held it.
+        self._first: dict[str, tuple[str, int]] = {}
+        self._held: dict[str, int] = {}
+        self._lost: dict[int, None] = {}
+
+    @on("nuwa.lock_requested")
+    def _requested(self, now_ns: int, fact: _LockRequested) -> None:
+        self.evaluated += 1
+        if not self.excuse("paused-clients", fact.may_pause):
+            self._first.setdefault(fact.lock, ("", now_ns))
+
+    @on("nuwa.applied")
+    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
+        for lock, (before, _) in self._first.items():
+            if before not in self._model.nodes:
+                self._first[lock] = self._model.first_candidate(lock), now_ns
+
+    @on("nuwa.elected")
+    def _elected(self, now_ns: int, fact: facts.Elected) -> None:
+        self._held[fact.path] = fact.token
+
+    @on("nuwa.deposed")
+    def _deposed(self, now_ns: int, fact: facts.Deposed) -> None:
+        if fact.path in self._first and self._held.get(fact.path) == fact.token:
+            del self._held[fact.path]
+            self._first[fact.path] = self._first[fact.path][0], now_ns
+
+    @on("nuwa.session_lost")
+    def _ended(self, now_ns: int, fact: facts.SessionLost) -> None:
+        self._lost[fact.session] = None
+
+    def _blocked(self) -> Iterator[tuple[str, int]]:
+        """Yield the first candidate of each free lock, and since when. NW9L checks those of lost sessions."""
+        for lock, (path, since_ns) in self._first.items():
+            node = self._model.nodes.get(path)
+            if node is not None and lock not in self._held and node.session not in self._lost:
+                yield path, since_ns
+
+    def settled(self, now_ns: int) -> bool:
+        """Return whether every lock is held or has no candidates."""
+        return next(self._blocked(), None) is None
+
+    def at_end(self, now_ns: int) -> None:
+        """Check that no lock has been blocked for longer than the bound."""
+        for path, since_ns in self._blocked():
+            if max(since_ns, self._healed_ns) + self._bound_ns <= now_ns and not self._recoverable.rejection_reason():
+                self.violate(
+                    now_ns, f"{path} has blocked its lock for {(now_ns - since_ns) / 1e9:.1f} s without holding it"
+                )

@@ -7,6 +7,9 @@ servers.
 
 from __future__ import annotations
 
+from ast import literal_eval
+from bisect import bisect_right
+from dataclasses import replace
 from hashlib import blake2b
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -37,11 +40,41 @@ class TreeModel:
         self.sums: dict[int, int] = {}
         #: Answers by slot.
         self.answers: dict[int, tuple[str, str]] = {}
-        self._given: dict[tuple[int, int], None] = {}
+        #: By session and number: the slot in which a command was first applied.
+        self.given: dict[tuple[int, int], int] = {}
         self._nonces: dict[str, int] = {}
         self._named: dict[str, None] = {}
         #: By path: the slots at which it changed.
         self.changes: dict[str, list[int]] = {}
+        # By path: what it was after each of these changes.
+        self._states: dict[str, list[Node | None]] = {}
+        #: By directory: the slots at which a name appeared in it or disappeared.
+        self.renames: dict[str, list[int]] = {}
+        #: By directory: the paths that have ever been in it.
+        self.children: dict[str, dict[str, None]] = {}
+
+    def node_at(self, path: str, slot: int) -> Node | None:
+        """Return the node at ``path`` as of a slot."""
+        known = bisect_right(self.changes.get(path, ()), slot)
+        return self._states[path][known - 1] if known else None
+
+    def read(self, kind: str, path: str, slot: int) -> tuple[str, str]:
+        """Return the expected error and result of a read of the tree as of a slot."""
+        node = self.node_at(path, slot)
+        if node is None or kind == "get":
+            return ("no-node", "") if node is None else ("", node.value)
+        found = ((child[len(path) :], self.node_at(child, slot)) for child in sorted(self.children.get(path, ())))
+        values = {name: child.value for name, child in found if child is not None}
+        if kind == "stat":
+            return "", str((node.version, node.session, len(values)))
+        files = tuple(entry for entry in values.items() if not entry[0].endswith("/"))
+        return "", str(tuple(values) if kind == "names" else files)
+
+    def watched(self, path: str, what: str) -> dict[str, list[int]]:
+        """Return the slots of the changes that a watch covers, by the path that a notification names."""
+        if what == "below":
+            return {other: slots for other, slots in self.changes.items() if other.startswith(path) and other != path}
+        return {path: (self.renames if what == "names" else self.changes).get(path, [])}
 
     def found(self, path: str, value: str, version: int, session: int) -> None:
         """Add a node that exists at the start of the run."""
@@ -65,11 +98,11 @@ class TreeModel:
             return self._end(fact.session)
         if fact.session not in self.sessions:
             return "session-expired", ""
-        if (fact.session, fact.sequence) in self._given:
+        if (fact.session, fact.sequence) in self.given:
             # A repeated command changes nothing. NW12 checks its answer.
             return fact.error, fact.result
         answer = self._change(fact)
-        self._given[fact.session, fact.sequence] = None
+        self.given[fact.session, fact.sequence] = fact.slot
         return answer
 
     def _end(self, session: int) -> tuple[str, str]:
@@ -77,7 +110,7 @@ class TreeModel:
             return "session-expired", ""
         del self.sessions[session]
         for path in [path for path, node in self.nodes.items() if node.session == session]:
-            self._remove(path)
+            self._set(path, None)
         self._nonces = {nonce: number for nonce, number in self._nonces.items() if number != session}
         return "", ""
 
@@ -96,7 +129,7 @@ class TreeModel:
         if fact.version >= 0 and fact.version != node.version:
             return "bad-version", ""
         if fact.op == "delete":
-            self._remove(fact.path)
+            self._set(fact.path, None)
             return "", ""
         self._set(fact.path, Node(fact.value, node.version + 1, node.session))
         return "", str(node.version + 1)
@@ -116,36 +149,42 @@ class TreeModel:
         return "", path
 
     def _several(self, fact: facts.CommandApplied) -> tuple[str, str]:
-        if fact.error:
-            return fact.error, fact.result
-        for change in fact.value.split(";"):
-            op, path, value, _, ephemeral, sequential = change.split(" ")
-            if sequential == "True":
-                continue
-            if op == "delete":
-                self._remove(path)
-            elif op == "create":
-                self._set(path, Node(value, 0, fact.session if ephemeral == "True" else 0))
-            else:
-                self._set(path, Node(value, self.nodes[path].version + 1, self.nodes[path].session))
-        return "", fact.result
+        """Apply all changes of a ``multi``, or none if one of them fails on a copy of the tree."""
+        parts = []
+        for index, change in enumerate(filter(None, fact.value.split(";"))):
+            op, path, value, version, ephemeral, sequential = change.split(" ")
+            result = f"{path}?{index}" if fact.error else literal_eval(fact.result)[index]
+            part = replace(fact, op=op, path=path, value=value, version=int(version), error="", result=result)
+            parts.append(replace(part, ephemeral=ephemeral == "True", sequential=sequential == "True"))
+        trial = TreeModel()
+        trial.nodes = dict(self.nodes)
+        error = next(filter(None, (trial._change(part)[0] for part in parts)), "")
+        for part in () if error else parts:
+            self._change(part)
+        return error, fact.result
 
     def _has_children(self, path: str) -> bool:
         return any(other.startswith(path) and other != path for other in self.nodes)
 
-    def _set(self, path: str, node: Node) -> None:
-        before = self.nodes.get(path)
+    def _set(self, path: str, node: Node | None) -> None:
+        """Create or change a node; None removes it."""
+        before = self.nodes.pop(path, None)
         if before is not None:
             self.sum ^= _hash(path, before)
-        self.nodes[path] = node
-        self.sum ^= _hash(path, node)
-        self.changes.setdefault(path, []).append(self.slot)
-
-    def _remove(self, path: str) -> None:
-        node = self.nodes.pop(path, None)
         if node is not None:
+            self.nodes[path] = node
             self.sum ^= _hash(path, node)
-            self.changes.setdefault(path, []).append(self.slot)
+        self.changes.setdefault(path, []).append(self.slot)
+        self._states.setdefault(path, []).append(node)
+        if (before is None or node is None) and path != "/":
+            directory = path[: path.rindex("/", 0, -1) + 1]
+            self.renames.setdefault(directory, []).append(self.slot)
+            self.children.setdefault(directory, {})[path] = None
+
+    def first_candidate(self, directory: str) -> str:
+        """Return the path of the oldest file in the directory of an election or lock; empty if there is none."""
+        paths = self.children.get(directory, ())
+        return next((path for path in paths if path in self.nodes and path.startswith(f"{directory}candidate-")), "")
 
 
 def _hash(path: str, node: Node) -> int:

@@ -63,6 +63,10 @@ class NuwaHistoryRatios(StrictModel):
     watch: float = weight("reads that set a watch", 0.5)
     ephemeral: float = weight("creations of ephemeral files, deleted with the session", 0.5)
     take: float = weight("takeovers of a shared ephemeral file: it is deleted, and created in the client's own session")
+    nested: float = weight("transactions of one to three changes in a small shared tree with a subdirectory")
+    browse: float = weight("reads of that tree, of every kind, that set a watch")
+    subscribe: float = weight("subscriptions to all changes below the load's directory")
+    close: float = weight("closings of the client's session, after which it opens another")
 
 
 class NuwaHistoryLoad(HistoryLoad):

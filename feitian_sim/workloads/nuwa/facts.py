@@ -20,6 +20,14 @@ class NuwaAccount(Fact):
     lost: int
 
 
+@fact("nuwa.lock_requested", canonical=False, detail=True)
+class LockRequested(Fact):
+    """A client requests a lock. ``may_pause``: whether the processes that compete for it are paused at times."""
+
+    lock: str
+    may_pause: bool
+
+
 @fact("nuwa.lock_acquired", canonical=False)
 class LockAcquired(Fact):
     """A client has acquired a lock. ``waited_ns`` is its total wait, including time in earlier sessions."""

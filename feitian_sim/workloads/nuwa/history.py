@@ -3,22 +3,31 @@
 ``put``, ``cas``, ``create``, ``delete``, ``fresh`` and ``stat`` are linearizable. ``get`` is answered by the client's own
 server and never returns an older state than before. ``ephemeral`` creates a file of the client's own that is deleted with
 its session. ``take`` deletes a shared ephemeral file, and creates it again in the client's own session. ``watch`` reads
-and sets a one-time watch.
+and sets a one-time watch. ``nested`` and ``browse`` change and watch a small tree that all clients share; the reference
+model of the tree checks their answers.
 """
 
 from __future__ import annotations
 
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
 from feitian_sim.kernel import Simulation, noop
-from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.client import Done, NuwaClient
+from feitian_sim.nuwa.commands import Create, Delete, Put
 from feitian_sim.nuwa.facts import STATE_ERRORS
+from feitian_sim.nuwa.messages import ReadKind
+from feitian_sim.nuwa.pubsub import Subscription
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
+
+#: The shared tree: the changes of each path, and the reads. ``-v0``: only if the version is 0.
+_OF_A_FILE = ("create", "create", "ephemeral", "put", "put-v0", "delete", "delete", "delete-v0")
+_CHANGES = {"d/": ("create", "create", "delete"), "d/a": _OF_A_FILE, "d/b": _OF_A_FILE, "n": _OF_A_FILE}
+_READS = ("names:", "names:", "values:", "names:d/", "values:d/", "stat:d/", "stat:n", "get:d/a")
 
 
 class NuwaHistory:
@@ -37,6 +46,9 @@ class NuwaHistory:
         self._machines = context.datacenter.client_machines
         self._directory = f"/{self.name}/"
         self._cell.make(self._directory)
+        if self.config.ratios.nested:
+            self._cell.make(f"{self._directory}d/")
+        self._draws = [context.stream(self.name, f"client-{number}", "tree") for number in range(self.config.clients)]
         self._owner = self._sim.owner(f"load.{self.name}")
         self._clients: list[NuwaClient] = []
         self._made = [0] * self.config.clients
@@ -85,6 +97,12 @@ class NuwaHistory:
         token = f"{client}.{number}"
         if op == "cas":
             return f"{self._seen[client].get(key, 0)}:{token}"
+        draws = self._draws[client]
+        if op == "nested":
+            paths = dict.fromkeys(draws.choice(tuple(_CHANGES)) for _ in range(draws.choice((1, 1, 2, 3))))
+            return " ".join(f"{draws.choice(_CHANGES[path])}:{path}:{token}" for path in paths)
+        if op == "browse":
+            return draws.choice(_READS)
         return token if op in ("put", "create", "ephemeral", "take") else ""
 
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:
@@ -109,6 +127,18 @@ class NuwaHistory:
             case "take":
                 shared, data = f"{self._directory}e-{wish.key}", wish.argument.encode()
                 nuwa.delete(shared, lambda _: nuwa.create(shared, data, answered, ephemeral=True))
+            case "nested":
+                self._change(nuwa, wish.argument, answered)
+            case "browse":
+                kind, _, name = wish.argument.partition(":")
+                nuwa.read(cast(ReadKind, kind), self._directory + name, answered, watch=_reported)
+            case "subscribe":
+                Subscription(nuwa, self._directory, lambda *_: None)
+                # This read ends the operation, and shows that the session is served.
+                nuwa.read("stat", self._directory, answered)
+            case "close":
+                nuwa.close()
+                ended("ok", "")
             case "delete":
                 nuwa.delete(path, answered)
             case "stat":
@@ -117,12 +147,24 @@ class NuwaHistory:
                 reported = _reported if wish.op == "watch" else None
                 nuwa.read("get", path, answered, fresh=wish.op == "fresh", watch=reported)
 
+    def _change(self, nuwa: NuwaClient, argument: str, answered: Done) -> None:
+        """Send the changes of a ``nested`` operation, each written as ``verb:path:value``."""
+        changes: list[Create | Put | Delete] = []
+        for verb, name, token in (part.split(":") for part in argument.split()):
+            path, value = self._directory + name, b"" if name.endswith("/") else token.encode()
+            version = 0 if verb.endswith("-v0") else -1
+            if verb in ("create", "ephemeral"):
+                changes.append(Create(path, value, verb == "ephemeral"))
+            else:
+                changes.append(Put(path, value, version) if verb.startswith("put") else Delete(path, version))
+        nuwa.multi(tuple(changes), answered)
+
     def _answered(self, client: int, wish: PlannedOperation, ended: Ended, answer: Answer) -> None:
         if answer.ok:
             ended("ok", self._result(client, wish, answer.value))
-        elif answer.error in STATE_ERRORS:
+        elif answer.error in (*STATE_ERRORS, "no-parent"):
             ended("ok", f"!{answer.error}")
-        elif wish.op in ("fresh", "get", "stat", "watch"):
+        elif wish.op in ("fresh", "get", "stat", "watch", "browse", "subscribe"):
             ended("fail", answer.error)
         else:
             ended("unknown", answer.error)

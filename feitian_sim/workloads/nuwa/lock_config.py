@@ -20,6 +20,11 @@ class LockLoad(Load):
     think: DurationDistribution | None = Field(
         default=None, description="Pause of a client before it requests the next lock. Default 0s."
     )
+    give_up_after: DurationDistribution | None = Field(
+        default=None,
+        description="Time after which every second client, from the first on, cancels a request for a lock that it has "
+        "not acquired: {kind: exponential, mean: 1s}. Default: all clients wait without limit.",
+    )
     touch_every: Duration = Field(
         default=written("100ms"),
         gt=0,

@@ -18,7 +18,7 @@ from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.fencing import FencedResource
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import RequestEnded
-from feitian_sim.workloads.nuwa.facts import LockAcquired, LockHeld, ResourceTouched
+from feitian_sim.workloads.nuwa.facts import LockAcquired, LockHeld, LockRequested, ResourceTouched
 from feitian_sim.workloads.nuwa.lock_config import LockLoad
 
 _DEADLINE_NS = 5 * SECOND
@@ -140,6 +140,8 @@ class LockClient:
         self._holds = context.stream(load.name, f"client-{number}", "hold")
         self._pauses = context.stream(load.name, f"client-{number}", "think")
         self._stops = context.stream(load.name, f"client-{number}", "pause")
+        self._limits = context.stream(load.name, f"client-{number}", "give-up")
+        self._give_up_after = None if number % 2 else load.config.give_up_after
         self._announce = caller.machine.announce
         self._is_open = False
         self._end: Timer | None = None
@@ -195,6 +197,9 @@ class LockClient:
             self._sim.emit(Unfinished(LockHeld.kind, what, self._load.name, since_ns, 1))
 
     def _wish(self) -> None:
+        if self._lock is not None or not self._client.session:
+            # The session ended during the pause between two locks. The new one makes its own request.
+            return
         if self._load.is_over:
             self._wants_ns = -1
             return
@@ -202,10 +207,19 @@ class LockClient:
         self._number = int(self._locks.uniform() * self._load.config.locks)
         self._wished_ns = self._sim.now
         self._held_ns = -1
-        self._lock = Lock(
-            self._sim, self._owner, self._client, self._load.directory(self._number), self._held, self._lost
-        )
+        directory = self._load.directory(self._number)
+        self._sim.trace(LockRequested, directory, self._load.config.pause_every is not None)
+        self._lock = Lock(self._sim, self._owner, self._client, directory, self._held, self._lost)
         self._lock.acquire()
+        if self._give_up_after is not None:
+            self._owner.call_later(self._give_up_after.sample(self._limits), self._give_up, self._lock)
+
+    def _give_up(self, lock: Lock) -> None:
+        if lock is self._lock and not lock.token:
+            self._sim.emit(RequestEnded(self._load.name, self._wants_ns, ok=False))
+            self._lock, self._wants_ns = None, -1
+            lock.release()
+            self._think()
 
     def _held(self, token: int) -> None:
         self._token = token
