@@ -28,7 +28,6 @@ _NOOPS = next(mutant for mutant in MUTANTS if mutant.id == "NW-03")
 
 @pytest.mark.slow
 def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[str]):
-    # Among these seeds is one of the few that come to the state in which NW10a says something.
     assert invoke(["check", str(_NUWA), "--seed", "40", "--seeds", "16", "--json", "-q"]) == ExitCode.DONE
     reported = json.loads(capsys.readouterr().out)
     assert reported["seeds"] == 16

@@ -310,6 +310,9 @@ class NoticeBeforeEffect(Invariant):
             self.evaluated += 1
             for path, slots in self._model.watched(watch.path, watch.what).items():
                 shown = bisect_right(slots, fact.zxid)
+                # A subscription that catches up reports only the last change of each path.
+                if watch.what == "below" and shown < len(slots):
+                    continue
                 if shown and slots[shown - 1] > max(since, self._notified.get((fact.session, number, path), 0)):
                     text = f"{watch.owner} was shown slot {fact.zxid} and never notified that {path} changed in slot"
                     self.violate(now_ns, f"{text} {slots[shown - 1]}")

@@ -247,7 +247,7 @@ class LocksAreGranted(BoundedLiveness):
     @on("nuwa.lock_requested")
     def _requested(self, now_ns: int, fact: _LockRequested) -> None:
         self.evaluated += 1
-        if not self.excuse("paused-clients", fact.may_pause):
+        if not fact.may_pause:
             self._first.setdefault(fact.lock, ("", now_ns))
 
     @on("nuwa.applied")
