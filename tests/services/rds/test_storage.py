@@ -194,3 +194,12 @@ def test_recovery_lists_each_epoch_once_if_a_checkpoint_overlapped_a_new_epoch()
     bench.owner.kill()
     assert bench.boot() == 2
     assert bench.storage.log.epochs == [(1, 1), (2, 3)]
+
+
+def test_rows_below_the_first_key_of_the_root_survive_splits():
+    bench = StorageBench(row_bytes=1200)
+    for key in range(20, 0, -1):
+        bench.commit({("b", (key,)): {"v": key}})
+    found = [bench.do(bench.storage.when_ready(lambda key=key: bench.storage.find("b", (key,)))) for key in range(1, 21)]
+    assert found == [{"v": key} for key in range(1, 21)]
+    assert list(bench.rows("b")) == [(key,) for key in range(1, 21)]

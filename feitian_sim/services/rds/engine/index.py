@@ -86,6 +86,10 @@ class Index:
         moved = tuple(zip(page.keys[half:], page.values[half:], strict=True))
         _do(right, "make", page.level, moved, changes)
         _do(page, "cut", moved[0][0], None, changes)
+        if moved[0][0] <= above.keys[0]:
+            # The first child also takes the keys below its entry. That entry must stay before the new one.
+            _do(above, "remove", above.keys[0], None, changes)
+            _do(above, "put", page.keys[0], page.number, changes)
         _do(above, "put", moved[0][0], right.number, changes)
 
     def _raise_root(self, root: Page, new_page: Callable[[], Page], changes: list[Change]) -> None:
