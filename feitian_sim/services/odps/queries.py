@@ -101,7 +101,7 @@ class Queries:
     def run(self, query: Query, compiled: Compiled, call: IncomingCall) -> None:
         """Start a query, and answer the call when it is recorded."""
         self._compiled[query.id] = compiled
-        self._log.write((query,), lambda: call.reply(m.StatementIs(self._log.all(Query)[query.id])))
+        self._log.write((query,), lambda: call.reply(m.StatementIs(query)))
         self._admit(query)
 
     def _admit(self, query: Query) -> None:

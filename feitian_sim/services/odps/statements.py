@@ -44,12 +44,16 @@ class Statements:
         known = self._warehouse.log.all(Query).get(requested.token)
         if known is not None:
             # It was sent again. The record may not be durable yet.
-            self._warehouse.log.write((), lambda: call.reply(m.StatementIs(known)))
+            self._reply(call, m.StatementIs(known))
             return
         try:
             self._run(requested, call)
         except OdpsError as error:
-            call.reply(m.Refused(error.code, error.text))
+            self._reply(call, m.Refused(error.code, error.text))
+
+    def _reply(self, call: IncomingCall, answer: object) -> None:
+        """Reply once the state that the answer rests on is durable, so that a failover cannot contradict it."""
+        self._warehouse.log.write((), lambda: call.reply(answer))
 
     def _rejects_project(self, call: IncomingCall) -> bool:
         """Reject a request for an unknown project; returns whether it was rejected."""
@@ -83,7 +87,7 @@ class Statements:
             return
         answer = self._answer(requested.project, compiled)
         if answer is not None:
-            call.reply(m.StatementIs(None, *answer))
+            self._reply(call, m.StatementIs(None, *answer))
             return
         finished = replace(query, state="finished")
         self._change(requested.project, statement, finished, lambda: call.reply(m.StatementIs(finished)))
@@ -98,7 +102,7 @@ class Statements:
             return False
         if not statement.if_not_exists:
             raise OdpsError(errors.DDL, f"there is a table {name} already")
-        call.reply(m.StatementIs(None))
+        self._reply(call, m.StatementIs(None))
         return True
 
     # Read-only statements
@@ -140,7 +144,7 @@ class Statements:
                 if stored is not None:
                     self._warehouse.drop("drop", stored.table, (record,), done)
                 elif statement.if_exists:
-                    done()
+                    self._warehouse.log.write((), done)
                 else:
                     raise OdpsError(errors.NO_TABLE, f"there is no table {statement.table} in project {project}")
             case s.SetLifecycle():
@@ -182,7 +186,7 @@ class Statements:
         if self._rejects_project(call):
             return
         if self._warehouse.find(requested.project, requested.table.name) is not None:
-            self._warehouse.log.write((), lambda: call.reply(m.Committed()))
+            self._reply(call, m.Committed())
             return
         partitions = [replace(partition, changed_ns=self._sim.now) for partition in requested.partitions]
         self._warehouse.change("upload", requested.table, partitions, then=lambda: call.reply(m.Committed()))
