@@ -3,7 +3,7 @@ name: check-queries
 question: Does a query of ODPS return the correct result, whatever fails while it runs?
 description: >-
   For `feitian check`: two small tables in several files, on the cell of `check/fuxi.yaml` with Pangu. Clients join, group and sort
-  them, write results into other tables, and read those. A project runs two queries at a time. The reference is one engine that
+  them, write results into other tables, read those, and drop and re-create one. A project runs two queries at a time. The reference is one engine that
   has all rows.
 seed: 1
 duration: 30s
@@ -86,9 +86,9 @@ odps:
 load:
   - kind: odps-queries
     name: queries
-    clients: 4
+    clients: 3
     start: 1s
-    stop: 16s
+    stop: 13s
     order: random
     queries:
       join: >-
@@ -104,10 +104,32 @@ load:
       written: >-
         SELECT region AS place, count(*) AS rows_there, sum(shop) AS shops FROM regions GROUP BY region
         UNION ALL SELECT 'totals', count(*), sum(shop) FROM totals
+  - kind: odps-queries
+    name: scratch
+    clients: 2
+    start: 1s
+    stop: 13s
+    think: 600ms
+    order: random
+    queries:
       create: CREATE TABLE IF NOT EXISTS scratch AS SELECT shop, city FROM shops
+      other: CREATE TABLE scratch AS SELECT shop, city FROM shops WHERE shop < 3
+      add: INSERT INTO TABLE scratch SELECT shop, city FROM shops WHERE shop = 8
+      read: SELECT shop, city FROM scratch
+      count: SELECT count(*) AS rows_there, sum(shop) AS shops FROM scratch
       drop: DROP TABLE IF EXISTS scratch
   - {kind: invalid-requests, name: wrong, service: odps, requests: 4, think: 1500ms}
-  - {kind: odps-queries, name: after, clients: 1, start: 25s, limit: 2, queries: {count: SELECT count(*) AS sales FROM sales}}
+  # After the faults, read back what was acknowledged.
+  - kind: odps-queries
+    name: after
+    clients: 1
+    start: 24s
+    limit: 4
+    queries:
+      create: CREATE TABLE IF NOT EXISTS scratch AS SELECT shop, city FROM shops
+      scratch: SELECT shop, city FROM scratch
+      totals: SELECT shop, city FROM totals
+      regions: SELECT shop, city, region FROM regions
 
 check:
   profile: swarm

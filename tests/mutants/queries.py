@@ -11,6 +11,8 @@ from feitian_sim.services.odps.committer import QueryCommitter
 from feitian_sim.services.odps.queries import Queries
 from feitian_sim.services.odps.records import Query
 from feitian_sim.services.odps.rows import Rows
+from feitian_sim.services.odps.warehouse import Warehouse
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _QUERIES = "scenarios/check/queries.yaml"
@@ -117,4 +119,12 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OD-04", "a new master forgets queries", "generic", ("OD4", "G5"), _forgotten_by_the_next_master, _QUERIES),
     _m("OD-05", "a new master lets too many queries run", "generic", ("OD3",), _more_than_the_quota, _QUERIES),
     _m("OD-06", "INSERT OVERWRITE appends", "generic", ("OD1",), _appended_instead_of_replaced, _QUERIES),
+    _m(
+        "OD-07",
+        "a dropped table stays in the master's memory",
+        "generic",
+        ("OD1",),
+        edit(Warehouse.drop, "self._stored.pop(table.id)", "self._stored[table.id]"),
+        _QUERIES,
+    ),
 )

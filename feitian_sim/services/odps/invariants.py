@@ -19,6 +19,7 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.kernel.sql_connection import CachedQueries, open_sql_connection
+from feitian_sim.services.odps import errors
 
 if TYPE_CHECKING:
     from feitian_sim.services.odps import facts
@@ -30,6 +31,8 @@ _ODPS = ("odps",)
 _MAX_STATES = 64
 #: Relative error of doubles: sums over parts are added in another order.
 _ERROR = 1e-9
+#: After these errors a statement, or a delayed duplicate of it, may still take effect.
+_UNDECIDED = (errors.TIMEOUT, errors.UNAVAILABLE, errors.FORBIDDEN, errors.NO_TABLE)
 
 
 @cache
@@ -110,7 +113,7 @@ def _same(reported: list[str], right: tuple[Any, ...]) -> bool:
 
 
 class AnswersAreRight(Invariant):
-    """OD1: the rows that a client reads for a query match the result of the reference engine."""
+    """OD1: the rows that a client reads for a query match the reference engine, after the writes that succeeded."""
 
     id = "OD1"
     name = "odps.correct-results"
@@ -120,9 +123,12 @@ class AnswersAreRight(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # The states of each table: since when, and its rows.
+        # The states of each table: since when, and its rows, or None once it was dropped.
         self._states: dict[str, list[tuple[int, Any]]] = {}
         self._requested: dict[str, tuple[int, str]] = {}
+        # The writes that were committed, and the statements whose clients were told that they failed.
+        self._committed: set[str] = set()
+        self._failed: set[str] = set()
 
     @on("odps.table_told")
     def _on_report(self, now_ns: int, fact: facts.TableTold) -> None:
@@ -140,12 +146,38 @@ class AnswersAreRight(Invariant):
         if fact.code or fact.query not in self._requested:
             return
         tree = _parsed(self._requested[fact.query][1])
-        if not isinstance(tree, exp.Insert):
+        if not isinstance(tree, exp.Insert | exp.Create):
+            return
+        self._committed.add(fact.query)
+        if fact.query in self._failed:
+            self.violate(now_ns, f"{fact.query} is committed, although its client was told that it failed")
+        if isinstance(tree, exp.Create) and any(t.name not in self._states for t in tree.expression.find_all(exp.Table)):
             return
         # Statements of a checked load read tables that never change.
         sources = {table.name: self._states[table.name][-1][1] for table in tree.expression.find_all(exp.Table)}
-        rows, states = _rows(tree.expression.sql(dialect="duckdb"), sources), self._states[tree.this.name]
-        states.append((now_ns, _inserted(states[-1][1], rows, tree)))
+        rows, states = _rows(tree.expression.sql(dialect="duckdb"), sources), self._states.setdefault(tree.this.name, [])
+        if isinstance(tree, exp.Create):
+            states.append((now_ns, rows))
+        elif states[-1][1] is None:
+            self.violate(now_ns, f"{fact.query} inserts into {tree.this.name}, which was dropped")
+        else:
+            states.append((now_ns, _inserted(states[-1][1], rows, tree)))
+
+    @on("odps.statement")
+    def _answered(self, now_ns: int, fact: facts.StatementEnded) -> None:
+        """Compare what a client was told with what was committed, and apply an acknowledged drop."""
+        requested_ns, text = self._requested[fact.query]
+        if fact.error and fact.error not in _UNDECIDED:
+            self._failed.add(fact.query)
+            if fact.query in self._committed:
+                self.violate(now_ns, f"{fact.query} is committed, although its client was told that it failed")
+        elif not fact.error and text.upper().startswith("INSERT") and fact.query not in self._committed:
+            self.violate(now_ns, f"{fact.query} was acknowledged, but is not committed")
+        elif not fact.error and text.upper().startswith("DROP TABLE"):
+            states = self._states.get(text.rstrip("; \n").split()[-1])
+            # After a concurrent write, the table may have been created again.
+            if states and states[-1][0] < requested_ns:
+                states.append((now_ns, None))
 
     @on("odps.rows_read")
     def _read(self, now_ns: int, fact: facts.RowsRead) -> None:
@@ -168,13 +200,13 @@ class AnswersAreRight(Invariant):
             if _matches(reported, right, is_ordered=bool(tree.args.get("order"))):
                 return
             wrong = wrong or f"{text!r} is answered with {reported[:5]}; the reference has {right[:5]}"
-        self.violate(now_ns, wrong)
+        self.violate(now_ns, wrong or f"{text!r} is answered, although its table was dropped")
 
     def _between(self, name: str, since_ns: int) -> Iterator[Any]:
         """Yield each version of a table's rows that was current at or after ``since_ns``."""
         states = self._states[name]
         for number, (_, rows) in enumerate(states):
-            if number + 1 == len(states) or states[number + 1][0] >= since_ns:
+            if rows is not None and (number + 1 == len(states) or states[number + 1][0] >= since_ns):
                 yield rows
 
 
