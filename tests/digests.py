@@ -126,7 +126,7 @@ _WORK_FACTS = {
     **dict.fromkeys(("read", "write", "append", "online"), "pangu.operation"),
     **dict.fromkeys(("fuxi-jobs", "fuxi-trace"), "fuxi.instance_ended"),
     **dict.fromkeys(("ecs-instances", "ecs-trace"), "ecs.operation"),
-    **dict.fromkeys(("rds-oltp", "rds-bank", "rds-append"), "rds.transaction"),
+    **dict.fromkeys(("rds-oltp", "rds-bank", "rds-append", "rds-rows"), "rds.transaction"),
     "attack": "zhongkui.attempt",
     "flows": "hardware.flow",
     "fuxi-service": "fuxi.service_request",

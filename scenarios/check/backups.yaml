@@ -3,9 +3,9 @@ extends: databases.yaml
 name: check-backups
 question: Does a database that is restored to a point in time have the original's state at that time, whatever fails?
 description: >-
-  For `feitian check`: the database of `check/databases.yaml` with backups in OSS. A second one is restored to the state of the
-  first at 12 seconds, and its accounts are read.
-duration: 60s
+  For `feitian check`: the database of `check/databases.yaml` with backups in OSS. Two others are restored to its states during
+  the faults and after them, and their accounts and rows are read.
+duration: 42s
 ots:
   workers: 2
   resources: {cpu: 1, memory: 1GiB}
@@ -23,8 +23,9 @@ rds:
       memory: 64MiB
       disk: 1GiB
       dataset: {kind: bank}
+      tables: [{name: items, row: 1200B}]
       backup: {every: 4s, archive_every: 1s}
-      storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 16KiB}
+      storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 64KiB}
       transactions: {lock_wait: 2s, idle: 1s}
       replication: {standby_timeout: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
     - name: before
@@ -34,8 +35,20 @@ rds:
       standby: false
       restore: {database: bank, at: 12s}
       replication: {session: 1500ms, retry: 100ms}
+    # Faults often leave no backup from before 12s, or a gap in the archive there.
+    - name: later
+      cores: 1
+      memory: 64MiB
+      disk: 1GiB
+      standby: false
+      restore: {database: bank, at: 19s}
+      replication: {session: 1500ms, retry: 100ms}
 load:
-  - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 100, think: 60ms, transfer: 3}
-  - {kind: rds-bank, name: before, database: before, clients: 1, operations: 5, think: 50ms, transfer: 0}
+  - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 70, think: 120ms, transfer: 3}
+  - {kind: rds-bank, name: before, database: before, clients: 1, operations: 2, think: 50ms, transfer: 0}
+  - {kind: rds-bank, name: later, database: later, clients: 1, operations: 2, think: 50ms, transfer: 0}
+  - {kind: rds-rows, name: items, database: bank, table: items, clients: 2, operations: 30, think: 500ms}
+  - {kind: rds-rows, name: items-before, database: before, table: items, clients: 1, operations: 2, think: 50ms, write: 0}
+  - {kind: rds-rows, name: items-later, database: later, table: items, clients: 1, operations: 2, think: 50ms, write: 0}
 faults: []
 check: {faults_until: 16s, converge: 15s}

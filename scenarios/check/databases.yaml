@@ -5,7 +5,7 @@ question: Does a database of RDS keep every transaction that has committed, and 
 description: >-
   For `feitian check`: a database with a standby and a read replica, in instances of ECS on the cell of `check/instances.yaml`.
   Clients move money between the accounts of a bank, and read all of them, from the replica too. Others append to
-  lists, which shows the order of their transactions.
+  lists, which shows the order of their transactions. Others insert, delete and scan rows so large that pages split and empty.
 duration: 40s
 rds:
   databases:
@@ -15,17 +15,21 @@ rds:
       disk: 1GiB
       replicas: 1
       dataset: {kind: bank}
-      tables: [{name: notes, row: 2KiB}, {name: lists}]
+      tables: [{name: notes, row: 2KiB}, {name: lists}, {name: items, row: 1200B}]
       storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}  # a member that was down must copy pages
       transactions: {lock_wait: 2s, idle: 1s}
       replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
   client: {attempt_timeout: 1s, deadline: 8s}
 load:
-  - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 60, think: 200ms, transfer: 3, read_replica: 1}
+  - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 45, think: 270ms, transfer: 3, read_replica: 1}
   - {kind: invalid-requests, name: wrong, service: rds, start: 8s, requests: 6, think: 1500ms}
   - {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, duration: 1s}
   - {kind: rds-bank, name: after, database: bank, clients: 1, operations: 6, think: 50ms, start: 26s}
   - {kind: rds-append, name: lists, database: bank, table: lists, clients: 3, operations: 30, think: 300ms}
+  - {kind: rds-rows, name: items, database: bank, table: items, clients: 3, operations: 22, think: 500ms, read_replica: 1}
+  # Read back what was acknowledged.
+  - {kind: rds-append, name: late-lists, database: bank, table: lists, clients: 1, operations: 6, keys: 4, think: 10ms, pause: 1ms, start: 26s}
+  - {kind: rds-rows, name: late-items, database: bank, table: items, clients: 1, operations: 5, think: 10ms, write: 0, read_replica: 1, start: 26s}
 
 # The primary is slow to learn that its log is durable, and dies: its log then has records that the standby never got.
 faults:

@@ -114,6 +114,7 @@ _LOADS: dict[str, Node] = {
     "rds-oltp": {"database": "orders"},
     "rds-bank": {"database": "bank"},
     "rds-append": {"database": "lists", "table": "lists"},
+    "rds-rows": {"database": "lists", "table": "items"},
     "odps-queries": {"queries": {f"q{number}": query for number, query in enumerate(_QUERIES)}},
     "ycsb": {"workload": "a"},
 }
@@ -355,8 +356,8 @@ def _add_sections(values: Values, scenario: Node, wanted: list[str], load_kinds:
             scenario["pangu"]["redundancy"] = values.pick(_CODES[: 8 if is_wide else 4])
         if has_rule:
             scenario["pangu"]["spread"] = _spread(values, scenario["pangu"], scenario["cluster"])
-    if "rds-append" in load_kinds:
-        tables = [{"name": "lists"}]
+    if "rds-append" in load_kinds or "rds-rows" in load_kinds:
+        tables = [{"name": "lists"}, {"name": "items"}]
         scenario["rds"]["databases"].append({"name": "lists", "cores": 1, "memory": "256MiB", "tables": tables})
     if "rds-oltp" in load_kinds:
         dataset = {"kind": "tpcc", "warehouses": 1}

@@ -7,6 +7,7 @@ from typing import Any
 
 from feitian_sim.services.rds.client import DatabaseClient
 from feitian_sim.services.rds.commit_gate import CommitGate
+from feitian_sim.services.rds.engine.index import Index
 from feitian_sim.services.rds.engine.locks import RowLocks
 from feitian_sim.services.rds.engine.redo_log import RedoLog
 from feitian_sim.services.rds.engine.storage import Storage
@@ -14,6 +15,7 @@ from feitian_sim.services.rds.engine.transactions import Transactions
 from feitian_sim.services.rds.follower import Follower
 from feitian_sim.services.rds.lease import PrimaryLease
 from feitian_sim.services.rds.member import Member
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _DATABASES = "scenarios/check/databases.yaml"
@@ -224,6 +226,14 @@ MUTANTS: tuple[Mutant, ...] = (
         "write skew: Berenson et al., SIGMOD 1995, A5B",
         ("RD7",),
         _first_write_ends_read_locks,
+        _DATABASES,
+    ),
+    _m(
+        "RD-21",
+        "a split of the first leaf enters its right half before its left half",
+        "own",
+        ("RD8",),
+        edit(Index._split, "moved[0][0] <= above.keys[0]", "False"),
         _DATABASES,
     ),
 )

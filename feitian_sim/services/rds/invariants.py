@@ -12,6 +12,7 @@ from feitian_sim.checking.isolation import Step, Transaction, find_anomaly
 from feitian_sim.checking.linearizability import check_all
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.checking.models import Deterministic
+from feitian_sim.services.rds.errors import DUPLICATE_KEY
 
 if TYPE_CHECKING:
     from feitian_sim.services.rds import facts
@@ -56,6 +57,30 @@ class Bank(Deterministic):
     def observes(self, op: str, result: object) -> bool:
         """Return whether the operation leaves the state unchanged, as reads and rejected transfers do."""
         return op in self.reads or result == _REJECTED
+
+
+class Rows(Deterministic):
+    """Sequential model of a table, whose state is its sorted (key, value) pairs. An operation is a whole transaction."""
+
+    def initial(self) -> tuple[tuple[int, str], ...]:
+        """Return the empty table."""
+        return ()
+
+    def apply(self, state: Any, op: str, argument: Any) -> tuple[object, Any]:
+        """Apply the steps of a transaction, and return their results and the new state."""
+        rows, results = dict(state), []
+        for statement, key, value in argument:
+            result = rows.get(key)
+            if statement == "scan":
+                result = " ".join([f"{found}:{rows[found]}" for found in sorted(rows) if found >= key][:value])
+            elif statement == "delete":
+                rows.pop(key, None)
+            elif statement == "insert" and key in rows:
+                result = DUPLICATE_KEY
+            elif statement == "insert" or (statement == "update" and key in rows):
+                result = rows[key] = value
+            results.append(result)
+        return tuple(results), tuple(sorted(rows.items()))
 
 
 class _Seen(NamedTuple):
@@ -114,6 +139,8 @@ class SerializableBank(_AllowsDataLoss):
     needs = ("rds-bank",)
     claim = "transactions are strictly serializable; replicas are no older than they say, restored databases no newer"
     when: ClassVar[When] = "end"
+    _service = "rds"
+    _model: ClassVar[type[Deterministic]] = Bank
 
     def __init__(self) -> None:
         super().__init__()
@@ -129,7 +156,7 @@ class SerializableBank(_AllowsDataLoss):
 
     @on("history.invoked")
     def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
-        if fact.service == "rds":
+        if fact.service == self._service:
             self._open[fact.client, fact.number] = (now_ns, fact)
 
     @on("history.returned")
@@ -178,8 +205,8 @@ class SerializableBank(_AllowsDataLoss):
             operation = history.invoke(seen.client, seen.database, seen.op, seen.argument, seen.from_ns)
             if seen.to_ns is not None:
                 history.ok(operation, seen.result, seen.to_ns)
-        for verdict in check_all(history, lambda _: Bank()):
-            if not verdict.legal and self.excuse("data-loss-allowed", verdict.name in self._lossy):
+        for verdict in check_all(history, lambda _: self._model()):
+            if not verdict.legal and self.excuse("data-loss-allowed", verdict.name.partition(".")[0] in self._lossy):
                 continue
             self.evaluated += 1
             if not verdict.legal:
@@ -192,7 +219,32 @@ class SerializableBank(_AllowsDataLoss):
                 how = (
                     "could not be decided within the budget of steps" if verdict.verdict == "unknown" else "has no order"
                 )
-                self.violate(now_ns, f"the history of the bank {verdict.name} {how}{what}")
+                self.violate(now_ns, f"the history of {verdict.name} {how}{what}")
+
+
+class SerializableRows(SerializableBank):
+    """RD8: the guarantees of RD1, checked on the inserts, updates, deletes and scans of the row load."""
+
+    id = "RD8"
+    name = "rds.rows-serializable"
+    needs = ("rds-rows",)
+    claim = "a table has exactly the rows that committed transactions have left, also on replicas and after a restore"
+    _service = "rds-rows"
+    _model = Rows
+
+    def _observe(self, from_ns: int, to_ns: int | None, requested: Any, text: str) -> None:
+        steps = tuple(map(tuple, json.loads(requested.argument)))
+        only_reads = all(step[0] in ("select", "scan") for step in steps)
+        if to_ns is None and only_reads:
+            return
+        database = requested.key
+        results, _, lag_ns = text.partition(" lag_ns=")
+        from_ns -= int(lag_ns or 0)
+        result = UNKNOWN if to_ns is None else tuple(json.loads(results))
+        if database in self._restored:
+            database, from_ns = self._restored[database]
+            to_ns = from_ns
+        self._seen.append(_Seen(from_ns, to_ns, requested.client, f"{database}.{requested.op}", "steps", steps, result))
 
 
 class NoIsolationAnomalies(_AllowsDataLoss):
@@ -373,7 +425,7 @@ class DatabasesAreServedAgain(AnsweredAgain):
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of RDS."""
     safety: list[Invariant] = [OnePrimaryCommits(), CommitsAreKept(), LogsMatch(), MoneyIsConserved(), SerializableBank()]
-    safety.append(NoIsolationAnomalies())
+    safety += [NoIsolationAnomalies(), SerializableRows()]
     if context.core is None:
         return safety
     return [*safety, DatabasesAreServedAgain(context.config, context.recoverable)]

@@ -15,7 +15,7 @@ from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.lint import upload_limits
 from feitian_sim.services.rds.config import BankDataset, DatabaseConfig, RdsConfig, RecordsDataset, origin_of
 from feitian_sim.services.rds.datasets import initial_bytes
-from feitian_sim.services.rds.loads.config import RdsAppendLoad, RdsBankLoad, RdsOltpLoad
+from feitian_sim.services.rds.loads.config import RdsAppendLoad, RdsBankLoad, RdsHistoryLoad, RdsOltpLoad, RdsRowsLoad
 
 
 def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
@@ -66,17 +66,18 @@ def loads_have_databases(draft: LintContext) -> Iterator[Problem]:
         return
     databases = {database.name: database for database in rds.databases}
     for path, load in draft.items("load"):
-        if not isinstance(load, RdsOltpLoad | RdsBankLoad | RdsAppendLoad):
+        if not isinstance(load, RdsOltpLoad | RdsHistoryLoad):
             continue
         if load.database not in databases:
             message = f"there is no database {load.database!r}{suggestion(load.database, databases)}"
             yield draft.problem((*path, "database"), message)
             continue
-        if isinstance(load, RdsAppendLoad):
-            if databases[load.database].restore is not None:
-                message = f"{load.database} is restored, so its lists have another history: use the source database"
+        if isinstance(load, RdsAppendLoad | RdsRowsLoad):
+            origin = origin_of(databases[load.database], rds.databases)
+            if databases[load.database].restore is not None and (isinstance(load, RdsAppendLoad) or load.write):
+                message = f"{load.database} is restored, so its rows have another history: use the source database"
                 yield draft.problem((*path, "database"), message)
-            elif load.table not in [table.name for table in databases[load.database].tables]:
+            elif load.table not in [table.name for table in origin.tables]:
                 message = f"{load.database} has no table {load.table!r}: add tables: [{{name: {load.table}}}] to it"
                 yield draft.problem((*path, "table"), message)
             continue

@@ -43,6 +43,12 @@ RDS = Subsystem(
             kind="rds-append",
             needs=("rds",),
         ),
+        LoadKind(
+            "feitian_sim.services.rds.loads.config:RdsRowsLoad",
+            "feitian_sim.services.rds.loads.rows:RowClients",
+            kind="rds-rows",
+            needs=("rds",),
+        ),
     ),
     invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
     drainable=(AGENT_ROLE,),

@@ -158,7 +158,3 @@ class BufferPool:
         for number in range(first, first + len(images)):
             self._pages.pop(number, None)
         yield from self._file.write(self._place(first), len(images) * PAGE_BYTES, images)
-
-    def clear(self) -> None:
-        """Drop all cached pages, discarding unwritten changes."""
-        self._pages.clear()

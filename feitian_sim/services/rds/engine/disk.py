@@ -27,11 +27,6 @@ class Disk:
         self._in_flight = 0
         self._quiet: CallEvent | None = None
 
-    @property
-    def size_bytes(self) -> int:
-        """Size of the disk."""
-        return self._file.size_bytes
-
     def read(self, offset: int, length: int) -> Generator[Any, Any, tuple[bytes, ...]]:
         """See :meth:`BlockDevice.read`."""
         values: tuple[bytes, ...] = yield from self._do(self._file.read(offset, length))

@@ -87,6 +87,22 @@ class RdsAppendLoad(RdsHistoryLoad):
     )
 
 
+class RdsRowsLoad(RdsHistoryLoad):
+    """Load of transactions that insert, update, delete and scan a few rows. Its history must be strictly serializable."""
+
+    kind: Literal["rds-rows"]
+    table: str = Field(description="Name of one of the database's tables. Only loads of this kind may write to it.")
+    write: float = weight("transactions of up to four statements of any kind", 4)
+    read: float = weight("reads of all rows", 1)
+    read_replica: float = weight("reads of all rows from a replica")
+
+    @model_validator(mode="after")
+    def _something(self) -> RdsRowsLoad:
+        if not self.write + self.read + self.read_replica:
+            raise ValueError("one of write, read and read_replica needs a weight above 0")
+        return self
+
+
 class RdsBankLoad(RdsHistoryLoad):
     """Load of transfers between bank accounts, and reads of all balances, whose sum must never change.
 
