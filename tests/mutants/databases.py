@@ -230,10 +230,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     _m(
         "RD-21",
-        "a split of the first leaf enters its right half before its left half",
-        "own",
+        "a deletion is missing from the redo record",
+        "generic",
         ("RD8",),
-        edit(Index._split, "moved[0][0] <= above.keys[0]", "False"),
+        edit(Index.remove, '"remove", key, None, changes', '"remove", key, None, []'),
         _DATABASES,
     ),
 )
