@@ -106,16 +106,17 @@ class Index:
         row = yield from self.tables.until(until_ns).get(BUCKETS, (name,))
         if row is None:
             raise OssError(NO_SUCH_BUCKET, f"there is no bucket {name}")
-        bucket = self._buckets[name] = bucket_of(name, row, read_ns)
+        bucket = bucket_of(name, row, read_ns)
+        # A closed bucket may be deleted, and its name reused, at any moment.
+        if read_ns >= bucket.closed_until_ns:
+            self._buckets[name] = bucket
         return bucket
 
     def bucket_to_write(self, name: str) -> Generator[Any, Any, Bucket]:
         """Look up a bucket for a write. Raises :class:`OssError` if the bucket is being deleted."""
         bucket = yield from self.bucket(name)
         if self._sim.now < bucket.closed_until_ns:
-            bucket = yield from self.bucket(name, fresh=True)
-            if self._sim.now < bucket.closed_until_ns:
-                raise OssError(OPERATION_ABORTED, f"bucket {name} is being deleted")
+            raise OssError(OPERATION_ABORTED, f"bucket {name} is being deleted")
         return bucket
 
     def still_exists(self, bucket: Bucket) -> Generator[Any, Any, bool]:

@@ -70,3 +70,22 @@ def test_access_is_denied_without_a_capability(bench):
     bench.guard.keep = True
     bench.do(code_of(thief.put("photos", "2024/a", content_of("a", 1))))
     assert bench.guard.seen[-1][1:] == ("thief", "write", "oss://cell/photos/2024/a")
+
+
+def test_a_server_that_read_a_bucket_during_its_deletion_finds_the_objects_of_the_next_one(bench):
+    client = bench.objects()
+    bench.do(client.create_bucket("photos"))
+
+    def read_while_closed():
+        yield bench.sim.timeout(bench.oss.bucket_cache_ttl * 3 // 4)
+        for _ in bench.servers:
+            yield from code_of(client.head("photos", "a"))
+
+    def recreate():
+        yield from client.delete_bucket("photos")
+        yield from client.create_bucket("photos")
+        written = yield from client.put("photos", "a", content_of("a", 10))
+        for _ in bench.servers:
+            assert (yield from code_of(client.head("photos", "a"))) == written
+
+    bench.do(recreate(), read_while_closed())
