@@ -9,10 +9,11 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Generator
+from functools import partial
 from typing import Any, NamedTuple, Protocol
 from zlib import crc32
 
-from feitian_sim.kernel import SimulatedError, Simulation
+from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
@@ -20,6 +21,8 @@ from feitian_sim.workloads.history_config import HistoryLoad
 
 #: Called at the end of an operation with its outcome (ok, fail, unknown) and result.
 Ended = Callable[[str, str], None]
+#: Pause before an operation is retried.
+AGAIN_NS = 100 * MILLISECOND
 
 
 class PlannedOperation(NamedTuple):
@@ -153,6 +156,10 @@ class HistoryOfSteps(ABC):
     name: str
     _sim: Simulation
     _recorder: HistoryRecorder
+    #: Number of the last operation that the load has added to those of its clients. They count downwards.
+    _added = 0
+    #: False while the load has work left beside the operations of its clients.
+    _is_done = True
 
     def check(self) -> list[str]:
         """Return no errors: the invariants check for unfinished operations. See :class:`RunningLoad`."""
@@ -161,16 +168,46 @@ class HistoryOfSteps(ABC):
     @property
     def finished(self) -> bool:
         """See :class:`Finite`."""
-        return self._recorder.finished
+        return self._is_done and self._recorder.finished
 
     def _prepared(self, steps: Generator[Any, Any, None]) -> Generator[Any, Any, None]:
         """Run the setup steps as a recorded operation, so that the invariants detect a setup that hangs."""
-        client, number = f"{self.name}-0", -1
+        yield from self._recorded(PlannedOperation("prepare", "", ""), steps)
+
+    def _recorded(self, wish: PlannedOperation, steps: Steps | None = None) -> Generator[Any, Any, None]:
+        """Add an operation to the history. ``steps`` must not fail; they return its result, if it has one."""
+        self._added -= 1
+        client, number = f"{self.name}-0", self._added
         if self._sim.facts.wants(Invoked):
-            self._sim.emit(Invoked(self.service, self.name, client, number, "", "prepare", ""))
-        yield from steps
+            self._sim.emit(Invoked(self.service, self.name, client, number, wish.key, wish.op, wish.argument))
+        result = None if steps is None else (yield from steps)
         if self._sim.facts.wants(Invoked):
-            self._sim.emit(Returned(self.name, client, number, "ok", ""))
+            self._sim.emit(Returned(self.name, client, number, "ok", result or ""))
+
+    def _confirmed(self, wish: PlannedOperation, attempt: Callable[[], Steps]) -> Generator[Any, Any, None]:
+        """Add an idempotent operation to the history, and retry it until it is answered. Only text counts as a result."""
+
+        def retried() -> Generator[Any, Any, str]:
+            while True:
+                try:
+                    result = yield from attempt()
+                    return result if isinstance(result, str) else ""
+                except SimulatedError as error:
+                    outcome, text = self.outcome(wish.op, error)
+                    if outcome == "ok":
+                        return text
+                yield self._sim.timeout(AGAIN_NS)
+
+        yield from self._recorded(wish, retried())
+
+    def _read_back(self, config: HistoryLoad, at_ns: int) -> Generator[Any, Any, None]:
+        """Read every key once more, when the clients have finished and the time ``at_ns`` has come."""
+        yield self._sim.timeout(max(0, at_ns - self._sim.now))
+        while not self._recorder.finished:
+            yield self._sim.timeout(AGAIN_NS)
+        for number in range(config.files):
+            wish = PlannedOperation("get", config.key(number), "")
+            yield from self._confirmed(wish, partial(self.steps, number % config.clients, wish))
 
     @abstractmethod
     def draw(self, client: int, number: int, op: str, key: str) -> str:

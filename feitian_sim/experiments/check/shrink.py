@@ -224,6 +224,9 @@ def _names(loads: Sequence[Mapping[str, Any]]) -> list[str]:
 
 def _record_operations(sim: Simulation, steps: dict[str, list[dict[str, Any]]]) -> None:
     def invoked(now_ns: int, fact: Any) -> None:
+        if fact.number < 0:
+            # The load adds this operation by itself, also to a script.
+            return
         client = int(fact.client.rsplit("-", 1)[1])
         step = {"client": client, "at": f"{now_ns}ns", "op": fact.op, "key": fact.key}
         if fact.argument:

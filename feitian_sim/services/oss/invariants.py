@@ -68,7 +68,8 @@ class DeletedSpaceComesBack(Invariant):
     def _ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op == "create-bucket" and fact.error in ("", "BucketAlreadyExists"):
             self._buckets[fact.bucket] = None
-        elif fact.op == "delete-bucket" and fact.error in ("", "NoSuchBucket"):
+        elif fact.op == "delete-bucket" and fact.error in ("", "NoSuchBucket", "OperationAborted"):
+            # A deletion is aborted only after it has found the bucket empty.
             self._buckets.pop(fact.bucket, None)
             self._since_ns = max(self._since_ns, now_ns)
 
@@ -107,12 +108,12 @@ class LinearizableObjects(Linearizable):
     service = "oss.objects"
     model = RowGroup
     operations: ClassVar[Mapping[str, str]] = {
-        **dict.fromkeys(("get", "part", "head", "version"), "get"),
-        **dict.fromkeys(("put", "upload", "contested", "resume", "copy", "move"), "put"),
+        **dict.fromkeys(("get", "part", "head", "version", "clone"), "get"),
+        **dict.fromkeys(("put", "upload", "contested", "resume", "raced", "copy", "move"), "put"),
         **dict.fromkeys(("delete", "purge"), "delete"),
         **{op: op for op in ("insert", "swap", "remove")},
     }
-    listings = ("list",)
+    listings = ("list", "browse")
 
     def requested(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Return an operation's history key and argument. Each object has its own key and is checked separately."""

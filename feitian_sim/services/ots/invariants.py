@@ -83,6 +83,7 @@ class LinearizableRows(Linearizable):
         "update": "put",
         **{op: op for op in ("get", "put", "insert", "swap", "delete", "remove", "touch", "pair", "scan")},
         "batch": "put",
+        "twice": "put",
     }
     listings = ("fetch", "sweep")
 

@@ -20,7 +20,7 @@ from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ots.client import TableClient
-from feitian_sim.services.ots.config import OtsConfig, TableConfig
+from feitian_sim.services.ots.config import OtsClientConfig, OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TRANSIENT, OtsError
 from feitian_sim.services.ots.keys import decoded_key, first_column, table_prefix
 from feitian_sim.services.ots.partition.compaction_policies import compaction_from
@@ -76,14 +76,16 @@ class OtsCell:
         self.when_ready = self._ready.when_open
         context.at_start.append(self._submit)
 
-    def client(self, endpoint: Endpoint, *, internal: bool = False) -> TableClient:
-        """Create a client for the process at ``endpoint``. ``internal`` marks its requests as non-user traffic."""
+    def client(self, endpoint: Endpoint, *, internal: bool = False, config: OtsClientConfig | None = None) -> TableClient:
+        """Create a client for the process at ``endpoint``. ``internal`` marks its requests as non-user traffic.
+
+        ``config`` replaces ``ots.client``. All clients of one table must have the same ``catalogue`` and ``deadline``.
+        """
         self._clients += 1
-        service = ServiceClient(
-            endpoint, partial(self._session, endpoint), self.config.instance, self.config.client, "ots"
-        )
+        config = config or self.config.client
+        service = ServiceClient(endpoint, partial(self._session, endpoint), self.config.instance, config, "ots")
         name = f"{endpoint.identity}.{self._clients}"
-        client = TableClient(self._sim, service, self.config.instance, name, self.config.client)
+        client = TableClient(self._sim, service, self.config.instance, name, config)
         client.rows.is_internal = internal
         return client
 

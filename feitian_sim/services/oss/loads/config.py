@@ -135,6 +135,11 @@ class ObjectHistoryRatios(StrictModel):
     resume: float = weight("uploads that send a part twice, and are completed with the parts that the service lists")
     version: float = weight("reads of the newest version in the list of versions, by its id")
     toggle: float = weight("changes of the bucket's versioning, to enabled or suspended")
+    raced: float = weight("uploads whose completion races with the upload of a part, repeated or additional")
+    clone: float = weight("reads of an object through a copy of it, which is then deleted")
+    browse: float = weight("lists of all objects with a delimiter, and then of each common prefix")
+    prune: float = weight("deletions of the oldest version by its id, unless it is the only one")
+    recreate: float = weight("writes to another bucket, which was just deleted and created again while clients read it")
 
 
 class ObjectHistoryLoad(HistoryLoad):
@@ -159,6 +164,11 @@ class ObjectHistoryLoad(HistoryLoad):
     )
     versioning: bool = Field(
         default=False, description="Whether the bucket keeps the versions of its objects (no unit); default false."
+    )
+    read_back: Duration | None = Field(
+        default=None,
+        description="Time at which all objects and versions are read once more, after the last operation, in time "
+        "units; default none. delete_all must then end within check.converge: set oss.space.abort_uploads_after below.",
     )
     delete_all: bool = Field(
         default=False,

@@ -60,6 +60,7 @@ class OssTenant(Tenant):
         yield from client.set_versioning(bucket, "Enabled")
         yield from client.delete(bucket, _DELETED)
         there = yield from client.put(bucket, _THERE, _RIGHT)
+        self._expires_ns = self.sim.now + self._cell.config.space.abort_uploads_after
         self._upload = yield from client.initiate_upload(bucket, _UPLOADED)
         for number in (1, 2):
             yield from client.upload_part(bucket, _UPLOADED, self._upload, number, _RIGHT)
@@ -72,11 +73,26 @@ class OssTenant(Tenant):
         client, bucket = self._client, self._bucket
         buckets = yield from client.list_buckets()
         listed = yield from client.list_versions(bucket)
-        parts = yield from client.list_parts(bucket, _UPLOADED, self._upload)
+        parts = [(1, _ETAG), (2, _ETAG)]
+        try:
+            parts = [(part.number, part.etag) for part in (yield from client.list_parts(bucket, _UPLOADED, self._upload))]
+        except OssError as error:
+            if not self._has_expired(error):
+                raise
         got = yield from client.get(bucket, _THERE)
         versioning = [info.versioning for info in buckets if info.name == bucket]
         versions = [(info.key, info.version, info.etag) for info in listed.objects]
-        return str((versioning, versions, [(part.number, part.etag) for part in parts], got.content))
+        return str((versioning, versions, parts, got.content))
+
+    def _has_expired(self, error: OssError) -> bool:
+        """Whether the error says that the fixture's upload is gone, at an age at which the service aborts it."""
+        return error.code == errors.NO_SUCH_UPLOAD and self.sim.now >= self._expires_ns
+
+    def _query(self, message: object) -> Steps:
+        try:
+            yield from self._client.query(message)
+        except OssError as error:
+            raise OssError(OVERTAKEN) if self._has_expired(error) else error from None
 
     def remove(self) -> Steps:
         """Delete all buckets that this tenant created, so that OSS has to reclaim their space."""
@@ -120,7 +136,7 @@ class OssTenant(Tenant):
         if self._cell.config.min_part_size > _SIZE_BYTES:
             table[errors.ENTITY_TOO_SMALL] = {"complete with a small part": m.CompleteUpload(*upload, (first, second))}
         for expected, messages in table.items():
-            yield from (wrong(name, expected, self._client.query, message) for name, message in messages.items())
+            yield from (wrong(name, expected, self._query, message) for name, message in messages.items())
         yield wrong("write without the right", errors.ACCESS_DENIED, self._operator.query, m.PutObject(*there, _WRONG))
         gone = f"{errors.OPERATION_ABORTED} {errors.NO_SUCH_BUCKET}"
         yield wrong("write to a bucket that is being deleted", gone, self._write_while_deleted)

@@ -6,8 +6,8 @@ timed out may have taken effect, or may do so later.
 
 from __future__ import annotations
 
-from collections.abc import Generator
-from contextlib import suppress
+from collections.abc import Callable, Generator
+from functools import partial
 from typing import Any
 from zlib import crc32
 
@@ -20,27 +20,30 @@ from feitian_sim.services.oss.errors import (
     NO_SUCH_KEY,
     NO_SUCH_UPLOAD,
     NO_SUCH_VERSION,
+    OPERATION_ABORTED,
     PRECONDITION_FAILED,
     UNCERTAIN,
     OssError,
 )
 from feitian_sim.services.oss.loads.config import ObjectHistoryLoad
-from feitian_sim.services.oss.messages import Conditions
+from feitian_sim.services.oss.messages import Conditions, ObjectInfo
+from feitian_sim.services.oss.object_rows import NULL
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.wrong_requests.tenant import error_of
 
-#: Pause before a request about the bucket is retried.
-_AGAIN_NS = 100 * MILLISECOND
 #: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
 _CONTEST_NS = 5 * MILLISECOND
 #: Operations that change nothing.
-_READS = ("get", "part", "head", "list", "version")
+_READS = ("get", "part", "head", "list", "version", "clone", "browse")
 #: An object in each bucket that is only used as a copy source, and its value.
 _ORIGIN, _COPIED = "origin", "copied"
 #: An object that is never written.
 _ABSENT = "absent"
+#: The delimiter of a listing: it groups the objects o1, o10, o11 and so on.
+_DELIMITER = "1"
 
 
 class ObjectHistory(HistoryOfSteps):
@@ -65,7 +68,10 @@ class ObjectHistory(HistoryOfSteps):
         self._values: dict[str, str] = {}
         #: By client and object: the value that it read or wrote last.
         self._seen: dict[tuple[int, str], str] = {}
-        #: Whether the final deletion, if any, is complete.
+        #: How to read the versions, and the objects of other buckets, by their keys in the history.
+        self._others: dict[str, Callable[[], Steps]] = {}
+        self._pruned: dict[str, None] = {}
+        self._buckets = [self.name]
         self._is_done = False
         self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
 
@@ -75,37 +81,34 @@ class ObjectHistory(HistoryOfSteps):
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def _start(self) -> Steps:
-        """Create the bucket, start the clients, and optionally delete everything at the end."""
+        """Create the bucket, start the clients, and optionally read and delete everything at the end."""
         yield from self._prepared(self._create())
         self._recorder.start()
+        if self.config.read_back is not None:
+            yield from self._read_back(self.config, self.config.read_back)
+            for name, read in self._others.items():
+                yield from self._confirmed(PlannedOperation("get", name, ""), read)
         if self.config.delete_all:
             while not self._recorder.finished:
-                yield self._sim.timeout(_AGAIN_NS)
+                yield self._sim.timeout(AGAIN_NS)
             has_versions = self.config.versioning or bool(self.config.ratios.toggle)
-            yield from delete_all(self._sim, self._clients[0], self.name, has_versions=has_versions)
+            for bucket in self._buckets:
+                deletion = delete_all(self._sim, self._clients[0], bucket, has_versions=has_versions)
+                if self.config.read_back is not None:
+                    deletion = self._recorded(PlannedOperation("empty", bucket, ""), deletion)
+                yield from deletion
         self._is_done = True
 
     def _create(self) -> Steps:
         client = self._clients[0]
         while True:
-            try:
-                yield from client.create_bucket(self.name, "Enabled" if self.config.versioning else "")
-            except OssError as error:
-                if error.code != BUCKET_ALREADY_EXISTS:
-                    yield self._sim.timeout(_AGAIN_NS)
-                    continue
-            if not self.config.ratios.copy_:
-                return
-            try:
-                yield from client.put(self.name, _ORIGIN, self._content(_COPIED))
-                return
-            except OssError:
-                yield self._sim.timeout(_AGAIN_NS)
-
-    @property
-    def finished(self) -> bool:
-        """See :class:`Finite`."""
-        return self._is_done and self._recorder.finished
+            error = yield from error_of(client.create_bucket(self.name, "Enabled" if self.config.versioning else ""))
+            if error is None or error.code == BUCKET_ALREADY_EXISTS:
+                if not self.config.ratios.copy_:
+                    return
+                if (yield from error_of(client.put(self.name, _ORIGIN, self._content(_COPIED)))) is None:
+                    return
+            yield self._sim.timeout(AGAIN_NS)
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
         """Return an operation's argument: the value to write, or for a listing all possible object names.
@@ -113,7 +116,7 @@ class ObjectHistory(HistoryOfSteps):
         A swap's value is prefixed with the expected one, and a conditional deletion has only that.
         See :class:`HistoryClient`.
         """
-        if op == "list":
+        if op in ("list", "browse"):
             return " ".join(self.config.key(index) for index in range(self.config.files))
         if op == "copy":
             return _COPIED
@@ -121,20 +124,23 @@ class ObjectHistory(HistoryOfSteps):
             return self._seen.get((client, key), "") + (f">{client}.{number}" if op == "swap" else "")
         if op == "toggle":
             return "Enabled" if number % 2 else "Suspended"
-        return "" if op in (*_READS, "delete", "purge", "abort") else f"{client}.{number}"
+        return "" if op in (*_READS, "delete", "purge", "abort", "prune") else f"{client}.{number}"
 
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`."""
         if error.code in (NO_SUCH_KEY, NO_SUCH_VERSION) and op in _READS:
             return "ok", ""
+        if error.code == NO_SUCH_BUCKET and op in _READS:
+            # No write explains this result.
+            return "ok", NO_SUCH_BUCKET
         if error.code == PRECONDITION_FAILED:
             return "ok", "!exists" if op == "insert" else "!bad-version"
-        return "unknown" if error.code in UNCERTAIN and op not in _READS else "fail", str(error)
+        return "unknown" if error.code in UNCERTAIN and op not in (*_READS, "recreate") else "fail", str(error)
 
     def steps(self, client: int, wish: PlannedOperation) -> Steps:
         """See :class:`HistoryOfSteps`."""
         found = yield from self._execute(self._clients[client], wish)
-        if wish.op not in ("list", "toggle", "abort"):
+        if wish.op not in ("list", "browse", "toggle", "abort", "prune", "recreate"):
             self._seen[client, wish.key] = found or wish.argument.rpartition(">")[2]
         return found
 
@@ -143,20 +149,31 @@ class ObjectHistory(HistoryOfSteps):
         before, _, value = wish.argument.rpartition(">")
         match wish.op:
             case "get":
-                return self._reported((yield from objects.get(bucket, key)).content)
+                return (yield from self._get(objects, bucket, key))
+            case "clone":
+                target = f"temporary/{self._delays.integer(2**62)}"
+                yield from objects.copy((bucket, key), bucket, target)
+                found = yield from self._get(objects, bucket, target)
+                yield from error_of(objects.delete(bucket, target))
+                return found
             case "part":
                 start, end = self.config.object_size // 4, self.config.object_size // 2
                 return self._reported((yield from objects.get(bucket, key, start, end)).content, start, end)
             case "head":
                 info = yield from objects.head(bucket, key)
                 return self._values.get(info.etag, info.etag)
-            case "list":
-                return (yield from self._list(objects))
+            case "list" | "browse":
+                return " ".join((yield from self._list(objects, "", _DELIMITER if wish.op == "browse" else "")))
             case "version":
-                versions = (yield from objects.list_versions(bucket, key)).objects
-                newest = next((info for info in versions if info.key == key), None)
-                if newest is not None and not newest.is_marker:
-                    return self._reported((yield from objects.get(bucket, key, version=newest.version)).content)
+                return (yield from self._newest(objects, key))
+            case "prune":
+                older = [info.version for info in (yield from self._versions(objects, key))[1:] if info.version != NULL]
+                if older:
+                    self._pruned[older[-1]] = None
+                    deletion = PlannedOperation("delete", f"{key}@{older[-1]}", "")
+                    yield from self._confirmed(deletion, partial(objects.delete, bucket, key, older[-1]))
+            case "recreate":
+                yield from self._recreate(objects, key, value)
             case "toggle":
                 yield from objects.set_versioning(bucket, "Enabled" if value == "Enabled" else "Suspended")
             case "swap":
@@ -171,7 +188,7 @@ class ObjectHistory(HistoryOfSteps):
                 yield from self._move(objects, key, value)
             case "delete":
                 yield from objects.delete(bucket, key)
-            case "upload" | "contested" | "resume":
+            case "upload" | "contested" | "resume" | "raced":
                 yield from self._upload(objects, key, value, wish.op)
             case "copy":
                 yield from objects.copy((bucket, _ORIGIN), bucket, key)
@@ -182,16 +199,64 @@ class ObjectHistory(HistoryOfSteps):
                 yield from objects.put(bucket, key, self._content(value), conditions)
         return ""
 
-    def _list(self, client: ObjectClient) -> Generator[Any, Any, str]:
-        """List all objects, page by page."""
+    def _get(self, client: ObjectClient, bucket: str, key: str, version: str = "") -> Generator[Any, Any, str]:
+        return self._reported((yield from client.get(bucket, key, version=version)).content)
+
+    def _versions(self, client: ObjectClient, key: str) -> Generator[Any, Any, list[ObjectInfo]]:
+        """List an object's versions. From then on, each is a key of its own in the history: it must stay until pruned."""
+        versions = [info for info in (yield from client.list_versions(self.name, key)).objects if info.key == key]
+        for info in versions:
+            name = f"{key}@{info.version}"
+            if info.version != NULL and not info.is_marker and name not in self._others:
+                self._others[name] = partial(self._get, client, self.name, key, info.version)
+                yield from self._recorded(PlannedOperation("put", name, self._values.get(info.etag, info.etag)))
+        return versions
+
+    def _newest(self, client: ObjectClient, key: str) -> Generator[Any, Any, str]:
+        """Read the newest version in the list of versions, by its id."""
+        while (versions := (yield from self._versions(client, key))) and not versions[0].is_marker:
+            try:
+                return (yield from self._get(client, self.name, key, versions[0].version))
+            except OssError as error:
+                if error.code != NO_SUCH_VERSION or versions[0].version not in self._pruned:
+                    raise
+        return ""
+
+    def _recreate(self, client: ObjectClient, key: str, value: str) -> Steps:
+        """Create a bucket, delete it while reading from it, create it again, and write an object that must stay."""
+        bucket = f"{self.name}-{value.replace('.', '-')}"
+        self._buckets.append(bucket)
+
+        def read() -> Generator[Any, Any, str]:
+            found = yield from self._get(client, bucket, key)
+            return found if bucket in [info.name for info in (yield from client.list_buckets())] else "unlisted"
+
+        yield from client.create_bucket(bucket)
+        deletion = self._sim.process(error_of(client.delete_bucket(bucket)))
+        while deletion.is_alive:
+            yield from error_of(client.head(bucket, key))
+            yield deletion | self._sim.timeout(AGAIN_NS)
+        if deletion.value is not None:
+            raise deletion.value
+        yield from client.create_bucket(bucket)
+        name = f"{bucket}/{key}"
+        put = partial(client.put, bucket, key, self._content(value))
+        yield from self._confirmed(PlannedOperation("put", name, value), put)
+        self._others[name] = read
+        yield from self._confirmed(PlannedOperation("get", name, ""), read)
+
+    def _list(self, client: ObjectClient, prefix: str, delimiter: str) -> Generator[Any, Any, list[str]]:
+        """List the objects with a prefix as ``name=value``, page by page, including those under common prefixes."""
         found: list[str] = []
         after = ""
         while True:
-            listed = yield from client.list(self.name, after=after, maximum=self.config.page)
+            listed = yield from client.list(self.name, prefix, delimiter, after, self.config.page)
             found += [f"{info.key}={self._values.get(info.etag, info.etag)}" for info in listed.objects]
+            for folder in listed.prefixes:
+                found += yield from self._list(client, folder, "")
             after = listed.next
             if not after:
-                return " ".join(found)
+                return found
 
     def _content(self, value: str) -> Content:
         content = content_of(value, self.config.object_size)
@@ -210,8 +275,7 @@ class ObjectHistory(HistoryOfSteps):
         else:
             yield from client.put(self.name, source, self._content(value))
         yield from client.copy((self.name, source), self.name, key)
-        with suppress(OssError):
-            yield from client.delete(self.name, source)
+        yield from error_of(client.delete(self.name, source))
 
     def _give_up(self, client: ObjectClient, key: str) -> Steps:
         """Start an upload, and abort it."""
@@ -232,19 +296,24 @@ class ObjectHistory(HistoryOfSteps):
         upload = yield from client.initiate_upload(bucket, key)
         parts = []
         for number, half in enumerate(halves, start=1):
+            started_ns = self._sim.now
             parts.append((yield from client.upload_part(bucket, key, upload, number, half)))
         if op == "resume":
             yield from client.upload_part(bucket, key, upload, 1, halves[0])
             parts = list((yield from client.list_parts(bucket, key, upload)))
         elif op == "contested":
             self._sim.process(self._abort_soon(client, key, upload))
+        elif op == "raced":
+            number = self._delays.integer(len(halves) + 1)
+            self._sim.process(error_of(client.upload_part(bucket, key, upload, number + 1, halves[number % len(halves)])))
+            # It takes about as long as the last part did.
+            yield self._sim.timeout(self._delays.integer(min(self._sim.now - started_ns, AGAIN_NS)))
         yield from client.complete_upload(bucket, key, upload, parts)
 
     def _abort_soon(self, client: ObjectClient, key: str, upload: str) -> Steps:
         """Abort a multipart upload after a random delay, to race with its completion request."""
         yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
-        with suppress(OssError):
-            yield from client.abort_upload(self.name, key, upload)
+        yield from error_of(client.abort_upload(self.name, key, upload))
 
     def _reported(self, content: Content, start: int = 0, end: int | None = None) -> str:
         """Return the value of the write that produced ``content``, or its byte ranges if it is torn or partial.
@@ -258,7 +327,10 @@ class ObjectHistory(HistoryOfSteps):
 
 
 def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versions: bool) -> Steps:
-    """Delete all objects, then the bucket. After an error, list again and retry."""
+    """Delete all objects, then the bucket. After an error, list again and retry.
+
+    An interrupted deletion leaves the bucket empty, and closed for minutes. Then it stays.
+    """
     while True:
         try:
             if has_versions:
@@ -266,12 +338,14 @@ def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versio
                     yield from client.delete(bucket, info.key, info.version)
             else:
                 listed = yield from client.list(bucket)
-                yield from client.delete_many(bucket, [info.key for info in listed.objects])
+                if listed.objects:
+                    yield from client.delete_many(bucket, [info.key for info in listed.objects])
             for upload in (yield from client.list_uploads(bucket)):
                 yield from client.abort_upload(bucket, upload.key, upload.upload)
-            yield from client.delete_bucket(bucket)
-            return
+            refusal = yield from error_of(client.delete_bucket(bucket))
+            if refusal is None or refusal.code in (NO_SUCH_BUCKET, OPERATION_ABORTED):
+                return
         except OssError as error:
             if error.code == NO_SUCH_BUCKET:
                 return
-            yield sim.timeout(_AGAIN_NS)
+        yield sim.timeout(AGAIN_NS)

@@ -16,7 +16,7 @@ from typing import Any, Literal
 
 from pydantic import Field, ValidationError, model_validator
 
-from feitian_sim.kernel import ScenarioError, Size, StrictModel, written
+from feitian_sim.kernel import Duration, ScenarioError, Size, StrictModel, written
 from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.services.ots.config import TableConfig
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -258,6 +258,7 @@ class TableHistoryRatios(StrictModel):
     touch: float = weight("updates that add one column to an existing row and drop another, and must keep the rest")
     fetch: float = weight("reads of chosen columns of all rows, in one batch")
     sweep: float = weight("scans of the whole table, page by page")
+    twice: float = weight("writes of a row that another client repeats under the same request id, which has no effect")
 
 
 class TableHistoryLoad(HistoryLoad):
@@ -273,6 +274,16 @@ class TableHistoryLoad(HistoryLoad):
     )
     row_size: Size = Field(
         default=written("1kB"), gt=0, description="Size of a row; default 1kB. Source: the records of YCSB."
+    )
+    read_back: Duration | None = Field(
+        default=None,
+        description="Time at which all rows are read once more, after the last operation, in time units; default none.",
+    )
+    recreations: int = Field(
+        default=0,
+        ge=0,
+        description="Times that a second table is written, deleted and created again, beside the operations on rows "
+        "(count); default 0.",
     )
 
     def key(self, number: int) -> str:

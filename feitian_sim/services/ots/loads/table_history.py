@@ -6,30 +6,34 @@ operation that timed out may have taken effect, or may do so later.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Generator, Iterable
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import Simulation, Steps
+from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.services.ots.client import TableClient
-from feitian_sim.services.ots.errors import SERVER_UNAVAILABLE, TRANSIENT, OtsError
-from feitian_sim.services.ots.keys import Key
+from feitian_sim.services.ots.errors import ALREADY_EXIST, NOT_EXIST, SERVER_UNAVAILABLE, TRANSIENT, OtsError
+from feitian_sim.services.ots.keys import Key, KeyType
 from feitian_sim.services.ots.loads.config import TableHistoryLoad
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
 from feitian_sim.services.ots.wiring import OtsCell, retry_on_timeout
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.wrong_requests.tenant import error_of
 
 _USER = "history"
+_KEY: dict[str, KeyType] = {"group": "string", "row": "string"}
 #: Operations that change nothing.
 _READS = ("get", "scan", "fetch", "sweep")
 #: The recorded result of a failed condition, by operation.
 _REJECTED = {"insert": "!exists", "swap": "!bad-version", "remove": "!bad-version", "touch": "!no-node"}
 #: Rows on one page of a sweep: few, so that pages end both inside partitions and between them.
 _PAGE = 2
+#: Deadline and schema lifetime of the clients of the table that is deleted: a deletion waits for both.
+_BRIEF = {"deadline": SECOND, "catalogue": SECOND}
 
 
 class TableHistory(HistoryOfSteps):
@@ -48,6 +52,10 @@ class TableHistory(HistoryOfSteps):
         self._table = self.name.replace("-", "_")
         endpoints = context.endpoints(self.name, self.config.clients, _USER)
         self._clients: list[TableClient] = [self._cell.client(endpoint) for endpoint in endpoints]
+        brief = self._cell.config.client.model_copy(update=_BRIEF)
+        pair = context.endpoints(f"{self.name}-tables", 2, _USER) if self.config.recreations else ()
+        self._brief = [self._cell.client(endpoint, config=brief) for endpoint in pair]
+        self._is_done = False
         #: By client and row: the value that it saw last.
         self._seen: dict[tuple[int, str], str] = {}
         self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
@@ -58,10 +66,31 @@ class TableHistory(HistoryOfSteps):
         self._cell.when_ready(start)
 
     def _start(self) -> Steps:
-        """Create the table, then start the clients."""
-        create = partial(self._clients[0].create_table, self._table, {"group": "string", "row": "string"})
+        """Create the table, start the clients, and optionally read everything at the end."""
+        create = partial(self._clients[0].create_table, self._table, _KEY)
         yield from self._prepared(retry_on_timeout(create))
         self._recorder.start()
+        for number in range(self.config.recreations):
+            yield from self._recreate(str(number), self._brief[number % 2], self._brief[1 - number % 2])
+        if self.config.read_back is not None:
+            yield from self._read_back(self.config, self.config.read_back)
+        self._is_done = True
+
+    def _recreate(self, value: str, owner: TableClient, user: TableClient) -> Steps:
+        """Create a table, which must be empty, write and read a row through different clients, and delete the table."""
+        table, key = f"{self._table}_again", ("again", "r0")
+
+        def create() -> Steps:
+            error = yield from error_of(owner.create_table(table, _KEY))
+            if error is not None and error.code != ALREADY_EXIST:
+                raise error
+
+        def read() -> Generator[Any, Any, str]:
+            return _value((yield from owner.get(table, key))) if table in (yield from owner.list_tables()) else "unlisted"
+
+        put, delete = partial(user.put, table, key, self._row(value)), partial(owner.delete_table, table)
+        for op, attempt in (("create", create), ("get", read), ("put", put), ("get", read), ("delete", delete)):
+            yield from self._confirmed(PlannedOperation(op, "/".join(key), value if op == "put" else ""), attempt)
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
         """Return the operation's argument: the new value to write. See :class:`HistoryClient`.
@@ -71,7 +100,7 @@ class TableHistory(HistoryOfSteps):
         """
         value = f"{client}.{number}"
         match op:
-            case "put" | "update" | "insert" | "batch":
+            case "put" | "update" | "insert" | "batch" | "twice":
                 return value
             case "swap":
                 return f"{self._seen.get((client, key), '')}>{value}"
@@ -90,7 +119,10 @@ class TableHistory(HistoryOfSteps):
 
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`."""
-        if error.code == CONDITION_FAILED:
+        if error.code == NOT_EXIST:
+            # An earlier attempt may have deleted the table. For a read or a write, the model rejects this result.
+            return "ok", "" if op == "delete" else "!no-node"
+        if error.code == CONDITION_FAILED and op in _REJECTED:
             return "ok", _REJECTED[op]
         if error.code == SERVER_UNAVAILABLE:
             # An open circuit fails many writes. As unknown ones they would make the history too costly to check.
@@ -129,6 +161,11 @@ class TableHistory(HistoryOfSteps):
                 yield from tables.delete(table, (group, name))
             case "put":
                 yield from tables.put(table, (group, name), self._row(value))
+            case "twice":
+                write = RowWrite("put", (group, name), self._row(value))
+                yield from tables.write_once(table, write, f"{table}.{value}")
+                yield self._sim.timeout(AGAIN_NS)
+                yield from error_of(self._clients[client - 1].write_once(table, write, f"{table}.{value}"))
             case "update":
                 yield from tables.update(table, (group, name), self._row(value))
             case "insert":
@@ -165,6 +202,9 @@ def _value(row: Row | None) -> str:
     """Return a row's value; empty if the row is missing, or both tags joined by ``&`` if it is torn."""
     if row is None:
         return ""
+    if "mark0" in row and "mark1" in row:
+        # Each update that adds one drops the other.
+        return "mark0&mark1"
     value, filling = row["value"], row["filling"]
     assert isinstance(value, str), "it was written so"
     assert isinstance(filling, Blob), "it was written so"
