@@ -4,7 +4,8 @@ question: Does an OTS table keep its guarantees when workers, masters, servers a
 description: >-
   For `feitian check`: OTS with three workers on eight machines, with everything below it. Memtables are tiny, so that a seed sees
   many flushes and compactions; partitions are small and hot. Four clients read and write the same few rows, with and without
-  conditions, one by one and together, and keep a history.
+  conditions, one by one and together, and keep a history. Other rows are rarely written, and a table is deleted and
+  created again. In the end all rows are read back.
 seed: 1
 duration: 30s
 sample_every: 30s
@@ -55,7 +56,7 @@ fuxi:
   call: 500ms
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
-  application_master: {start: 300ms, attempts: 30}  # more than the faults of a seed can end
+  application_master: {start: 300ms, attempts: 30}  # the faults of one seed can end it more than the default 8 times
   tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
   services:
     lease: 2500ms
@@ -75,12 +76,27 @@ load:
   - kind: table-history
     name: rows
     clients: 4
-    operations: 80
+    operations: 60
+    bursts: {operations: 20, every: 5s}  # partitions split during a burst, and merge after it
     files: 6
     groups: 3
     think: 60ms
     start: 3s
-    ratios: {get: 4, put: 1, update: 2, insert: 3, swap: 4, delete: 3, pair: 1, scan: 1, batch: 2, remove: 1, touch: 1, fetch: 1, sweep: 1}
+    ratios: {get: 4, put: 1, update: 2, insert: 3, swap: 4, delete: 3, pair: 1, scan: 1, batch: 2, remove: 1, touch: 1, fetch: 1, sweep: 1,
+             twice: 1}
+    read_back: 21s
+  - kind: table-history
+    name: cold  # most writes are not replaced, so they pass through many compactions
+    clients: 1
+    operations: 20
+    files: 16
+    groups: 4
+    think: 600ms
+    start: 3s
+    row_size: 200B
+    ratios: {get: 1, put: 3, update: 1, insert: 1, swap: 0, delete: 2, pair: 1, scan: 1, touch: 1, sweep: 0.5}
+    recreations: 3
+    read_back: 21s
   - {kind: invalid-requests, name: wrong, service: ots, start: 3s, think: 1s}
   - {kind: table-history, name: after, clients: 1, operations: 6, files: 2, groups: 1, think: 50ms, start: 24500ms}
 
