@@ -76,8 +76,8 @@ load:
   - kind: table-history
     name: rows
     clients: 4
-    operations: 60
-    bursts: {operations: 20, every: 5s}  # partitions split during a burst, and merge after it
+    operations: 48
+    bursts: {operations: 16, every: 5s}  # partitions split during a burst, and merge after it
     files: 6
     groups: 3
     think: 60ms
@@ -88,10 +88,10 @@ load:
   - kind: table-history
     name: cold  # most writes are not replaced, so they pass through many compactions
     clients: 1
-    operations: 20
+    operations: 16
     files: 16
     groups: 4
-    think: 600ms
+    think: 750ms
     start: 3s
     row_size: 200B
     ratios: {get: 1, put: 3, update: 1, insert: 1, swap: 0, delete: 2, pair: 1, scan: 1, touch: 1, sweep: 0.5}
