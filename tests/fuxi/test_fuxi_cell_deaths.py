@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from cell_with_apps import LONG, Cell, Sweep
+from cell_with_apps import _KINDS, LONG, Cell, Sweep, SweepKind
 
 from feitian_sim.fuxi.facts import (
+    AppEnded,
     AppMasterEnded,
     AppStarted,
     MachineBack,
@@ -219,6 +220,17 @@ def test_an_application_whose_masters_always_die_fails():
     assert cell.ends["a"].state == "failed"
     assert cell.ends["a"].reason == "its master ended 3 times, the last time: crashed"
     cell.assert_books_agree()
+
+
+def test_the_master_of_a_service_is_restarted_however_often_it_dies(monkeypatch: pytest.MonkeyPatch):
+    service = SweepKind()
+    monkeypatch.setitem(_KINDS, "service", service)
+    cell = Cell(fuxi="{application_master: {attempts: 3}}")
+    service.start = lambda host: host.owner.call_later(10**9, host.owner.kill)
+    cell.at(0.1, cell.client.submit, "s", "service", LONG, lambda _: None)
+    cell.run(20)
+    assert len(cell.of(AppMasterEnded)) > 3
+    assert not cell.of(AppEnded)
 
 
 def test_a_tubo_that_is_cut_off_loses_its_machine_and_is_used_again_when_it_is_clean():

@@ -118,8 +118,9 @@ class MasterProcessConfig(StrictModel):
     attempts: int = Field(
         default=8,
         ge=1,
-        description="An application fails after this many exits of its master (count); default 8. Source: own "
-        "assumption, above YARN's yarn.resourcemanager.am.max-attempts of 2, since machines here are made to fail.",
+        description="A job fails after this many exits of its master (count); default 8. The master of a service is "
+        "always restarted. Source: own assumption, above YARN's yarn.resourcemanager.am.max-attempts of 2, since "
+        "machines here are made to fail.",
     )
     start: DurationDistribution = Field(
         default=written("1.2s"),

@@ -261,7 +261,10 @@ class Applications:
             app.state, app.address = "running", address
 
     def master_ended(self, name: str, attempt: int, reason: str, now_ns: int) -> None:
-        """Handle the exit of an application's latest master: start another, or fail after too many exits."""
+        """Handle the exit of an application's latest master: start another, or fail a job after too many exits.
+
+        The master of a service is always restarted: over its long life it meets any number of faults.
+        """
         context = self._context
         app = context.apps.get(name)
         if app is None or attempt != app.attempt or app.state not in ("starting", "running"):
@@ -274,7 +277,7 @@ class Applications:
             # Drop the oldest entry, or a brief fault on all machines would block the application forever.
             if len(app.avoid) > max(1, len(context.machines) // _AVOIDED_PART):
                 del app.avoid[next(iter(app.avoid))]
-        if app.failures >= context.config.application_master.attempts:
+        if app.record.kind == "job" and app.failures >= context.config.application_master.attempts:
             self.end(app, False, f"its master ended {app.failures} times, the last time: {reason}", 0)
         else:
             self.want_master(app, now_ns)
