@@ -84,8 +84,3 @@ class InstanceTable:
         """Record a successful attempt that took ``duration_ns``."""
         self.finished += 1
         self.finished_ns += duration_ns
-
-    def check(self) -> None:
-        """Check that the counts match the rows."""
-        counts = np.bincount(self.state, minlength=4).tolist()
-        assert counts == self.by_state, f"instances by state: {self.by_state}, and the rows say {counts}"

@@ -76,22 +76,6 @@ class Table:
         """An upper bound on the size of the encoded table, in bytes."""
         return sum([_ROW_BYTES + 2 * (len(partition.low) + len(partition.high)) for partition in self.partitions])
 
-    def problems(self) -> list[str]:
-        """Return a message for each gap, overlap or empty range among the partitions."""
-        found = []
-        at = b""
-        for place, partition in enumerate(self.partitions):
-            if partition.low != at or (place and not at):
-                found.append(
-                    f"partition {partition.number} begins at {partition.low.hex()!r}, the one before ends at {at.hex()!r}"
-                )
-            if partition.high and partition.low >= partition.high:
-                found.append(f"partition {partition.number} has no keys")
-            at = partition.high
-        if at or not self.partitions:
-            found.append(f"keys end at {at.hex()!r}")
-        return found
-
 
 def decoded(data: bytes) -> Table:
     """Decode a partition table from bytes."""

@@ -73,7 +73,7 @@ class World:
                     self.core.partitions_reported(order.worker, self.holds(order.worker), self.now_ns)
             if self.core.assignment.dirty:
                 self.file = self.core.assignment.start_save()
-                assert not self.file.problems()
+                assert not _problems(self.file)
                 self.core.saved(self.now_ns)
             elif not effects.holds and not effects.assigns and not effects.starts:
                 return held
@@ -110,12 +110,29 @@ class World:
         return found
 
 
+def _problems(table: Table) -> list[str]:
+    """Return a message for each gap, overlap or empty range among the partitions."""
+    found = []
+    at = b""
+    for place, partition in enumerate(table.partitions):
+        if partition.low != at or (place and not at):
+            found.append(
+                f"partition {partition.number} begins at {partition.low.hex()!r}, the one before ends at {at.hex()!r}"
+            )
+        if partition.high and partition.low >= partition.high:
+            found.append(f"partition {partition.number} has no keys")
+        at = partition.high
+    if at or not table.partitions:
+        found.append(f"keys end at {at.hex()!r}")
+    return found
+
+
 def test_a_table_is_its_bytes_and_says_where_it_is_wrong() -> None:
     table = new_table([b"", b"\x00", b"a", b"aa"], 1)
     table = replace(table, partitions=(*table.partitions[:3], replace(table.partitions[3], parents=(7, 8))))
     assert decoded(table.encoded()) == table
     assert len(table.encoded()) < table.size_bytes
-    assert not table.problems()
+    assert not _problems(table)
     assert [Routes(table.partitions).of(key).number for key in (b"", b"\x00", b"Z", b"a", b"a\xff", b"aa", b"b")] == [
         1, 2, 2, 3, 4, 4, 4,
     ]  # fmt: skip
@@ -125,7 +142,7 @@ def test_a_table_is_its_bytes_and_says_where_it_is_wrong() -> None:
         ((b"c", b"d"), "keys end at '64'"),
         ((b"c", b"c"), "partition 2 has no keys"),
     ):
-        assert words in Table(1, 1, 2, 0, (Partition(1, b"", b"c"), Partition(2, *second))).problems()
+        assert words in _problems(Table(1, 1, 2, 0, (Partition(1, b"", b"c"), Partition(2, *second))))
 
 
 def test_a_role_is_kept_at_its_number() -> None:
