@@ -2,7 +2,6 @@
 
 Each call is retried until a FuxiMaster answers it, also after a failover. The client chooses the application's name, so
 submission is idempotent. The ``done`` callback gets the answer, or the reason if the request was rejected.
-:meth:`FuxiClient.wait` wraps any call in an event that a SimPy process can yield on.
 """
 
 from __future__ import annotations
@@ -13,7 +12,6 @@ from typing import Any
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.messages import NOT_SERVING, OVERLOADED, AskStatus, Kind, Status, Stop, Submit
 from feitian_sim.kuafu import CallError, Endpoint
-from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 
@@ -24,6 +22,12 @@ _REJECTED = ("denied", "too-large")
 
 class Refused(str):
     """The reason why the FuxiMaster rejected a request."""
+
+    __slots__ = ()
+
+
+class Denied(Refused):
+    """The reason why a request was not let through. An earlier attempt of the same request may have been executed."""
 
     __slots__ = ()
 
@@ -62,15 +66,11 @@ class FuxiClient:
 
         self._request(AskStatus(app, until_ended=True), self._config.watch, reported)
 
-    def wait(self, operation: Callable[..., None], *args: Any, **options: Any) -> CallEvent:
-        """Start ``operation`` and return an event to yield on: ``status = yield client.wait(client.end_of, app)``."""
-        event = CallEvent(self._endpoint.sim)
-        operation(*args, event.arrived, **options)
-        return event
-
     def _request(self, message: object, deadline_ns: int, done: Done) -> None:
         def failed(error: CallError) -> None:
-            if error.kind in _REJECTED or (error.kind == "remote" and error.text not in (NOT_SERVING, OVERLOADED)):
+            if error.kind in _REJECTED:
+                done(Denied(error.text))
+            elif error.kind == "remote" and error.text not in (NOT_SERVING, OVERLOADED):
                 done(Refused(error.text))
             else:
                 self._endpoint.owner.call_later(self._config.retry, self._request, message, deadline_ns, done)

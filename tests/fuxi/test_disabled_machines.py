@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.fuxi.facts import MachineEnabled, UnitsGranted
+from feitian_sim.fuxi.facts import MachineEnabled, MasterStopped, UnitsGranted
 from feitian_sim.fuxi.invariants.resources import NoGrantsOnDisabledMachines
 from feitian_sim.fuxi.trace_facts import DisabledCounted
 
@@ -31,6 +31,13 @@ def test_a_grant_on_a_disabled_machine_is_seen_and_what_is_taken_back_there_is_n
 def test_one_that_is_enabled_is_granted_before_it_is_counted():
     invariant = NoGrantsOnDisabledMachines()
     _emit(invariant, DisabledCounted(1, "m0 m1", 2), MachineEnabled("m1", "marks"), _granted("m1"))
+    with pytest.raises(InvariantViolated, match="FX10"):
+        _emit(invariant, _granted("m0"))
+
+
+def test_the_list_of_a_deposed_master_does_not_bind_its_successor():
+    invariant = NoGrantsOnDisabledMachines()
+    _emit(invariant, DisabledCounted(2, "m0", 2), DisabledCounted(1, "m1", 2), MasterStopped("m9", 1), _granted("m1"))
     with pytest.raises(InvariantViolated, match="FX10"):
         _emit(invariant, _granted("m0"))
 

@@ -13,6 +13,7 @@ from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.shuffle import _Pull
 from feitian_sim.fuxi.job.snapshot_file import SnapshotFile
 from feitian_sim.fuxi.master.applications import Applications
+from feitian_sim.fuxi.master.hard_state import StateRecovery
 from feitian_sim.fuxi.master.machines import Machines
 from feitian_sim.fuxi.process_table import RUNNING, STARTING, LocalUnit, Process, WorkerProcess
 from feitian_sim.fuxi.scheduler.allocations import Accounting
@@ -25,6 +26,7 @@ from feitian_sim.fuxi.tubo.effects import Start
 from feitian_sim.fuxi.tubo.server import TuboServer
 from feitian_sim.fuxi.tubo.tubo import Tubo
 from feitian_sim.fuxi.worker.runtime import RunningWorker
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant
@@ -382,4 +384,10 @@ MUTANTS: tuple[Mutant, ...] = (
        _oldest_goes_first, _PREEMPTION),
     _m("OWN-152", "a Tubo keeps to itself what an application does not use of its allowance", "generic", ("FX9",),
        _unused_in_silence, _FUXI),
+    _m("FX-30", "a job that its user has stopped is recorded as successful", "generic", ("FX21",),
+       edit(Applications.stop, 'False, "stopped"', 'True, ""'), _FUXI),
+    _m("FX-31", "a new FuxiMaster forgets the outcomes of ended jobs", "generic", ("FX21",),
+       edit(StateRecovery._read_ended, "self._ended.append((name, ok, reason))", "pass"), _FUXI),
+    _m("FX-32", "the workers of a stopped job run on", "generic", ("FX22",),
+       edit(Tubo._end, 'self._end_process(worker, "ended")', "pass"), _FUXI),
 )  # fmt: skip

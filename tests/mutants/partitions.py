@@ -9,9 +9,11 @@ from typing import Any
 from feitian_sim.fuxi.service.partition_assignment import PartitionAssignment
 from feitian_sim.fuxi.service.partition_log import Appended, PartitionLog
 from feitian_sim.fuxi.service.partition_server import PartitionServer
+from feitian_sim.fuxi.service.plain_program import PlainPartition
 from feitian_sim.fuxi.service.service_master import ServiceMaster
 from feitian_sim.fuxi.service.table import NO_WORKER, Partition
 from feitian_sim.kernel import Steps
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _SERVICES = "scenarios/check/services.yaml"
@@ -244,6 +246,14 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("FX7w",),
         _merged_with_one_parent,
+        _SERVICES,
+    ),
+    _m(
+        "FX-33",
+        "a read returns a write that is not in the log yet",
+        "generic",
+        ("FX7w",),
+        edit(PlainPartition.serve, "self._counts.get(key, 0)", "self._started.get(key, 0)"),
         _SERVICES,
     ),
 )

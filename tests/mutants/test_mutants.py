@@ -37,6 +37,7 @@ _QUICK = (
     "OWN-329", "OWN-347", "OWN-450", "OWN-451", "OWN-452", "OWN-530", "OWN-531",
     "PB-02", "PB-03", "PB-06", "PB-07", "PB-08", "PB-11", "PB-14", "PB-25", "PB-29", "PB-30",
     "CAP-01", "CAP-02", "CAP-03", "CAP-04", "EC-20", "OWN-570", "OWN-571", "OWN-572", "OWN-573", "RD-20",
+    "FX-30", "FX-31", "FX-32", "FX-33",
 )  # fmt: skip
 _SEEDS = 40
 #: Known shortfall: since the checks draw settings and triggers, only a recorded seed beyond ``_SEEDS`` finds these.

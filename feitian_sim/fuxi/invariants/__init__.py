@@ -14,6 +14,7 @@ from feitian_sim.fuxi.invariants.jobs import (
     JobsEnd,
     OnlyFailuresCount,
 )
+from feitian_sim.fuxi.invariants.outcomes import EndedApplicationsLeave, OutcomesAreTrue
 from feitian_sim.fuxi.invariants.packages import OnlyStoredBlocksAreSent, PackageCompleteBeforeUse
 from feitian_sim.fuxi.invariants.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
 from feitian_sim.fuxi.invariants.quota_return import BorrowedQuotaIsReclaimed
@@ -47,6 +48,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         CommitsAreDurable(commits),
         BadMachinesAreAvoided(),
         OnlyFailuresCount(),
+        OutcomesAreTrue(),
         StoppedWorkersNeverStart(),
         chains,
         CapacityBound(chains),
@@ -64,6 +66,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     return [
         *safety,
         JobsEnd(context.config, context.recoverable),
+        EndedApplicationsLeave(context.core),
         DisabledMachinesReturn(context.core),
         partitions,
         WorkersAreReplaced(context.core),

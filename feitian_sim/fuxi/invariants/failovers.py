@@ -42,6 +42,9 @@ class HealthyProcessesContinue(Invariant):
         self._started_ns: dict[Name, int] = {}
         self._streams: dict[tuple[str, int], None] = {}
         self._drained: dict[str, None] = {}
+        #: Applications that were asked to return resources on a machine, and machines that have been disabled.
+        self._asked: dict[tuple[str, str], None] = {}
+        self._disabled: dict[str, None] = {}
 
     # Reasons
 
@@ -85,6 +88,14 @@ class HealthyProcessesContinue(Invariant):
             key = (fact.app, fact.unit, fact.machine)
             self._taken_back[key] = self._taken_back.get(key, 0) - fact.count
 
+    @on("fuxi.asked_back")
+    def _asked_back(self, now_ns: int, fact: facts.UnitsAskedBack) -> None:
+        self._asked[fact.app, fact.machine] = None
+
+    @on("fuxi.disabled_counted")
+    def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
+        self._disabled |= dict.fromkeys(fact.machines.split())
+
     # Work
 
     @on("fuxi.work_begun")
@@ -125,18 +136,20 @@ class HealthyProcessesContinue(Invariant):
         started_ns = self._started_ns.pop(name, now_ns)
         if fact.unit == 0:
             self._alive.get(fact.app, {}).pop(name, None)
-        if fact.app in self._over or self.excuse("machine-given-up", self._given_up.get(fact.machine, -1) >= started_ns):
+        if fact.app in self._over:
             return
         self.evaluated += 1
-        text = f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine}"
+        harm, is_given_up = "", self._given_up.get(fact.machine, -1) >= started_ns
         if fact.reason == "ended":
-            self.violate(now_ns, f"{text} was ended while its application still runs")
-        if fact.reason == "replaced" and doubled:
-            self.violate(now_ns, f"{text} was healthy and known, and {doubled}")
-        if fact.reason == "revoked" and not self._taken(fact):
-            self.violate(now_ns, f"{text} was killed as revoked, and its resources had not been revoked")
-        if fact.reason == "stopped" and piece and not self._may_stop(fact, piece):
-            self.violate(now_ns, f"{text} was stopped at instance {piece}, which no other worker has run or runs")
+            harm = "was ended while its application still runs"
+        elif fact.reason == "replaced" and doubled:
+            harm = f"was healthy and known, and {doubled}"
+        elif fact.reason == "revoked" and (is_given_up or not self._taken(fact)):
+            harm = "was killed as revoked, and its resources had not been revoked"
+        elif fact.reason == "stopped" and piece and not self._may_stop(fact, piece):
+            harm = f"was stopped at instance {piece}, which no other worker has run or runs"
+        if harm and not self.excuse("machine-given-up", is_given_up):
+            self.violate(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} {harm}")
 
     def _taken(self, fact: facts.ProcessEnded) -> bool:
         key = (fact.app, fact.unit, fact.machine)
@@ -149,6 +162,9 @@ class HealthyProcessesContinue(Invariant):
         if (fact.app, instance) in self._done or name_of(fact) in self._raced or (fact.app, fact.unit) in self._streams:
             return True
         if self._taken_back.get((fact.app, fact.unit, fact.machine)) or fact.machine in self._drained:
+            return True
+        # A service stops a worker that must leave as soon as it has no partitions, even its only one.
+        if instance == "serve" and (fact.machine in self._disabled or (fact.app, fact.machine) in self._asked):
             return True
         return any(name[1] == fact.app and other.rpartition("/")[0] == instance for name, other in self._busy.items())
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from feitian_sim.checking.invariant import Invariant, on
 
 if TYPE_CHECKING:
+    from feitian_sim.fuxi.loads import facts as loads_facts
     from feitian_sim.fuxi.service import facts as service_facts
 
 _SERVICES = ("fuxi-service",)
@@ -128,12 +129,29 @@ class WritesAreRead(Invariant):
     id = "FX7w"
     name = "fuxi.no-lost-partition-writes"
     needs = _SERVICES
-    claim = "a worker that loads a partition finds every write to its keys that was acknowledged, whoever had it before"
+    claim = (
+        "a partition's new owner and every later request find each acknowledged write, and clients see only durable ones"
+    )
 
     def __init__(self) -> None:
         super().__init__()
         #: By service and key: how many writes were acknowledged.
         self._writes: dict[str, dict[str, int]] = {}
+        #: By service and key: the most writes that any owner has found in its log, and each answer with its time.
+        self._recovered: dict[tuple[str, str], int] = {}
+        self._answers: dict[tuple[str, str], list[tuple[int, int]]] = {}
+
+    @on("fuxi.key_answered")
+    def _answered(self, now_ns: int, fact: loads_facts.KeyAnswered) -> None:
+        self.evaluated += 1
+        answers = self._answers.setdefault((fact.app, fact.key), [(-1, 0)])
+        known = next(count for at_ns, count in reversed(answers) if at_ns < fact.start_ns)
+        durable = max(self._writes.get(fact.app, {}).get(fact.key, 0), self._recovered.get((fact.app, fact.key), 0))
+        if not known + fact.write <= fact.count <= durable:
+            text = f"a {'write' if fact.write else 'read'} of key {fact.key} of {fact.app} returned {fact.count} writes"
+            self.violate(now_ns, f"{text}; clients knew of {known} before it started, and {durable} are durable")
+        if fact.count > answers[-1][1]:
+            answers.append((now_ns, fact.count))
 
     @on("fuxi.key_written")
     def _written(self, now_ns: int, fact: service_facts.KeyWritten) -> None:
@@ -151,6 +169,8 @@ class WritesAreRead(Invariant):
     def _read(self, now_ns: int, fact: service_facts.KeysRead) -> None:
         self.evaluated += 1
         counts = dict(entry.split(":") for entry in fact.counts.split(",") if entry)
+        for key, found in counts.items():
+            self._recovered[fact.app, key] = max(int(found), self._recovered.get((fact.app, key), 0))
         for key, count in self._writes.get(fact.app, {}).items():
             if fact.low <= key < (fact.high or _END) and int(counts.get(key, 0)) < count:
                 text = f"partition {fact.partition} was loaded under token {fact.token} with {counts.get(key, 0)} writes"

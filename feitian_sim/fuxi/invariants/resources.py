@@ -178,26 +178,34 @@ class NoGrantsOnDisabledMachines(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._disabled: dict[str, None] = {}
+        #: By epoch of a FuxiMaster that has not stopped. A deposed one may act on its own list for a moment.
+        self._disabled: dict[int, dict[str, None]] = {}
+
+    @on("fuxi.tubo_heard")
+    def _serves(self, now_ns: int, fact: trace_facts.TuboHeard) -> None:
+        self._disabled.setdefault(fact.epoch, {})
+
+    @on("fuxi.master_stopped")
+    def _stopped(self, now_ns: int, fact: facts.MasterStopped) -> None:
+        self._disabled.pop(fact.epoch, None)
 
     @on("fuxi.machine_enabled")
     def _enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
-        self._disabled.pop(fact.machine, None)
+        for disabled in self._disabled.values():
+            disabled.pop(fact.machine, None)
 
     @on("fuxi.disabled_counted")
     def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self.evaluated += 1
-        self._disabled = dict.fromkeys(fact.machines.split())
-        if len(self._disabled) > fact.maximum:
-            self.violate(
-                now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.maximum}: {fact.machines}"
-            )
+        disabled = self._disabled[fact.epoch] = dict.fromkeys(fact.machines.split())
+        if len(disabled) > fact.maximum:
+            self.violate(now_ns, f"{len(disabled)} machines are disabled, of at most {fact.maximum}: {fact.machines}")
 
     @on("fuxi.granted")
     def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
-        if self._disabled and fact.count > 0:
+        if fact.count > 0 and any(self._disabled.values()):
             self.evaluated += 1
-            if fact.machine in self._disabled:
+            if all(fact.machine in disabled for disabled in self._disabled.values()):
                 self.violate(now_ns, f"{fact.app}/{fact.unit} was granted on {fact.machine}, which is disabled")
 
 

@@ -126,7 +126,27 @@ class PartitionsAreServed(EventualInvariant):
                     yield Open((app, key), f"no worker of {app} serves the keys from {key or 'the first'} on")
 
 
-class WorkersAreReplaced(EventualInvariant):
+class ProcessInvariant(EventualInvariant):
+    """Base class of the liveness invariants that need to know which processes run."""
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._running: dict[Name, None] = {}
+
+    @on("fuxi.process_started")
+    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
+        self._running[name_of(fact)] = None
+
+    @on("fuxi.process_ended")
+    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
+        self._running.pop(name_of(fact), None)
+
+    @on("hardware.machine_crashed", "hardware.machine_switched_off")
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff) -> None:
+        self._running = {name: None for name in self._running if name[0] != fact.machine}
+
+
+class WorkersAreReplaced(ProcessInvariant):
     """FX7n: every role of a service regains all its workers, unless a request for them is still pending.
 
     Checked at the end of the run, when the FuxiMaster reports its pending requests and their reasons.
@@ -140,7 +160,6 @@ class WorkersAreReplaced(EventualInvariant):
     def __init__(self, core: Core) -> None:
         super().__init__(core)
         self._wanted: dict[tuple[str, int], int] = {}
-        self._running: dict[Name, None] = {}
         self._overdue: dict[Any, str] = {}
 
     @on("fuxi.service_wanted")
@@ -156,18 +175,6 @@ class WorkersAreReplaced(EventualInvariant):
     @on("fuxi.app_ended")
     def _stopped(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._wanted = {role: count for role, count in self._wanted.items() if role[0] != fact.app}
-
-    @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
-        self._running[name_of(fact)] = None
-
-    @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
-        self._running.pop(name_of(fact), None)
-
-    @on("hardware.machine_crashed", "hardware.machine_switched_off")
-    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff) -> None:
-        self._running = {name: None for name in self._running if name[0] != fact.machine}
 
     @on("fuxi.units_wanted")
     def _waits(self, now_ns: int, fact: facts.UnitsWanted) -> None:

@@ -35,6 +35,12 @@ class FuxiJobsLoad(PacedLoad):
         description="The user stops a job that has not ended this long after it was accepted; it then counts as failed. "
         "Default: no limit.",
     )
+    resubmit_after: Duration | None = Field(
+        default=None,
+        gt=0,
+        description="The user submits each job again this long after its end, in time units, and reads its outcome "
+        "again; the job must not run twice. Default: never. Source: none.",
+    )
 
     def data_files(self) -> list[DataFile]:
         """See :class:`Load`."""

@@ -45,6 +45,15 @@ class JobStopAsked(Fact):
     job: str
 
 
+@fact("fuxi.job_answered", canonical=False, detail=True)
+class JobAnswered(Fact):
+    """The FuxiMaster has answered a job's user: ``rejected``, ``stop`` (acknowledged), or the job's final state."""
+
+    job: str
+    answer: str
+    reason: str
+
+
 @fact("fuxi.job_refused")
 class JobRefused(Fact):
     """The FuxiMaster rejected a job; ``reason`` is the reason."""
@@ -82,6 +91,17 @@ class ServiceRequest(Fact):
     start_ns: int
     tries: int
     ok: bool
+
+
+@fact("fuxi.key_answered", canonical=False, detail=True)
+class KeyAnswered(Fact):
+    """A client of the default program has learned that a key has had ``count`` writes."""
+
+    app: str
+    key: str
+    write: bool
+    start_ns: int
+    count: int
 
 
 @fact("fuxi.service_places", canonical=False, detail=True)

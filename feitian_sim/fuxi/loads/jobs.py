@@ -9,12 +9,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from functools import partial
 
+from feitian_sim.fuxi.client import Denied
 from feitian_sim.fuxi.facts import AppEnded
 from feitian_sim.fuxi.job.description import JobDescription
 from feitian_sim.fuxi.job.plan import JobPlan, plan_of
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.custom_jobs import OwnJob
-from feitian_sim.fuxi.loads.facts import JobRefused, JobStopAsked, LoadAccount, TraceDropped, TraceNoted, TraceRead
+from feitian_sim.fuxi.loads.facts import (
+    JobAnswered,
+    JobRefused,
+    JobStopAsked,
+    LoadAccount,
+    TraceDropped,
+    TraceNoted,
+    TraceRead,
+)
 from feitian_sim.fuxi.loads.job_client import JobAcceptor, JobClient
 from feitian_sim.fuxi.loads.job_templates import JobChoice, JobFile, PaperJob, SortJob
 from feitian_sim.fuxi.loads.trace_inputs import Inputs, inputs_of
@@ -39,9 +48,10 @@ _ERROR_BACKOFF_NS = SECOND
 
 
 class Submissions:
-    """The submitted jobs of one load, and the state of each."""
+    """The submitted jobs of one load, and the state of each. ``resubmit_ns``: see ``resubmit_after``."""
 
-    def __init__(self, context: LoadContext, name: str) -> None:
+    def __init__(self, context: LoadContext, name: str, resubmit_ns: int | None = None) -> None:
+        self._resubmit_ns = resubmit_ns
         self._sim: Simulation = context.sim
         self._name = name
         self.cell: JobAcceptor = context.cell(FuxiCell)
@@ -66,8 +76,15 @@ class Submissions:
         self._count += 1
         self._requested[plan.name] = self._sim.now
         size_bytes = _HEAD_BYTES + _TASK_BYTES * len(plan.tasks)
-        taken = partial(self._taken, client, plan.name, ended, limit_ns)
-        client.submit(plan.name, "job", plan, taken, group=group, size_bytes=size_bytes)
+        send = partial(client.submit, plan.name, "job", plan, group=group, size_bytes=size_bytes)
+        again = partial(send, partial(self._resubmitted, client, plan.name))
+        send(partial(self._taken, client, plan.name, ended, again, limit_ns))
+
+    def _resubmitted(self, client: JobClient, app: str, answer: object) -> None:
+        if isinstance(answer, Submitted):
+            client.end_of(app, partial(self._outcome, app))
+        else:
+            self._answered(app, answer, "rejected", str(answer))
 
     def _client(self, user: str) -> JobClient:
         clients = self._clients.get(user)
@@ -76,27 +93,41 @@ class Submissions:
             clients = self._clients[user] = [self.cell.client(machine, user) for machine in places]
         return clients[self._count % len(clients)]
 
-    def _taken(self, client: JobClient, app: str, ended: Ended, limit_ns: int | None, answer: object) -> None:
+    def _taken(
+        self, client: JobClient, app: str, ended: Ended, again: Callable[[], None], limit_ns: int | None, answer: object
+    ) -> None:
         since_ns = self._requested.pop(app)
         if not isinstance(answer, Submitted):
             self.rejected += 1
             self._sim.emit(JobRefused(self._name, app, str(answer)))
+            self._answered(app, answer, "rejected", str(answer))
             self._sim.emit(RequestEnded(self._name, since_ns, ok=False, error=str(answer)))
             self._sim.call_later(_ERROR_BACKOFF_NS, ended, False)
             return
         self._kept[app] = since_ns
-        client.end_of(app, partial(self._ended, app, ended))
+        client.end_of(app, partial(self._ended, app, ended, again))
         if limit_ns is not None:
             self._sim.call_later(limit_ns, self._stop, client, app)
 
     def _stop(self, client: JobClient, app: str) -> None:
         if app in self._kept:
             self._sim.emit(JobStopAsked(self._name, app))
-            client.stop(app, lambda _: None)
+            client.stop(app, lambda answer: self._answered(app, answer, "stop", ""))
 
-    def _ended(self, app: str, ended: Ended, status: object) -> None:
+    def _answered(self, app: str, answer: object, what: str, reason: str) -> None:
+        if not isinstance(answer, Denied):
+            self._sim.trace(JobAnswered, app, what, reason)
+
+    def _outcome(self, app: str, status: object) -> tuple[bool, str]:
         ok = isinstance(status, Status) and status.state == "finished"
         error = "" if ok else (status.reason or status.state) if isinstance(status, Status) else str(status)
+        self._answered(app, status, "finished" if ok else "failed", error)
+        return ok, error
+
+    def _ended(self, app: str, ended: Ended, again: Callable[[], None], status: object) -> None:
+        ok, error = self._outcome(app, status)
+        if self._resubmit_ns is not None:
+            self._sim.call_later(self._resubmit_ns, again)
         self._sim.emit(RequestEnded(self._name, self._kept.pop(app), ok, error))
         if ok:
             self.finished += 1
@@ -151,7 +182,7 @@ class FuxiJobs:
         """See :class:`RunningLoad`."""
         config = self.config
         self._sim = context.sim
-        self._submissions = Submissions(context, self.name)
+        self._submissions = Submissions(context, self.name, config.resubmit_after)
         cell = self._submissions.cell
         self._own = context.programs
         self._makers = [self._maker(choice, context) for choice in config.jobs]

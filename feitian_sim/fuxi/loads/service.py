@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.fuxi.facts import AppSubmitted
-from feitian_sim.fuxi.loads.facts import ServiceAccount, ServicePlaces, ServiceRequest
+from feitian_sim.fuxi.loads.facts import KeyAnswered, ServiceAccount, ServicePlaces, ServiceRequest
 from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.fuxi.messages import Submitted
 from feitian_sim.fuxi.service.client import ServiceClient
@@ -41,6 +41,8 @@ class FuxiService:
         of = config.service.partitions
         assert of is not None, "the configuration checks this"
         self._bounds = [of.keys * place // of.count for place in range(of.count + 1)]
+        # Only the default program answers with counts.
+        self._counts = not list(config.service.roles.values())[config.service.serving_role].program
         self._chooser = Chooser(config.popularity)
         self._draws = context.stream(self.name, "requests", "key")
         self._submitter = fuxi.client(context.client_machine(0), config.service.user)
@@ -80,17 +82,27 @@ class FuxiService:
         write = draws.uniform() < config.writes
         now_ns = self._sim.now
         number = self._sim.unfinished.start(now_ns, ServiceRequest.kind, "write" if write else "read", self.name)
-        done = partial(self._ended, number, place, write, now_ns, ended)
+        done = partial(self._ended, number, place, key, write, now_ns, ended)
         client = self._clients[worker % len(self._clients)]
         until_ns = now_ns + config.deadline
         client.query(key, done, write=write, size_bytes=config.request_size, until_ns=until_ns)
 
     def _ended(
-        self, number: int, place: int, write: bool, start_ns: int, ended: Ended, answered: Answered | None, tries: int
+        self,
+        number: int,
+        place: int,
+        key: bytes,
+        write: bool,
+        start_ns: int,
+        ended: Ended,
+        answered: Answered | None,
+        tries: int,
     ) -> None:
         ok = answered is not None and answered.ok
         self._sim.unfinished.end(number)
         self._sim.emit(ServiceRequest(self.name, place, write, start_ns, tries, ok))
+        if ok and answered is not None and self._counts and self._sim.facts.wants(KeyAnswered):
+            self._sim.emit(KeyAnswered(self.config.service.name, key.hex(), write, start_ns, answered.body))
         ended(ok)
 
     def _emit(self) -> None:
