@@ -4,7 +4,8 @@ question: Does every job complete correctly, each instance once, when masters, T
 description: >-
   For `feitian check`: two FuxiMasters, eight machines in four racks, three servers of Nuwa; small jobs of two quota groups
   whose tasks wait for each other, leave output on local disks, stream, or outrank others, and whose workers use too much
-  memory now and then.
+  memory now and then. Some run in batches on threads, some fail for good, and some are stopped by their user at any stage.
+  Users submit ended jobs again, and read their outcomes back.
 seed: 1
 duration: 9500ms
 sample_every: 9500ms
@@ -42,7 +43,7 @@ fuxi:
   disable: {blacklist_votes: 2, share: 0.25, reenable_after: 1s}
   jobs:
     snapshot_every: 50ms
-    attempts: 40
+    attempts: 6
     adopt_timeout: 600ms
     stream_timeout: 800ms
     backup: {check_every: 200ms}
@@ -55,6 +56,7 @@ load:
     order: round-robin
     arrival: {kind: constant, rate: 4/s}
     limit: 8
+    resubmit_after: 2500ms
     jobs:
       - job:
           kind: dag
@@ -79,6 +81,27 @@ load:
           tasks:
             make: {instances: 10, time: {kind: exponential, mean: 150ms}, workers: 5, resources: {cpu: 1, memory: 2GB}, output: {bytes: 1MiB}}
             take: {instances: 3, time: 50ms, after: {make: stream}, resources: {cpu: 1, memory: 1GB}}
+      - job:
+          kind: dag
+          name: batches
+          group: blue
+          tasks:
+            many: {instances: 24, time: 25ms, workers: 2, threads: true, failures: 0.05, resources: &unit {cpu: 1, memory: 1GB}}
+            seed: {instances: 2, time: 40ms, resources: *unit, output: {bytes: 1MiB}}
+            pair: {instances: 2, time: 40ms, after: {seed: {pattern: one-to-one}}, resources: *unit, output: {bytes: 1MiB}}
+            all: {instances: 1, time: 40ms, after: {pair: {pattern: broadcast}, many: {pattern: none}}, resources: *unit}
+      - job: {kind: dag, name: doomed, group: green, tasks: {fail: {instances: 1, time: 20ms, failures: 0.95, resources: *unit}}}
+  - kind: fuxi-jobs
+    name: stopped  # a stop races with the start of a job, and with its end
+    order: round-robin
+    start: 500ms
+    arrival: {kind: constant, rate: 2/s}
+    limit: 4
+    resubmit_after: 1s
+    time_limit: {kind: uniform, low: 1ms, high: 300ms}
+    jobs:
+      - job: {kind: dag, name: brief, group: blue, tasks: {work: {instances: 1, time: 20ms, resources: *unit}}}
+      - job: {kind: dag, name: endless, group: green, tasks: {work: {instances: 2, time: 1h, resources: *unit}}}
   - kind: fuxi-jobs
     name: after
     clients: 1
