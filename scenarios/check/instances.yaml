@@ -4,8 +4,8 @@ name: check-instances
 question: Does each instance of ECS run once and keep its disks, whatever its user requests and whatever fails?
 description: >-
   For `feitian check`: small instances on the cell of `check/tables.yaml`. Their users restart, stop, move and resize them, take
-  snapshots, and pass data disks from one to the other. The programs read and write their disks, and keep a history.
-duration: 30s
+  snapshots, restore data disks and pass them on, often two of these at once. The programs read and write their disks, and keep a history.
+duration: 26s
 pangu:
   writer_lease: 400ms
   block_file: {slow_after: 150ms}
@@ -38,9 +38,10 @@ load:
     flavours: {small: 3, large: 1}
     clients: 3
     lifetime: 6s
-    stop: 20s
+    stop: 17s
     per_host: 1
-    changes: {reboot: 1, stop: 1, migrate: 4, snapshot: 1, resize: 1, disk: 3, copy_disk: 3}
+    changes: {reboot: 2, stop: 2, migrate: 4, snapshot: 1, resize: 1, disk: 3, copy_disk: 2, restore_disk: 2}
+    overlap: 40%
     change_every: {kind: uniform, low: 100ms, high: 1s}
   - {kind: invalid-requests, name: wrong, service: ecs, think: 300ms}
   - {kind: maintenance, role: ecs.host, start: 3s, stop: 12s, think: 2s, duration: 500ms}

@@ -40,6 +40,14 @@ ace:
       pages: {read: {steps: [{kind: compute, time: 1ms}]}}
       versions: [{version: '1.0', start: 100ms, errors: 100%}, {version: '1.1', start: 100ms}]
       routing: {attempt_timeout: 600ms, queue_timeout: 1s, reload: 300ms, health: {every: 1s, timeout: 200ms, fall: 2}}
+    - name: doomed  # its releases never get healthy, and are rolled back
+      flavour: small
+      instances: 1
+      pages: {read: {steps: [{kind: compute, time: 1ms}]}}
+      versions: [{version: '1.0', start: 100ms}, {version: '1.1', start: 100ms, healthy: false}]
+      releases: [{at: 6s, version: '1.1'}, {at: 12s, version: '1.1'}]
+      rollout: {soak: 300ms, drain: 250ms, healthy_within: 4s}
+      routing: {reload: 1s, health: {every: 1s, timeout: 200ms, fall: 2}}
 load:
   - {kind: web, name: users, application: app, start: 3s, stop: 18s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, timeout: 4s, processes: 3}
   - {kind: invalid-requests, name: wrong, service: ace, think: 2s}

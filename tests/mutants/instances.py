@@ -13,6 +13,7 @@ from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.master.disk_requests import DiskRequests
 from feitian_sim.services.ecs.master.host_registry import HostRegistry
+from feitian_sim.services.ecs.master.requests import InstanceRequests
 from feitian_sim.services.ecs.messages import InstanceBooted, RunsOn, SwitchHost, Wanted
 from tests.mutants.blocks import any_version
 from tests.mutants.edits import edit
@@ -226,4 +227,8 @@ MUTANTS: tuple[Mutant, ...] = (
        _dead_before_this_term, _HERE),
     _m("EC-13", "an instance boots before the number of its boot is in the log", "found here, unplanted", ("EC9",),
        _booted_before_the_log, _HERE),
+    _m("EC-30", "a deleted instance still counts against the quota", "Nova, quota usage out of sync", ("EC11",),
+       edit(InstanceRequests._change, "self._count(requested.user, -1, -instance.cores)", "pass"), _HERE),
+    _m("EC-31", "a resize is acknowledged and not recorded", "generic", ("G6",),
+       edit(InstanceRequests._resize, "write((changed,),", "write((replace(changed, flavour=instance.flavour),),"), _HERE),
 )  # fmt: skip

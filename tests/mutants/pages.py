@@ -8,11 +8,13 @@ from typing import Any
 
 from feitian_sim.kuafu import CallError, ServiceCaller
 from feitian_sim.services.ace.control import server
+from feitian_sim.services.ace.control.fleet import Fleet
 from feitian_sim.services.ace.control.records import Application, unpacked
 from feitian_sim.services.ace.ports import ROUTERS
 from feitian_sim.services.ace.program import ApplicationServer
 from feitian_sim.services.ace.router.health import Health
 from feitian_sim.services.ace.router.pool import Pool
+from tests.mutants.edits import edit
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _PAGES = "scenarios/check/pages.yaml"
@@ -104,4 +106,6 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("AC-05", "the next control server begins with no instances", "generic", ("AC4",), _records_are_forgotten, _PAGES),
     _m("AC-06", "a router that starts again does not ask for the instances", "generic", ("AC5",), _restarted_routers_know_no_instances, _PAGES),
     _m("AC-07", "a browser waits for ever when its router dies", "generic", ("AC6",), _requests_are_forgotten_with_their_router, _PAGES),
+    _m("AC-30", "the VM of an instance that has left is not deleted", "generic", ("AC10",),
+       edit(Fleet._incarnation, 'yield from self._delete(f"i-{name}")', "pass"), _PAGES),
 )  # fmt: skip

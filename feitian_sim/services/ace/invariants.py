@@ -16,6 +16,7 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.invariant import Handler, Invariant, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
+from feitian_sim.services.ecs.invariants import TransitionsEnd
 
 if TYPE_CHECKING:
     from feitian_sim.services.ace import facts
@@ -342,6 +343,15 @@ class PagesAreServedAgain(AnsweredAgain):
             self._returned(now_ns, SimpleNamespace(client=fact.request, number=0, outcome=outcome, result=fact.error))
 
 
+class ApplicationsConverge(TransitionsEnd):
+    """AC10: releases, rollbacks, scaling and drains finish, and leave no VM behind (EC11 for applications)."""
+
+    id = "AC10"
+    name = "ace.applications-converge"
+    needs = _LOADS
+    claim = "with a healthy core, an application gets its desired healthy instances, and all others are deleted"
+
+
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of ACE."""
     safety: list[Invariant] = [
@@ -356,4 +366,5 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     ]
     if context.core is None:
         return safety
-    return [*safety, PagesAreServedAgain(context.config, context.recoverable, context.core)]
+    available = PagesAreServedAgain(context.config, context.recoverable, context.core)
+    return [*safety, available, ApplicationsConverge(context.core)]

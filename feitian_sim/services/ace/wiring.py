@@ -26,6 +26,7 @@ from feitian_sim.services.ace.page_steps import Backends
 from feitian_sim.services.ace.ports import CONTROL, CONTROL_ROLE, PROGRAM, ROUTER_PORT, ROUTER_ROLE, ROUTERS, pool_of
 from feitian_sim.services.ace.program import ApplicationProgram
 from feitian_sim.services.ace.router.server import Router
+from feitian_sim.services.ecs.facts import WorkUnfinished
 from feitian_sim.services.ecs.wiring import EcsCell
 
 _USER = "ace"
@@ -83,6 +84,7 @@ class AceCell:
         self._names = NamedServers(nuwa, ROUTERS, config.session)
         self.routers = context.servers(ROUTER_ROLE, lambda machine, _: self._router(machine, cores))
         sim.probes.append(self._sample)
+        context.at_inspection.append(self._emit_unfinished)
         # Applications that are serving, and callbacks waiting for the rest. An application without instances scales up on
         # its first request.
         self._serving = dict.fromkeys(
@@ -114,6 +116,18 @@ class AceCell:
         leader = next((server.term for server in self.controls if server.term is not None), None)
         for reconciler in leader.reconcilers.values() if leader is not None else ():
             reconciler.sample()
+
+    def _emit_unfinished(self) -> None:
+        """Emit, for checkers, work in progress. Any server can hold it up, as a router that finds no instance does."""
+        ecs = self._context.cell(EcsCell)
+        servers = [server.process for server in (*self.controls, *self.routers, *ecs.masters, *ecs.hosts.values())]
+        machines = " ".join([server.machine.name for server in servers if server.alive])
+        for term in filter(None, [server.term for server in self.controls]):
+            recorded = {f"i-{it.name}" for each in term.reconcilers.values() for it in each.record.instances}
+            guests = [it.id for host in ecs.hosts.values() for it in host.guests.values() if it.record.user == _USER]
+            found = [f"{name} runs, and ACE has forgotten it" for name in guests if name not in recorded]
+            for text in found + [text for each in term.reconcilers.values() for text in each.unfinished()]:
+                self._sim.emit(WorkUnfinished("ace", text, machines))
 
     # Releases
 

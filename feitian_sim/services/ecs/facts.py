@@ -380,3 +380,12 @@ class HostTold(Fact):
     host: str
     placed: str
     needed: str
+
+
+@fact("ecs.unfinished", canonical=False, detail=True)
+class WorkUnfinished(Fact):
+    """At an inspection, work of ``service`` is in progress on ``machines``. Progress changes the ``text``."""
+
+    service: str
+    text: str
+    machines: str

@@ -64,6 +64,8 @@ class _DiskUser:
         """Use the disk until it fails."""
         draw = self._sim.stream("ecs.history", self._name, "choice")
         self._sim.trace(facts.DiskOpened, self._name, self._disk.path, False)
+        # After a clean stop, migration or detachment, no crash excuses a lost write.
+        self._disk.on_release = lambda: self._sim.trace(facts.DiskFlushed, self._name, self._disk.path, self._sim.now)
         try:
             for first, count in _RUNS:
                 yield from self._read(first, count)

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.kernel import Fact
@@ -433,7 +434,9 @@ class InstanceRequestsEnd(InstancesInTime):
         self._open[key] -= 1
         if not self._open[key]:
             del self._open[key]
-        if fact.start_ns < self._healed_ns + self._bound_ns:
+        # A request that has waited for the whole bound may have started in its second half.
+        has_waited = now_ns - fact.start_ns >= self._bound_ns
+        if fact.start_ns < self._healed_ns + (self._bound_ns // 2 if has_waited else self._bound_ns):
             return
         self.evaluated += 1
         if fact.error == _TIMEOUT and not self._recoverable.rejection_reason():
@@ -523,6 +526,31 @@ class DisksStay(Invariant):
             self.violate(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.reason}")
 
 
+class TransitionsEnd(EventualInvariant):
+    """EC11: nothing stays in a transitional state, even if no client waits; except for work outside the core."""
+
+    id = "EC11"
+    name = "ecs.transitions-finish"
+    needs = _LOADS
+    claim = "with a healthy core, every boot, stop, deletion, migration, detachment and snapshot finishes"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self.found: list[str] = []
+
+    @on("ecs.unfinished")
+    def _unfinished(self, now_ns: int, fact: facts.WorkUnfinished) -> None:
+        if self.name.startswith(fact.service) and self.core.is_healthy:
+            is_outside = self.core.among(fact.machines) != fact.machines.split()
+            self.found += [] if self.excuse("work-outside-core", is_outside) else [fact.text]
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """See :class:`EventualInvariant`. The grace period is for the backoff between failed boots."""
+        self.evaluated += 1
+        found, self.found = self.found, []
+        return (Open(text, text, self.core.bound_ns // 2) for text in found)
+
+
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of ECS."""
     boots = OneBootRuns()
@@ -542,4 +570,5 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         *safety,
         InstancesRunAgain(context.config, context.recoverable),
         InstanceRequestsEnd(context.config, context.recoverable),
+        TransitionsEnd(context.core),
     ]

@@ -285,6 +285,8 @@ class CopyDisk:
     session: int
     disk: Disk
     layer: str
+    #: Whether an instance on the host should have the disk open. Otherwise the host opens it.
+    is_open: bool = False
 
 
 @record

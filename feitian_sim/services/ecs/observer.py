@@ -12,7 +12,7 @@ from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.runtime.active_leader import ActiveLeader
 from feitian_sim.runtime.status_facts import CapacityStatus, WorkersStatus
 from feitian_sim.services.ecs.config import HostsConfig
-from feitian_sim.services.ecs.facts import CpuTime, HostReachability, HostsSampled, HostTold
+from feitian_sim.services.ecs.facts import CpuTime, HostReachability, HostsSampled, HostTold, WorkUnfinished
 from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.server import Term
 from feitian_sim.services.ecs.placement.hosts import CPU, MEMORY
@@ -63,6 +63,18 @@ class ActiveMaster(ActiveLeader[Term]):
             if host.is_alive and name not in drained:
                 is_open = registry.table.is_open(registry.table.index(name))
                 sim.emit(CapacityStatus(f"{HOST_ROLE} on {name}", "take new instances", name, is_open))
+
+    def emit_unfinished(self, sim: Simulation, hosts: Iterable[EcsHost]) -> None:
+        """Emit, for checkers, the master's work in progress, and where the hosts differ from its records."""
+        if self.term is None:
+            return
+        controller, found = self.term.controller, list(self.term.requests.unfinished())
+        there = {(host.machine.name, guest.id, guest.boot) for host in hosts for guest in host.guests.values()}
+        placed = {(each.host, each.id, each.boot) for each in controller.instances.values() if each.host}
+        for host, name, boot in sorted(there ^ placed):
+            found.append((f"{host} and the master disagree whether boot {boot} of {name} runs there", host))
+        for text, machines in found:
+            sim.emit(WorkUnfinished("ecs", text, f"{controller.machine} {machines}"))
 
     def emit_places(self, sim: Simulation) -> None:
         """Emit the VMs that the master has allocated on each host, for the invariant checkers."""

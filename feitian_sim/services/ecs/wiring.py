@@ -107,6 +107,7 @@ class EcsCell:
             host.process.on_start.append(partial(observer.check_reachability, host.machine))
         sim.final_probes.append(lambda: self.active_master.emit_places(sim))
         context.at_inspection.append(lambda: self.active_master.emit_hosts(sim, self.hosts.values(), config.hosts))
+        context.at_inspection.append(lambda: self.active_master.emit_unfinished(sim, self.hosts.values()))
         self._ready = Latch()
         #: Calls its callback as soon as instances can be created.
         self.when_ready = self._ready.when_open

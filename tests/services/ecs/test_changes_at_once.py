@@ -99,3 +99,18 @@ def test_an_instance_stays_when_the_master_dies_before_its_switch_is_in_the_log(
     # It runs on, wherever the repeated request has brought it.
     assert bench.host_of(name)
     assert bench.controller.instances[name].boot == 1
+
+
+def test_a_snapshot_finishes_elsewhere_when_its_host_hangs(bench: InstanceBench):
+    name = bench.run()
+    host = bench.host_of(name)
+    (snapshot,) = bench.do(bench.client.snapshot(f"d-{name[2:]}", waits=False))
+    bench.pause(host)
+    assert bench.do(bench.client.describe(snapshot))[0][1] == "progressing"
+    assert bench.do(bench.client.describe(snapshot, "ready"))[0][1] == "ready"
+
+
+def test_a_reboot_ends_the_migration_that_it_interrupts(bench: InstanceBench):
+    name, client = bench.run(), bench.client
+    bench.do(code_of(client.migrate(name)), client.change(name, "reboot"))
+    assert bench.do(code_of(client.migrate(name))) == [None]

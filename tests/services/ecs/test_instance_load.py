@@ -48,8 +48,8 @@ def test_a_resize_that_is_under_way_when_the_run_ends_is_closed_without_another_
 
     users = InstanceUsers.__new__(InstanceUsers)
     users._client = SimpleNamespace(change=request, resize=request)
-    users._changes, users._names = [("resize", 1)], ("large",)
-    steps = users._change("i-1", [], Simulation(seed=1).stream("test"))
+    users._changing, users._names = {}, ("large",)
+    steps = users._change("resize", "i-1", [], Simulation(seed=1).stream("test"))
     next(steps)
     next(steps)
     steps.close()

@@ -307,6 +307,16 @@ class Reconciler:
 
     # For others
 
+    def unfinished(self) -> list[str]:
+        """For checkers: how the application differs from its desired state."""
+        record = self.record
+        found = [f"{it} does not serve" for it in record.instances if it.name not in self._healthy_ns]
+        if record.released_ns:
+            found.append(f"the release of {record.name} {record.version} has stalled since {self._progress_ns} ns")
+        elif [instance.version for instance in record.staying] != [record.version] * record.wanted:
+            found.append(f"{record.name} wants {record.wanted} instances of {record.version}, not {record.staying}")
+        return found
+
     def sample(self) -> None:
         """Emit how many instances of each version are starting, healthy, unhealthy and draining."""
         reported = {target.address for report in self._router_reports().values() for target in report.targets}

@@ -89,6 +89,8 @@ class LayeredDisk:
         self._images: Mapping[str, int] = {}
         #: Called when another host has the disk, or it cannot be used any more.
         self.on_failure: Callable[[SimulatedError], object] = lambda _: None
+        #: Called when its files have been flushed and closed.
+        self.on_release: Callable[[], object] = lambda: None
 
     # Files
 
@@ -134,6 +136,8 @@ class LayeredDisk:
         files, self._files = self._files, []
         for file in files:
             yield from file.close()
+        if files:
+            self.on_release()
 
     def _in_turn(self, steps: Steps) -> Steps:
         """Run ``steps``, which change the set of open files, once no other such change is in progress."""

@@ -77,6 +77,8 @@ class EcsHost:
         self._cores = SharedCores(machine)
         self._images = {image_path(name): image.size for name, image in parts.config.images.items()}
         self.guests: dict[str, Guest] = {}
+        # Copies of detached disks, by layer.
+        self._copiers: dict[str, Owner] = {}
         self.process = ServerProcess(parts.kuafu, parts.identities, machine, HOST_ROLE, HOST_PORT)
         self.daemon = self.process.daemon
         self.daemon.holds = lambda: sum([guest.record.memory_bytes for guest in self.guests.values()])
@@ -161,6 +163,7 @@ class EcsHost:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
         # Commands that arrive before the reply were issued without knowledge of this message.
         self._session = 0
+        self._end_copies()
         self._reported = self.held
         running = tuple([(guest.id, guest.boot, guest.is_up) for guest in self.guests.values()])
         return m.HelloHost(self.machine.name, self._incarnation, self._sim.now, *self._reported, running)
@@ -211,6 +214,7 @@ class EcsHost:
                 self._lease.cancel()
 
     def _end_all(self, reason: str) -> None:
+        self._end_copies()
         for guest in list(self.guests.values()):
             self._terminate(guest, reason)
 
@@ -533,8 +537,18 @@ class EcsHost:
         found = self._attached_disk(order.disk)
         if found is not None:
             self._for_guest(found[0], call, self._copy_disk(found[1], order))
+        elif order.is_open:
+            # Opening it here would fence the instance, which has left, is booting, or is about to get the disk.
+            call.fail(f"no instance has {order.disk.id} here")
         else:
-            self._run(_answer(call, self._copy_free_disk(order)))
+            copier = self._copiers[order.layer] = self.process.owner.part(f"copy to {order.layer}")
+            copier.on_death(lambda: call.answered or call.fail(_OLD_SESSION))
+            copier.process(_answer(call, self._copy_free_disk(order)))
+
+    def _end_copies(self) -> None:
+        """Abandon copies of detached disks: the master may give such a disk to others, whom they would fence."""
+        while self._copiers:
+            self._copiers.popitem()[1].kill()
 
     def _copy_free_disk(self, order: m.CopyDisk) -> Steps:
         """Open a detached disk and copy it."""

@@ -24,6 +24,7 @@ class InstanceChanges(StrictModel):
     resize: float = weight("stops for another flavour, then starts")
     disk: float = weight("data disks that are attached, and passed on to another instance by the next of these")
     copy_disk: float = weight("data disks that are made from a snapshot of the system disk, and attached")
+    restore_disk: float = weight("data disks that are detached, deleted, and made again from their snapshot")
 
 
 class InstancesLoad(PacedLoad):
@@ -77,6 +78,12 @@ class InstancesLoad(PacedLoad):
     )
     change_every: IntervalDistribution = Field(
         default=written("1m"), description="Time between two changes of an instance, in time units; default 1m."
+    )
+
+    overlap: Ratio = Field(
+        default=0.0,
+        description="Share of the changes and deletions of an instance that race with a second change (ratio); default "
+        "0. If above 0, changes are also read back. Source: set by the experiment.",
     )
 
     @field_validator("flavours")

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from contextlib import suppress
 from itertools import accumulate
 from typing import Any
 
 from feitian_sim.fuxi.loads.jobs import emit_account
 from feitian_sim.fuxi.resources import MILLICORES
-from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Steps, Stream
+from feitian_sim.kernel import MILLISECOND, SECOND, LoadComplete, ScenarioError, Steps, Stream
 from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, EcsError
 from feitian_sim.services.ecs.loads.config import InstancesLoad, InstanceTraceLoad
@@ -24,6 +25,10 @@ from feitian_sim.workloads.traces import InstanceRequest, Selection, read_reques
 _GIB = 1 << 30
 #: Backoff of a client without ``think`` after a capacity or quota error. Source: own assumption.
 _REJECTED_NS = SECOND
+#: Longest time between two requests that race; about as long as a migration or a snapshot of a small instance.
+_RACE_NS = 200 * MILLISECOND
+#: Changes that stop an instance and start it again. Of two at once, one could wait for a state that has passed.
+_STOPPING = ("stop", "resize")
 
 
 class InstanceUsers:
@@ -54,6 +59,8 @@ class InstanceUsers:
         # Data disks of each instance, and those that no instance has.
         self._disks: dict[str, list[str]] = {}
         self._free: list[str] = []
+        self._changing: dict[str, int] = {}
+        self._wrong: list[str] = []
         self._driver = LoadDriver.of(context, self.name, self._start, config)
         self._sim.final_probes.append(self._driver.emit_account)
 
@@ -64,7 +71,7 @@ class InstanceUsers:
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
-        return self._driver.check()
+        return self._driver.check() + self._wrong
 
     def _start(self, number: int, ended: Ended) -> None:
         """Create a VM, with its own random stream for its flavour, lifetime and operations."""
@@ -93,13 +100,18 @@ class InstanceUsers:
             if self._sim.now + pause_ns >= until_ns:
                 break
             yield self._sim.timeout(pause_ns)
-            try:
-                yield from self._change(name, disks, draws)
-            except EcsError:
-                # The error is already counted. The instance keeps running.
-                continue
+            change, rival = self._drawn(draws), None
+            if config.overlap and draws.uniform() < config.overlap:
+                rival = yield from self._lead(self._change(change, name, disks, draws), draws)
+                other = self._drawn(draws)
+                change = "reboot" if change in _STOPPING and other in _STOPPING else other
+            yield from self._attempt(self._change(change, name, disks, draws))
+            if rival is not None:
+                yield rival
         yield self._sim.timeout(max(0, until_ns - self._sim.now))
         del self._disks[name]
+        if config.overlap and draws.uniform() < config.overlap:
+            yield from self._lead(self._change(draws.choice(("migrate", "snapshot")), name, disks, draws), draws)
         try:
             yield from client.change(name, "delete")
         except EcsError:
@@ -108,9 +120,35 @@ class InstanceUsers:
             self._free += disks
             ended(True)
 
-    def _change(self, name: str, disks: list[str], draws: Stream) -> Steps:
-        client, ends = self._client, tuple(accumulate(of for _, of in self._changes))
-        change = self._changes[bisect_right(ends, draws.uniform() * ends[-1], hi=len(ends) - 1)][0]
+    def _attempt(self, steps: Steps) -> Steps:
+        with suppress(EcsError):  # It is already counted.
+            yield from steps
+
+    def _checked(self, steps: Steps, name: str, field: str, value: str | None) -> Steps:
+        """Make a change and read it back, unless it races with another change of ``name``, or one has ever failed."""
+        self._changing[name] = turn = self._changing.get(name, 0) + 1
+        yield from steps
+        if self.config.overlap and turn == 1:
+            found = getattr((yield from self._client.describe(name))[0], field, None)
+            if self._changing[name] == 1:
+                del self._changing[name]
+                # Deleting an instance detaches its disks.
+                if found != value and not (field == "instance" and value and value not in self._disks):
+                    self._wrong.append(f"load {self.name}: {field} of {name} is {found!r}, acknowledged was {value!r}")
+
+    def _lead(self, steps: Steps, draws: Stream) -> Steps:
+        """Start a change, and return its process shortly afterwards, when the next request races with it."""
+        rival = self._sim.process(self._attempt(steps))
+        yield self._sim.timeout(int(draws.uniform() * draws.uniform() * _RACE_NS))
+        return rival
+
+    def _drawn(self, draws: Stream) -> str:
+        ends = tuple(accumulate(of for _, of in self._changes))
+        change: str = self._changes[bisect_right(ends, draws.uniform() * ends[-1], hi=len(ends) - 1)][0]
+        return change
+
+    def _change(self, change: str, name: str, disks: list[str], draws: Stream) -> Steps:
+        client = self._client
         if change == "reboot":
             yield from client.change(name, "reboot")
         elif change == "migrate":
@@ -124,17 +162,25 @@ class InstanceUsers:
                 yield from client.delete_snapshot(snapshot)
         elif change == "disk" and disks:
             disk = disks.pop(0)
-            yield from client.detach(disk)
+            yield from self._checked(client.detach(disk), disk, "instance", "")
             heir = next((other for other in self._disks if other != name), name)
             yield from self._attach(disk, heir, self._disks[heir])
-        elif change == "disk":
+        elif change == "restore_disk" and disks:
+            disk = disks.pop(0)
+            yield from self._checked(client.detach(disk), disk, "instance", "")
+            snapshot = yield from client.snapshot(disk)
+            yield from self._checked(client.delete_disk(disk), disk, "id", None)
+            yield from self._attach((yield from client.create_disk(0, snapshot)), name, disks)
+            yield from self._checked(client.delete_snapshot(snapshot), snapshot, "id", None)
+        elif change in ("disk", "restore_disk"):
             disk = self._free.pop(0) if self._free else (yield from client.create_disk(_GIB))
             yield from self._attach(disk, name, disks)
         else:
             yield from client.change(name, "stop")
             try:
                 if change == "resize":
-                    yield from client.resize(name, draws.choice(self._names))
+                    flavour = draws.choice(self._names)
+                    yield from self._checked(client.resize(name, flavour), name, "flavour", flavour)
             except EcsError:
                 # Not in a finally clause, which also runs when the generator is closed at the end of the run.
                 yield from client.change(name, "start")
@@ -143,7 +189,7 @@ class InstanceUsers:
 
     def _attach(self, disk: str, name: str, disks: list[str]) -> Steps:
         disks.append(disk)
-        yield from self._client.attach(disk, name)
+        yield from self._checked(self._client.attach(disk, name), disk, "instance", name)
 
 
 class InstanceTrace:

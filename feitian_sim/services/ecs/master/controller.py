@@ -63,6 +63,7 @@ class Controller:
     ) -> None:
         self._process = process
         self._sim = process.machine.sim
+        self.machine = process.machine.name
         self.epoch = epoch
         self.log = log
         self.registry = registry
@@ -84,6 +85,8 @@ class Controller:
         self._pauses: dict[str, tuple[int, int]] = {}
         # Migrating instances, each with its target.
         self._moving: dict[str, str] = {}
+        #: Disks without a running instance that a host has opened for a snapshot. It would fence a new boot.
+        self.copying: set[str] = set()
         # Callbacks for changes of an instance; each returns whether it is done.
         self._watchers: dict[str, list[Callable[[], bool]]] = {}
 
@@ -223,7 +226,8 @@ class Controller:
         """Place an instance on a host. If none fits, it stays pending."""
         reason = self._pending.pop(instance.id, "started")
         is_paused = self._sim.now < self._pauses.get(instance.id, (0, 0))[1]
-        host = "" if is_paused else self.registry.place(instance)
+        is_copied = any(disk in self.copying for _, disk in instance.disks)
+        host = "" if is_paused or is_copied else self.registry.place(instance)
         if not host:
             self._pending[instance.id] = reason
             return
@@ -325,6 +329,9 @@ class Controller:
 
         def over(_: object) -> None:
             self.booted.pop(instance.id, None)
+            if instance.id in self._moving:
+                # The migration has ended with the boot that it was moving.
+                self._stays(instance, self._moving[instance.id])
             self._order_boot(self._replace(instance, boot=instance.boot + 1))
 
         def rebooted() -> bool:
@@ -482,6 +489,12 @@ class Controller:
             return host if host.is_alive and self.booted.get(instance.id) == instance.boot else None
         return next((host for host in self.registry.hosts.values() if host.is_alive), None)
 
+    def copied(self, disk: Disk) -> None:
+        """Let an instance boot that has waited for the copying of its disk."""
+        self.copying.discard(disk.id)
+        if disk.instance in self._pending:
+            self._reconcile(self.instances.get(disk.instance))
+
     def command_host_of(self, name: str, make: Callable[[int, Instance], object], then: Callable[[], object]) -> None:
         """Send a command to the host of an instance, then call ``then``.
 
@@ -552,6 +565,15 @@ class Controller:
         if instance.goal != "running":
             return "stopping" if instance.host else "stopped"
         return "running" if self.booted.get(instance.id) == instance.boot else "starting"
+
+    def unfinished(self) -> Iterator[tuple[str, str]]:
+        """For checkers: each instance in a transitional state, with its hosts; not those that wait for room."""
+        for name, instance in self.instances.items():
+            state = self.state_of(instance)
+            if (instance.host and state != "running") or instance.goal == "deleted":
+                yield f"{name} is {state}, to be {instance.goal} after boot {instance.boot}", instance.host
+            if name in self._moving:
+                yield f"{name} is migrating to {self._moving[name]}", f"{instance.host} {self._moving[name]}"
 
     def await_state(self, name: str, state: str, then: Callable[[], object]) -> None:
         """Call ``then()`` as soon as the instance is in the given state."""

@@ -7,13 +7,14 @@ shares the snapshot's layers and has one file of its own. A layer is deleted whe
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
-from feitian_sim.kuafu import CallFailed, IncomingCall
+from feitian_sim.kuafu import IncomingCall
+from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.common.record_log import Change
@@ -44,13 +45,22 @@ class DiskRequests:
         self._log = controller.log
         self._disks = self._log.all(Disk)
         self._snapshots = self._log.all(Snapshot)
-        # Disks that are being detached, and the sequence number of the last attach or detach command.
+        # Disks that are being detached, and the sequence number of the last attach or detach command. Hosts reject
+        # numbers below the last one, so those of a term are above those of all earlier terms.
         self._leaving: dict[str, None] = {}
-        self._orders = 0
+        self._orders = controller.epoch << 32
         controller.on_removed = self.removed
         for snapshot in self._snapshots.values():
             if not snapshot.is_ready:
                 process.owner.process(self._copy(snapshot.id))
+
+    def unfinished(self) -> Iterator[tuple[str, str]]:
+        """For checkers: unfinished snapshots and detachments, each with its host."""
+        work = [(f"{name} is being detached", name) for name in self._leaving]
+        work += [(f"{it.id} is not ready", it.disk) for it in self._snapshots.values() if not it.is_ready]
+        for text, name in work:
+            host = self._controller.host_for(self._disks[name]) if name in self._disks else None
+            yield text, host.name if host else ""
 
     # Disks
 
@@ -229,12 +239,17 @@ class DiskRequests:
                 tries += 1
                 # Each attempt has its own path, so a partial layer is never mistaken for a complete one.
                 layer = layer_path(f"{name}.{self._controller.epoch}.{tries}")
-                order = m.CopyDisk(host.session, disk, layer)
-                try:
-                    copied = yield self._process.endpoint.query(host_at(host.name), order, _COPY_NS)
-                except CallFailed:
-                    copied = None
-                if copied is not None and disk.id in self._disks and self._controller.host_for(disk) is host:
+                is_open = bool(disk.instance and self._controller.instances[disk.instance].host)
+                if not is_open:
+                    self._controller.copying.add(disk.id)
+                ended, order = CallEvent(self._sim), m.CopyDisk(host.session, disk, layer, is_open)
+                self._process.endpoint.call(host_at(host.name), order, _COPY_NS, ended.arrived, ended.arrived)
+                # A host that hangs does not end the call.
+                while not ended.triggered and host.is_alive:
+                    yield ended | self._sim.timeout(_RETRY_NS)
+                copied = ended.value if ended.triggered else None
+                self._process.later(0, self._controller.copied, disk)
+                if isinstance(copied, m.Copied) and disk.id in self._disks and self._controller.host_for(disk) is host:
                     self._settle(snapshot, layer, copied.size_bytes, start_ns)
                     return
                 self._process.owner.process(self._delete((layer,)))

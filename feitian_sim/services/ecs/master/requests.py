@@ -74,6 +74,14 @@ class InstanceRequests:
         there = self._used.get(user, (0, 0))
         self._used[user] = there[0] + instances, there[1] + cores
 
+    def unfinished(self) -> Iterator[tuple[str, str]]:
+        """For checkers: work in progress, and quota counts that disagree with the records; each with its hosts."""
+        yield from (*self._controller.unfinished(), *self._disks.unfinished())
+        for user, used in self._used.items():
+            cores = [it.cores for it in self._controller.instances.values() if it.user == user and it.goal != "deleted"]
+            if used != (len(cores), sum(cores)):
+                yield f"the quota of {user} counts other instances than it has", ""
+
     def _check_quota(self, user: str, more_instances: int, more_cores: int) -> None:
         instances, cores = self._used.get(user, (0, 0))
         quota = self._config.quota
