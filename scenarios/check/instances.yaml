@@ -6,6 +6,7 @@ description: >-
   For `feitian check`: small instances on the cell of `check/tables.yaml`. Their users restart, stop, move and resize them, take
   snapshots, restore data disks and pass them on, often two of these at once. The programs read and write their disks, and keep a history.
 duration: 26s
+sample_every: 26s
 pangu:
   writer_lease: 400ms
   block_file: {slow_after: 150ms}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import partial
+from typing import Any
 
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, ScenarioError
@@ -120,8 +121,8 @@ class AceCell:
     def _emit_unfinished(self) -> None:
         """Emit, for checkers, work in progress. Any server can hold it up, as a router that finds no instance does."""
         ecs = self._context.cell(EcsCell)
-        servers = [server.process for server in (*self.controls, *self.routers, *ecs.masters, *ecs.hosts.values())]
-        machines = " ".join([server.machine.name for server in servers if server.alive])
+        servers = list[Any]([*self.controls, *self.routers, *ecs.masters, *ecs.hosts.values()])
+        machines = " ".join([server.process.machine.name for server in servers if server.process.alive])
         for term in filter(None, [server.term for server in self.controls]):
             recorded = {f"i-{it.name}" for each in term.reconcilers.values() for it in each.record.instances}
             guests = [it.id for host in ecs.hosts.values() for it in host.guests.values() if it.record.user == _USER]

@@ -542,7 +542,7 @@ class EcsHost:
             call.fail(f"no instance has {order.disk.id} here")
         else:
             copier = self._copiers[order.layer] = self.process.owner.part(f"copy to {order.layer}")
-            copier.on_death(lambda: call.answered or call.fail(_OLD_SESSION))
+            copier.on_death(lambda: None if call.answered else call.fail(_OLD_SESSION))
             copier.process(_answer(call, self._copy_free_disk(order)))
 
     def _end_copies(self) -> None:
