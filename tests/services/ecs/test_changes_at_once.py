@@ -103,9 +103,8 @@ def test_an_instance_stays_when_the_master_dies_before_its_switch_is_in_the_log(
 
 def test_a_snapshot_finishes_elsewhere_when_its_host_hangs(bench: InstanceBench):
     name = bench.run()
-    host = bench.host_of(name)
+    bench.pause(bench.host_of(name))
     (snapshot,) = bench.do(bench.client.snapshot(f"d-{name[2:]}", waits=False))
-    bench.pause(host)
     assert bench.do(bench.client.describe(snapshot))[0][1] == "progressing"
     assert bench.do(bench.client.describe(snapshot, "ready"))[0][1] == "ready"
 
