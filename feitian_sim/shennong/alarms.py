@@ -19,7 +19,7 @@ from typing import Literal
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel import ScenarioError, record
+from feitian_sim.kernel import record
 from feitian_sim.shennong.rules.peer_groups import numbered
 from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleOptions, Seen, Subjects, grown
 
@@ -156,17 +156,6 @@ class _RuleAlarms:
                 self._since_ns[row] = now_ns
         self._since_ns[~holds] = self._fired_ns[~holds] = _NEVER
         return changed + self._forgotten(now_ns)
-
-    def _scores(self, seen: Seen) -> Floats:
-        """Return the rule's score per entity. Raises ScenarioError if a custom rule returns an invalid array."""
-        scores = getattr(self._evaluator, "scores", lambda _: None)(seen)
-        if not isinstance(scores, np.ndarray) or scores.shape != (len(seen.subjects),) or scores.dtype.kind != "f":
-            found = f"an array of shape {scores.shape}" if isinstance(scores, np.ndarray) else type(scores).__name__
-            raise ScenarioError(
-                f"the rule {self._rule.name} ({type(self._rule).__name__}) must give an array of {len(seen.subjects)} "
-                f"floats, one for each subject, and gave {found}: check it with feitian_sim.testing.check_alarm_rule"
-            )
-        return scores
 
     def _conditions(self, scores: Floats, now_ns: int) -> tuple[Bools, Floats, Bools]:
         """Return three per-alarm arrays: whether the condition holds, its value, and whether a score exists."""

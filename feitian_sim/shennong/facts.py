@@ -155,3 +155,43 @@ class SamplesCounted(Fact):
     subscriber: str
     number: int
     address: str
+    taken_ns: int
+
+
+@fact("shennong.samples_dropped", canonical=False, detail=True)
+class SamplesDropped(Fact):
+    """A serving subscriber has discarded a message of samples. Used by checkers."""
+
+    machine: str
+    subscriber: str
+    address: str
+    taken_ns: int
+
+
+@fact("shennong.rule_loaded", canonical=False, detail=True)
+class RuleLoaded(Fact):
+    """The monitor at ``address`` starts a term with this rule. Lists are space-separated. Used by checkers."""
+
+    address: str
+    subscriber: str
+    rule: str
+    subjects: str
+    inhibitors: str
+    for_ns: int
+    clear: float
+    is_above: bool
+
+
+@fact("shennong.rules_evaluated", canonical=False, detail=True)
+class RulesEvaluated(Fact):
+    """A monitor has evaluated the rules of one subscription. Used by checkers.
+
+    ``firing``: all alarms after it; ``listed``: those that queries return; both have a line of rule and subject for each.
+    ``idle``: the machines of which no samples are expected, space-separated.
+    """
+
+    address: str
+    subscriber: str
+    firing: str
+    listed: str
+    idle: str

@@ -7,11 +7,14 @@ are checked by tests, since only the rules see them.
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
 
@@ -30,16 +33,23 @@ def _machine_of(subject: str) -> str:
 
 
 class SamplesCountOnce(Invariant):
-    """SN1: every sample message that a subscriber accepts was sent by an agent, and is accepted only once."""
+    """SN1: a subscriber accepts only sample messages that were sent, each once, and discards only outdated ones."""
 
     id = "SN1"
     name = "shennong.samples-count-once"
     needs = _NEEDS
-    claim = "samples that count were sent by an agent, and count once"
+    claim = "samples that count were sent by an agent, and count once; only duplicates and overtaken ones are dropped"
 
     def __init__(self) -> None:
         super().__init__()
         self._open: dict[tuple[str, int, str, int], None] = {}
+        # By machine, subscription and subscriber's address: when the newest counted samples were taken.
+        self._newest_ns: dict[tuple[str, str, str], int] = {}
+
+    @on("shennong.samples_dropped")
+    def _dropped(self, now_ns: int, fact: facts.SamplesDropped) -> None:
+        if fact.taken_ns > self._newest_ns.get((fact.machine, fact.subscriber, fact.address), -1):
+            self.violate(now_ns, f"{fact.subscriber} drops the newest samples of {fact.machine}")
 
     @on("shennong.samples_sent")
     def _sent(self, now_ns: int, fact: facts.SamplesSent) -> None:
@@ -52,6 +62,8 @@ class SamplesCountOnce(Invariant):
         if note not in self._open:
             self.violate(now_ns, f"note {fact.number} of {fact.machine} to {fact.subscriber} counts, and is not open")
         del self._open[note]
+        key = (fact.machine, fact.subscriber, fact.address)
+        self._newest_ns[key] = max(fact.taken_ns, self._newest_ns.get(key, 0))
 
 
 class AlarmsMatchSamples(Invariant):
@@ -60,16 +72,16 @@ class AlarmsMatchSamples(Invariant):
     id = "SN2"
     name = "shennong.alarms-justified"
     needs = _NEEDS
+    is_built_on = True
     claim = "an alarm rests on samples that have just arrived, or on a silence that lasts; it fires once until it ends"
     remedy = "an alarm must fire: add a rule for silent machines with a time shorter than the faults"
 
     def __init__(self) -> None:
         super().__init__()
-        self._rules: dict[str, facts.Watched] = {}
+        self.rules: dict[str, facts.Watched] = {}
         # When samples of each machine were taken into account, by the address of the monitor.
         self._counted_ns: dict[str, dict[str, list[int]]] = {}
-        # When each monitor subscribed, and its address.
-        self._monitors: list[tuple[int, str]] = []
+        self._evaluations: dict[int, list[facts.RulesEvaluated]] = {}
         self._firing: dict[tuple[str, str], None] = {}
         # Machines that the operator has ever taken out of service: their missing samples no longer raise an alarm.
         self._excused: dict[str, None] = {}
@@ -81,17 +93,16 @@ class AlarmsMatchSamples(Invariant):
 
     @on("shennong.watched")
     def _watched(self, now_ns: int, fact: facts.Watched) -> None:
-        self._rules[fact.rule] = fact
+        self.rules[fact.rule] = fact
 
     @on("shennong.samples_counted")
     def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
         if fact.subscriber.startswith("shennong.monitor"):
             self._counted_ns.setdefault(fact.address, {}).setdefault(fact.machine, [0]).append(now_ns)
 
-    @on("shennong.subscribed")
-    def _subscribed(self, now_ns: int, fact: facts.Subscribed) -> None:
-        if fact.name.startswith("shennong.monitor"):
-            self._monitors.append((now_ns, fact.address))
+    @on("shennong.rules_evaluated")
+    def _on_evaluated(self, now_ns: int, fact: facts.RulesEvaluated) -> None:
+        self._evaluations.setdefault(now_ns, []).append(fact)
 
     def _last_sample_ns(self, monitor: str, subject: str, until_ns: int) -> int:
         """Return the last time, up to ``until_ns``, that a sample from this entity's machine arrived at a monitor."""
@@ -105,31 +116,33 @@ class AlarmsMatchSamples(Invariant):
         if alarm in self._firing:
             self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, and has fired already")
         self._firing[alarm] = None
-        rule = self._rules[fact.rule]
+        rule = self.rules[fact.rule]
         if rule.scope:
             return
+        # A deposed monitor may evaluate at the same time as the leader, on other samples.
+        line, evaluations = f"{fact.rule} {fact.subject}", self._evaluations.get(fact.fired_ns, ())
+        flaws = [self._flaw(one.address, rule, fact) for one in evaluations if line in one.firing.splitlines()]
+        if all(flaws):
+            self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, {flaws[0] if flaws else 'with no evaluation'}")
+
+    def _flaw(self, monitor: str, rule: facts.Watched, fact: facts.AlarmFired) -> str:
+        """Return why the samples that reached a monitor do not support an alarm; empty if they do."""
         is_of_silence = rule.rule_kind in _OF_SILENCE
-        # The alarm is that of the monitor that subscribed last: an earlier one can no longer persist any. Samples that
-        # reach a deposed monitor, for example at the end of a pause, are no evidence for or against it.
-        subscribed = (address for since_ns, address in reversed(self._monitors) if since_ns <= fact.fired_ns)
-        # On bare machines, no master reports the subscription of the first monitor.
-        monitor = next(subscribed, next(iter(self._counted_ns), ""))
         # At both times there was a score, and a silence cannot have been shorter than its limit.
         for time_ns in (fact.since_ns, fact.fired_ns):
             silent_ns = time_ns - self._last_sample_ns(monitor, fact.subject, time_ns)
             if silent_ns < rule.limit * 1e9 if is_of_silence else silent_ns > 2 * rule.period_ns:
-                self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, {silent_ns} ns after its last sample")
-        last_seen_ns = self._last_sample_ns(monitor, fact.subject, fact.fired_ns)
-        if is_of_silence and last_seen_ns > fact.since_ns:
-            text = f"{fact.rule} fires for {fact.subject} for a silence since {fact.since_ns} ns"
-            self.violate(now_ns, f"{text}, which a sample has ended at {last_seen_ns} ns")
+                return f"{silent_ns} ns after its last sample"
+        last_ns = self._last_sample_ns(monitor, fact.subject, fact.fired_ns)
+        is_ended = is_of_silence and last_ns > fact.since_ns
+        return f"for a silence since {fact.since_ns} ns, which a sample has ended at {last_ns} ns" if is_ended else ""
 
     @on("shennong.alarm_resolved")
     def _resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
         self.evaluated += 1
         if self._firing.pop((fact.rule, fact.subject), self) is self:
             self.violate(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
-        rule = self._rules[fact.rule]
+        rule = self.rules[fact.rule]
         is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE
         is_silent = is_of_one and all(
             self._last_sample_ns(monitor, fact.subject, now_ns) < fact.fired_ns for monitor in self._counted_ns
@@ -272,13 +285,144 @@ class DashboardsAreFresh(AnsweredAgain):
         return now_ns >= self._from_ns and super().settled(now_ns)
 
 
+@dataclass(slots=True)
+class _Rule:
+    """What one monitor has received for one rule in its current term. Times are by machine, or by alarm subject."""
+
+    loaded: facts.RuleLoaded
+    first_ns: int = -1
+    #: The arrival of the last samples, and when the last two were taken.
+    arrived_ns: dict[str, int] = field(default_factory=dict)
+    taken_ns: dict[str, tuple[int, int]] = field(default_factory=dict)
+    #: Machines with samples since the last evaluation, and the last evaluation that had samples of each.
+    new: set[str] = field(default_factory=set)
+    scored_ns: dict[str, int] = field(default_factory=dict)
+    #: Since when the condition of an alarm has certainly held, without inhibition.
+    since_ns: dict[str, int] = field(default_factory=dict)
+
+
+class AlarmsFollowTheTruth(Invariant):
+    """SN6: each evaluation agrees with the samples that arrived and with the processes that really ran.
+
+    A condition is true, false or unknown. It is known for ungrouped rules of absence, for thresholds whose samples are
+    stale, and for ``process.up`` of Shennong's own processes, of which a machine has one for each role.
+    """
+
+    id = "SN6"
+    name = "shennong.alarms-complete"
+    needs = _NEEDS
+    is_built_on = True
+    claim = "an alarm fires once its condition has held for long enough without inhibition, and ends when it is over"
+    remedy = "add an absence or threshold rule"
+
+    def __init__(self, justified: AlarmsMatchSamples) -> None:
+        super().__init__()
+        self._watched = justified.rules
+        self._rules: dict[tuple[str, str], dict[str, _Rule]] = {}
+        # Whether each process runs, and since when that is so.
+        self._processes: dict[str, tuple[bool, int]] = {}
+        # A process that Dayu has stopped does not count as down.
+        self._has_dayu = False
+        #: The last evaluation of the monitor on each machine.
+        self.latest: dict[str, facts.RulesEvaluated] = {}
+
+    @on("dayu.role_listed")
+    def _deployed(self, now_ns: int, fact: object) -> None:
+        self._has_dayu = True
+
+    @on("hardware.process_started", "hardware.process_ended")
+    def _changed(self, now_ns: int, fact: hardware_facts.ProcessStarted | hardware_facts.ProcessEnded) -> None:
+        if fact.role.startswith("shennong."):
+            self._processes[f"{fact.role}@{fact.machine}"] = (fact.kind == "hardware.process_started", now_ns)
+
+    @on("shennong.rule_loaded")
+    def _loaded(self, now_ns: int, fact: facts.RuleLoaded) -> None:
+        if self._watched[fact.rule].rule_kind in ("absence", "threshold") and not self._watched[fact.rule].scope:
+            self._rules.setdefault((fact.address, fact.subscriber), {})[fact.rule] = _Rule(fact)
+
+    @on("shennong.samples_counted")
+    def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
+        for rule in self._rules.get((fact.address, fact.subscriber), {}).values():
+            rule.arrived_ns[fact.machine] = now_ns
+            rule.taken_ns[fact.machine] = (rule.taken_ns.get(fact.machine, (-1, -1))[1], fact.taken_ns)
+            rule.new.add(fact.machine)
+
+    @on("shennong.rules_evaluated")
+    def _on_evaluated(self, now_ns: int, fact: facts.RulesEvaluated) -> None:
+        self.latest[fact.address.removeprefix("tcp://").partition(":")[0]] = fact
+        firing = set(fact.firing.splitlines())
+        for name, rule in self._rules.get((fact.address, fact.subscriber), {}).items():
+            self.evaluated += 1
+            rule.first_ns = now_ns if rule.first_ns < 0 else rule.first_ns
+            rule.scored_ns |= dict.fromkeys(rule.new, now_ns)
+            rule.arrived_ns |= dict.fromkeys(fact.idle.split(), now_ns)
+            rule.taken_ns |= dict.fromkeys(fact.idle.split(), (-1, -1))
+            before, rule.since_ns = rule.since_ns, {}
+            for subject in rule.loaded.subjects.split():
+                holds = self._holds(rule, self._watched[name], subject, now_ns)
+                if holds is False and f"{name} {subject}" in firing:
+                    self.violate(now_ns, f"{name} fires for {subject}, and its condition is over")
+                if not holds:
+                    continue
+                within = (subject, _machine_of(subject), _machine_of(subject).partition("/")[0], subject.split("@")[0])
+                if any(f"{other} {part}" in firing for other in rule.loaded.inhibitors.split() for part in within):
+                    continue
+                since_ns = rule.since_ns[subject] = before.get(subject, now_ns)
+                if now_ns - since_ns >= rule.loaded.for_ns and f"{name} {subject}" not in firing:
+                    self.violate(now_ns, f"{name} does not fire for {subject}, whose condition holds since {since_ns} ns")
+            rule.new.clear()
+
+    def _holds(self, rule: _Rule, watched: facts.Watched, subject: str, now_ns: int) -> bool | None:
+        machine, loaded = _machine_of(subject), rule.loaded
+        silent_ns = now_ns - rule.arrived_ns.get(machine, rule.first_ns)
+        if watched.rule_kind in _OF_SILENCE:
+            is_silent, is_heard = silent_ns / 1e9 > watched.limit, silent_ns / 1e9 <= loaded.clear
+            return is_silent if loaded.is_above and (is_silent or (is_heard and machine in rule.arrived_ns)) else None
+        if machine not in rule.new:
+            return False if now_ns - rule.scored_ns.get(machine, rule.first_ns) >= watched.forget_ns else None
+        if watched.figure != "process.up" or loaded.is_above or not 0 < watched.limit <= loaded.clear <= 1:
+            return None
+        is_up, changed_ns = self._processes.get(subject, (True, now_ns))
+        # A sample aggregates the readings since the one before it.
+        is_known = changed_ns < rule.taken_ns[machine][0] and silent_ns <= watched.period_ns
+        return not is_up if is_known and (is_up or not self._has_dayu) else None
+
+
+class AlarmsArePublished(EventualInvariant):
+    """SN7: the alarms that were announced, and those that queries return, become those of the leading monitor."""
+
+    id = "SN7"
+    name = "shennong.alarms-published"
+    needs = _NEEDS
+    claim = "with a healthy core, the start and the end of each alarm are announced, and show in queries"
+    remedy = "add an alarm rule"
+
+    def __init__(self, core: Core, evaluations: AlarmsFollowTheTruth) -> None:
+        super().__init__(core)
+        self._latest = evaluations.latest
+        self._announced: set[str] = set()
+
+    @on("shennong.alarm_fired", "shennong.alarm_resolved")
+    def _changed(self, now_ns: int, fact: facts.AlarmFired | facts.AlarmResolved) -> None:
+        change = self._announced.add if fact.kind == "shennong.alarm_fired" else self._announced.discard
+        change(f"{fact.rule} {fact.subject}")
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """Yield the alarms on which the leader's last evaluation, its answers and the announcements disagree."""
+        status = self.core.roles.get("shennong.monitor")
+        if status is not None and status.leader in self.core.machines and (latest := self._latest.get(status.leader)):
+            self.evaluated += 1
+            firing = set(latest.firing.splitlines())
+            for alarm in sorted((firing ^ self._announced) | (firing ^ set(latest.listed.splitlines()))):
+                change = "start" if alarm in firing else "end"
+                yield Open((alarm, change), f"the {change} of the alarm {alarm} is not published")
+
+
 def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Shennong."""
-    safety: list[Invariant] = [SamplesCountOnce(), AlarmsMatchSamples(), SubscriptionsOutliveTheMaster()]
+    evaluations = AlarmsFollowTheTruth(justified := AlarmsMatchSamples())
+    safety: list[Invariant] = [SamplesCountOnce(), justified, SubscriptionsOutliveTheMaster(), evaluations]
     if context.core is None:
         return safety
-    return [
-        *safety,
-        DownMachinesAreDetected(context.config, context.recoverable),
-        DashboardsAreFresh(context.config, context.recoverable),
-    ]
+    bounded = [kind(context.config, context.recoverable) for kind in (DownMachinesAreDetected, DashboardsAreFresh)]
+    return [*safety, *bounded, AlarmsArePublished(context.core, evaluations)]

@@ -17,9 +17,9 @@ from feitian_sim.kuafu import IncomingCall
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.leader_election import LeaderElection
-from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State
+from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State, silencers
 from feitian_sim.shennong.client import notify
-from feitian_sim.shennong.facts import AlarmFired, AlarmResolved
+from feitian_sim.shennong.facts import AlarmFired, AlarmResolved, RuleLoaded, RulesEvaluated
 from feitian_sim.shennong.messages import MAY_QUERY, AlarmsFiring, AskAlarms, Event, Subscription, Wanted
 from feitian_sim.shennong.metric_catalogue import subject_of
 from feitian_sim.shennong.parts import MonitoringContext
@@ -166,6 +166,12 @@ class MonitorServer(Subscriber[MonitorTerm]):
         self.term = term = MonitorTerm(tables, self._by_period, evaluator, kept, unreported)
         for alarm in unreported:
             self._publish(term, alarm)
+        for name, rules in self._by_period.items() if self.sim.facts.wants(RuleLoaded) else ():
+            for rule in rules:
+                subjects = " ".join(self.reporting.column(wanted_by(rule)[0]).subjects.names)
+                inhibitors = " ".join(silencers(self._rules)[rule.name])
+                condition = rule.for_, rule.limits()[1], rule.above is not None
+                self.sim.emit(RuleLoaded(self.process.address, name, rule.name, subjects, inhibitors, *condition))
         return term
 
     # Evaluation
@@ -185,10 +191,15 @@ class MonitorServer(Subscriber[MonitorTerm]):
         now_ns = self.sim.now
         # Samples are old when this process was paused, or has waited for the master to keep its subscription.
         table.forget(before_ns=now_ns - _FRESH_PERIODS * table.subscription.period_ns)
-        table.excuse(self.reporting.positions(self._roster.idle(AGENT_ROLE)), now_ns)
+        idle = self._roster.idle(AGENT_ROLE)
+        table.excuse(self.reporting.positions(idle), now_ns)
         seen = {rule.name: table.seen(wanted_by(rule), now_ns) for rule in watch.rules[table.subscription.name]}
         table.forget()
         changed = watch.evaluator.evaluate(now_ns, seen)
+        if self.sim.facts.wants(RulesEvaluated):
+            firing = "\n".join(f"{alarm.rule} {alarm.subject}" for alarm in watch.evaluator.firing)
+            listed = "\n".join(map(" ".join, watch.firing))
+            self.sim.emit(RulesEvaluated(self.process.address, table.subscription.name, firing, listed, " ".join(idle)))
         cpu_ns = self._config.evaluate_cpu * sum(len(samples.subjects) for samples in seen.values())
         self.costs.cpu_ns += cpu_ns
         self.machine.cpu.submit(cpu_ns, self.process.owner, self._evaluated, watch, changed)

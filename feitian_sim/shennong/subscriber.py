@@ -19,7 +19,7 @@ from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
-from feitian_sim.shennong.facts import SamplesCounted
+from feitian_sim.shennong.facts import SamplesCounted, SamplesDropped
 from feitian_sim.shennong.messages import MAY_NOTIFY, Event, Samples, Subscribe, Subscription, Taken
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.series import Reporting, SeriesTable
@@ -101,13 +101,14 @@ class Subscriber(ElectedServer[Term]):
 
     def _sampled(self, _: str, samples: Samples) -> None:
         table = self.term.tables.get(samples.subscription) if self.term is not None else None
-        if table is None or not table.take(samples, self.sim.now, self.machine.clock.wall_ns):
+        if table is None:
             return
-        self.costs.arrived(samples)
-        if self.sim.facts.wants(SamplesCounted):
-            machine = self.reporting.machines[samples.machine][0]
-            address = self.process.address
-            self.sim.emit(SamplesCounted(machine, samples.incarnation, samples.subscription, samples.number, address))
+        machine, name, address = self.reporting.machines[samples.machine][0], samples.subscription, self.process.address
+        if table.take(samples, self.sim.now, self.machine.clock.wall_ns):
+            self.costs.arrived(samples)
+            self.sim.trace(SamplesCounted, machine, samples.incarnation, name, samples.number, address, samples.taken_ns)
+        else:
+            self.sim.trace(SamplesDropped, machine, name, address, samples.taken_ns)
 
     def _event(self, term: Term, call: IncomingCall) -> None:
         event: Event = call.message

@@ -29,6 +29,8 @@ from feitian_sim.runtime.named_servers import NamedServers
 from feitian_sim.runtime.registration import WorkerRegistration
 from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.shennong.agent import AgentServer
+from feitian_sim.shennong.alarms import _RuleAlarms
+from feitian_sim.shennong.monitor import MonitorServer
 from tests.mutants.edits import edit
 from tests.mutants.mutant import Mutant
 
@@ -78,6 +80,11 @@ MUTANTS = (
        Controller._install_next, "self._note_back(machine)", "pass"),
     _m(316, "an installation that was not answered keeps its turn", "DY1", "operations",
        Controller._install, "        advance(self._config.retry)\n", "        pass\n"),
+    # Alarms
+    _m(872, "an alarm stays pending for twice its time", "SN6", "monitoring",
+       _RuleAlarms.evaluate, ">= self._rule.for_", ">= 2 * self._rule.for_"),
+    _m(873, "queries keep returning an alarm that has ended", "SN7 SN2", "monitoring",
+       MonitorServer._save, "watch.firing.pop((alarm.rule, alarm.subject), None)", "pass"),
     # Renewals
     _m(317, "a renewal that has failed is not tried again", "ZG8", "drains",
        Renewal._not_renewed, "self._endpoint.owner.call_later(self._all.pause_ns, self._due)", "pass"),
