@@ -77,6 +77,8 @@ class VersionsAreInstalled(Invariant):
         #: Machines that the operator is decommissioning.
         self.leaving: dict[str, bool] = {}
         self._epochs: dict[str, int] = {}
+        #: Whether the rollout is paused, and when that last changed.
+        self.is_paused, self.steered_ns = False, 0
 
     def version(self, process: Process) -> str:
         """Return the version that a process runs or last ran; empty if it has never run."""
@@ -97,6 +99,10 @@ class VersionsAreInstalled(Invariant):
     @on("dayu.care_taken")
     def _on_strategy(self, now_ns: int, fact: facts.CareTaken) -> None:
         self.strategy = fact
+
+    @on("dayu.pause_changed", "dayu.rollout_ended")
+    def _steered(self, now_ns: int, fact: facts.PauseChanged | facts.RolloutEnded) -> None:
+        self.is_paused, self.steered_ns = getattr(fact, "is_paused", False), now_ns
 
     @on("dayu.role_known")
     def _known(self, now_ns: int, fact: facts.RoleKnown) -> None:
@@ -275,8 +281,8 @@ class GatesAreKept(_RolloutInvariant):
         self.evaluated += 1
         text = f"batch {fact.place} of rollout {fact.rollout} was ordered"
         key = (fact.rollout, fact.place)
-        if key in self._ordered:
-            self.violate(now_ns, f"{text} twice")
+        if key in self._ordered or (self._installed.is_paused and not fact.is_back):
+            self.violate(now_ns, f"{text} {'twice' if key in self._ordered else 'during a pause'}")
         self._ordered[key] = fact
         self._away[key] = [machine for machine in fact.machines.split() if machine in self._installed.away]
         before = self._ordered.get((fact.rollout, fact.place - 1))
@@ -366,6 +372,8 @@ class RolloutsLeaveOneVersion(_RolloutInvariant):
     def _over(self, now_ns: int, fact: facts.RolloutEnded) -> None:
         versions = self._started.get(fact.rollout, {})
         if fact.outcome == "stopped":
+            # It leaves a mix of versions, until another rollout of the module is done.
+            self._left |= dict.fromkeys(versions, "")
             return
         installed = self._installed
         if fact.outcome == "done":
@@ -373,7 +381,7 @@ class RolloutsLeaveOneVersion(_RolloutInvariant):
         for process in installed.processes(versions):
             self.evaluated += 1
             wanted = self._left.get(_module(process[1]), installed.strategy.version)
-            if installed.version(process) != wanted:
+            if wanted and installed.version(process) != wanted:
                 text = f"rollout {fact.rollout} is {fact.outcome}, and {process[1]} on {process[0]} runs"
                 self.violate(now_ns, f"{text} {installed.version(process)}, not {wanted}")
 
@@ -419,7 +427,7 @@ class RolloutsEnd(_RolloutInvariant):
 
     @on("run.unfinished")
     def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
-        since_ns = max(fact.start_ns, self._from_ns, self._stepped_ns)
+        since_ns = max(fact.start_ns, self._from_ns, self._stepped_ns, self._installed.steered_ns)
         if (
             fact.ends_as != "dayu.rollout_ended"
             or now_ns - since_ns < self._bound_ns
@@ -427,6 +435,8 @@ class RolloutsEnd(_RolloutInvariant):
         ):
             return
         if self.excuse("source-outside-core", self._spreads_package and not self._has_packages):
+            return
+        if self.excuse("paused", self._installed.is_paused):
             return
         self.evaluated += 1
         if self._waits is None:

@@ -3,8 +3,8 @@ name: check-operations
 question: Does the platform get its new versions, and lose none that it needs, while machines come and go and anything fails?
 description: >-
   For `feitian check`: Dayu upgrades Nuwa, Pangu and itself on twelve machines, while a machine joins, one is drained and two
-  leave for good. One of the releases never serves, so that it must be rolled back. Random faults occur in the first ten
-  seconds.
+  leave for good. One of the releases never serves, so that it must be rolled back. Seeds vary the order of all this, and
+  pause, stop and repeat rollouts. Random faults occur in the first ten seconds.
 seed: 1
 duration: 30s
 sample_every: 30s
@@ -35,7 +35,7 @@ pangu:
   heartbeat: {every: 200ms, timeout: 1200ms, scan: 100ms}
   scrub: {every: 3s}
   repair: {delay: 300ms, retry_after: 300ms, dispatch_cost: 1ms}
-  drain: {retry_after: 300ms}
+  drain: {retry_after: 300ms, linger: 500ms}  # machines are switched off among the faults
   client:
     call_deadline: 400ms
     data_deadline: 800ms
@@ -63,11 +63,11 @@ dayu:
     - {kind: upgrade, at: 500ms, versions: {pangu: '1.1', nuwa: '1.1'}}
     - {kind: upgrade, at: 8s, versions: {pangu: '1.2'}}
 
-operations:
+operations: &operations
   - {kind: machine-add, at: 1500ms, target: {machine: r3/m2}}
   - {kind: machine-drain, at: 2500ms, target: {machine: r1/m2}}
   - {kind: machine-decommission, at: 4s, target: {machine: r2/m2}}
-  - {kind: machine-decommission, at: 4s, target: {machine: r0/m2}}
+  - {kind: machine-decommission, at: 4s, target: {machine: r3/m0}}
 
 load:
   - {kind: write, name: files, file_size: 4MiB, clients: 1, think: 500ms, stop: 12s}
@@ -91,3 +91,22 @@ check:
       - - {kind: upgrade, at: 1s, versions: {dayu: '1.1'}}
         - {kind: upgrade, at: 4s, versions: {nuwa: '1.1', pangu: '1.1'}}
         - {kind: rollback, at: 9s}
+      - - {kind: upgrade, at: 500ms, versions: {pangu: '1.1', nuwa: '1.1'}}
+        - {kind: pause, at: 1500ms}
+        - {kind: resume, at: 3s}
+        - {kind: upgrade, at: 4s, versions: {dayu: '1.1'}}
+        - {kind: pause, at: 6s}
+        - {kind: resume, at: 7s}
+      - - {kind: upgrade, at: 500ms, versions: {nuwa: '1.1'}}
+        - {kind: stop, at: 1200ms}
+        - {kind: upgrade, at: 2s, versions: {nuwa: '1.1'}}
+        - {kind: upgrade, at: 5s, versions: {pangu: '1.1'}}
+        - {kind: pause, at: 8s}
+        - {kind: rollback, at: 9s}
+    operations:
+      - *operations
+      - - {kind: machine-decommission, at: 200ms, target: {machine: r2/m2}}
+        - {kind: machine-drain, at: 1s, target: {machine: r1/m2}}
+        - {kind: machine-add, at: 3s, target: {machine: r1/m2}}
+        - {kind: machine-add, at: 5s, target: {machine: r3/m2}}
+        - {kind: machine-decommission, at: 7s, target: {machine: r3/m0}}

@@ -179,6 +179,11 @@ class NoticesArrive(BoundedLiveness):
     def _ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
         self._forget(f"{fact.role}@{fact.machine}")
 
+    @on("hardware.machine_switched_off")
+    def _switched_off(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
+        for owner in {owner for owner, _ in self._waiting if owner.endswith(f"@{fact.machine}")}:
+            self._forget(owner)
+
     def _forget(self, owner: str, but_session: int | None = None) -> None:
         """Drop a client's watches, except those of session ``but_session``: their process is gone."""
         gone = [key for key, watch in self._waiting.items() if key[0] == owner and watch.session != but_session]
