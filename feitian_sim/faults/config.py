@@ -21,6 +21,7 @@ from feitian_sim.faults import (
     power,
     processes,
     random_delays,
+    rpc_failures,
 )
 from feitian_sim.kernel.deferred import Deferred
 
@@ -39,6 +40,7 @@ FaultConfig = Annotated[
     | processes.MemoryLeak
     | processes.ProcessRestartStorm
     | random_delays.RandomDelay
+    | rpc_failures.RpcFailure
     | power.RackPowerLoss
     | power.ZoneLoss
     | power.RackPdu

@@ -63,6 +63,10 @@ class When(StrictModel):
         "do not count.",
     )
     reply: str | None = Field(default=None, description="Wait for a server to answer a request of this class.")
+    caller: str | None = Field(
+        default=None,
+        description="With message or reply: only if a process of this role sent the request. Default: anyone.",
+    )
     nth: int = Field(
         default=1, ge=1, description="At which occurrence after the fault's start it fires (count); default 1."
     )
@@ -81,6 +85,8 @@ class When(StrictModel):
     def _one_occurrence(self) -> When:
         if sum(name is not None for name in (self.fact, self.message, self.reply)) != 1:
             raise ValueError("exactly one of fact, message, reply says what to wait for: {fact: rds.standby_left}")
+        if self.caller is not None and self.fact is not None:
+            raise ValueError("caller goes with message or reply, not with fact")
         if self.times is not None and self.every is None:
             raise ValueError("times limits the repeats that every asks for: add every: 1, or leave times out")
         return self

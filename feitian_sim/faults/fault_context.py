@@ -11,6 +11,7 @@ from feitian_sim.faults.message_injector import FaultyMessages
 from feitian_sim.faults.overlapping_faults import Holds, Stack
 from feitian_sim.hardware import Daemon, DataCenter, Disk, Machine
 from feitian_sim.kernel import Simulation
+from feitian_sim.kuafu.call import Request
 from feitian_sim.kuafu.rpc import Kuafu
 
 Undo = Callable[[], None]
@@ -52,6 +53,8 @@ class FaultContext:
     clock_drifts: Stack[int] = field(default_factory=Stack)
     #: The time at which each frozen clock stopped.
     clocks_stood_ns: dict[str, int] = field(default_factory=dict)
+    #: Stalled calls, in order: by the server's machine, then by the caller's incarnation and the server's address.
+    stalled_calls: dict[str, dict[tuple[int, str], list[Request]]] = field(default_factory=dict)
     #: Injects faults into single messages, in a run in which they are numbered.
     injector: FaultyMessages | None = None
     #: The fault that is being injected at this moment: its identity in facts.

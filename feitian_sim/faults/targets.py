@@ -60,6 +60,9 @@ def target_problems(fault: Fault, where: Places) -> list[str]:
     # Operations have targets too, and no other problems.
     own = getattr(fault, "problems", None)
     problems: list[str] = own(where) if own is not None else []
+    for caller in (getattr(part, "caller", None) for part in (fault, getattr(fault, "when", None))):
+        if caller is not None and caller not in where.roles:
+            problems.append(f"caller: {unknown('role', caller, tuple(where.roles))}")
     target: Target | str | None = getattr(fault, "target", None)
     if problems or isinstance(target, str):
         return problems

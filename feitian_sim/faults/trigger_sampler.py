@@ -11,6 +11,7 @@ from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate
+from math import sqrt
 
 from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
 from feitian_sim.kernel import Stream
@@ -27,6 +28,10 @@ _IN_FOCUS, _HOSTED = 0.55, 0.25
 _LONGEST = 0.45
 #: The same for a seed that has only chains of faults.
 _LONGEST_IN_CHAINS = 0.2
+#: Crashes between two calls in one seed, each in its own part of the first phase.
+_CRASH_POINTS = 6
+#: The effects of one ``rpc-failure``.
+_EFFECTS = (("refuse",), ("refuse",), ("drop",), ("interrupt",), ("refuse", "interrupt"), ("stall",), ("stall",))
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +55,13 @@ class Occurrence:
     follows_faults: bool = False
     #: Whether it occurs in a process of a system under check, as do the calls of that system to others.
     is_hosted: bool = False
+    #: The role of the process that sends the request; empty for a fact or a client.
+    caller: str = ""
+
+    @property
+    def when(self) -> Line:
+        """The keys of the trigger ``when`` that wait for it."""
+        return {self.key: self.name} | ({"caller": self.caller} if self.caller else {})
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,6 +71,8 @@ class TriggerKinds:
     occurrences: tuple[Occurrence, ...]
     targets: FaultTargets
     until_ns: int
+    #: The replies to all kinds of calls, also to those between processes that no trigger can hit.
+    calls: tuple[Occurrence, ...] = ()
 
 
 def draw_triggers(stream: Stream, kinds: TriggerKinds) -> list[Line]:
@@ -88,10 +102,75 @@ def draw_chains(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     if draw.chance(0.5):
         for place in stream.permutation(len(replies)).tolist()[:_MAX_TRIGGERS]:
             every = max(2 + stream.integer(3), replies[place].count // 16)
-            when = {"reply": replies[place].name, "nth": 1 + stream.integer(every), "every": every}
+            when = {**replies[place].when, "nth": 1 + stream.integer(every), "every": every}
             timing = {"when": when, "start": "0us", "until": draw.until, "duration": "0us"}
             lines.append({"kind": "process-reply-loss", "target": {"party": "emitter"}, **timing})
     return lines
+
+
+def draw_step_failures(stream: Stream, kinds: TriggerKinds) -> list[Line]:
+    """Draw all transient faults of a seed in which single steps of the systems under check fail, and the rest works.
+
+    Some kinds of the calls that they make or serve fail for a while, or they crash between two of their calls to other
+    systems, or both. Without such calls, the seed gets the faults of :func:`draw_chains`.
+    """
+    draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
+    # A call that no role takes part in is served by a load.
+    calls = [kind for kind in kinds.calls if kind.in_focus or kind.is_hosted or not kind.processes]
+    outgoing = [kind for kind in calls if kind.is_hosted and kind.processes[0] == "peer" and not kind.follows_faults]
+    if not calls:
+        return draw_chains(stream, kinds)
+    style = stream.uniform()
+    lines = _crash_points(draw, kinds, outgoing) if outgoing and style < 0.5 else []
+    if not lines and draw.chance(0.4):
+        # Recovery makes calls of its own.
+        lines += _outages(draw, kinds.until_ns // 1000)
+    else:
+        calls = [kind for kind in calls if lines or not kind.follows_faults] or calls
+    if not outgoing or style > 0.35:
+        # Mostly a call to another system, whose failure the systems under check must handle themselves.
+        for _ in range(2 + stream.integer(4)):
+            lines.append(
+                _failing_calls(draw, kinds.until_ns // 1000, outgoing if outgoing and draw.chance(0.6) else calls)
+            )
+    return lines
+
+
+def _failing_calls(draw: FaultSampler, phase_us: int, among: Sequence[Occurrence]) -> Line:
+    """Let one kind of call fail, often for so long that its callers stop retrying."""
+    kind, effects = _weighted(draw, among, [kind.count.bit_length() for kind in among]), draw.of(_EFFECTS)
+    lasts_us = int(_noticed_us(draw, 0.7 * phase_us) if draw.chance(0.4) else draw.between(0.3, 0.7) * phase_us)
+    # The loads get some work done first, so that there is something to lose.
+    at_us = int((0.3 + 0.7 * draw.stream.uniform()) * (phase_us - lasts_us))
+    line: Line = {"kind": "rpc-failure", "at": f"{at_us}us", "duration": f"{lasts_us}us", "message": kind.name}
+    line |= {"effects": list(effects), "share": draw.of((1.0, 1.0, 0.5, 0.2))}
+    if "stall" in effects:
+        line["delay"] = f"{int(_noticed_us(draw, lasts_us) * draw.between(0.02, 1)) + 1}us"
+    if kind.caller:
+        line["caller"] = kind.caller
+    return line | {"target": {"machine": list(draw.targets.servers), "mode": "all"}}
+
+
+def _crash_points(draw: FaultSampler, kinds: TriggerKinds, outgoing: Sequence[Occurrence]) -> list[Line]:
+    """Kill callers as their calls take effect, and sometimes strike again during the recovery.
+
+    An update of several steps that is left half done is the state that recovery code most often gets wrong (Pillai et
+    al., "All File Systems Are Not Created Equal", OSDI 2014). A frequent call is a step of many different updates.
+    """
+    part_us = kinds.until_ns // 1000 // (_CRASH_POINTS + 1)
+    lines: list[Line] = []
+    for part in range(1, _CRASH_POINTS + 1):
+        kind = _weighted(draw, outgoing, [sqrt(kind.count) for kind in outgoing])
+        when = {**kind.when, "nth": 1 + draw.stream.integer(1 + kind.count // (4 * _CRASH_POINTS))}
+        if draw.chance(0.3):
+            when["delay"] = f"{int(draw.between(50, 3000))}us"
+        down_us = int(draw.between(0.002, 0.3) * part_us) + 1
+        timing = {"start": f"{part * part_us}us", "until": f"{(part + 1) * part_us - down_us}us"}
+        lines.append(
+            {"kind": "process-kill", "target": {"party": "peer"}, "when": when, **timing, "restart_after": f"{down_us}us"}
+        )
+    recovery = [kind for kind in kinds.occurrences if kind.follows_faults and (kind.in_focus or kind.is_hosted)]
+    return lines + _triggers(draw.stream, kinds, recovery, draw.stream.integer(3))
 
 
 def _triggers(stream: Stream, kinds: TriggerKinds, among: Sequence[Occurrence], count: int) -> list[Line]:
@@ -151,7 +230,7 @@ def draw_trigger(stream: Stream, kinds: TriggerKinds, longest: float = _LONGEST)
     # What is rare is awaited from the start, unless that may be only the start-up. What is frequent, from any time.
     from_start = draw.chance(0.8 if awaited.follows_faults or not awaited.count else 0.5 if awaited.count < 10 else 0.1)
     start_us = 0 if from_start else int(stream.uniform() * (0.3 if awaited.count < 10 else 0.8) * until_us)
-    when: Line = {awaited.key: awaited.name, "nth": int(draw.between(1, 1.5 + min(awaited.count, 16) / 2))}
+    when: Line = {**awaited.when, "nth": int(draw.between(1, 1.5 + min(awaited.count, 16) / 2))}
     if from_start and awaited.count:
         when["nth"] = 1 + stream.integer(awaited.count if not awaited.follows_faults else when["nth"])
     if delay_us:
@@ -173,6 +252,10 @@ def _awaited(draw: FaultSampler, occurrences: Sequence[Occurrence]) -> Occurrenc
     weights = [
         (1.0 if kind.key == "fact" else 0.5) / (kind.count + 1).bit_length() if kind.count else 0.25 for kind in among
     ]
+    return _weighted(draw, among, weights)
+
+
+def _weighted(draw: FaultSampler, among: Sequence[Occurrence], weights: Sequence[float]) -> Occurrence:
     bounds = list(accumulate(weights))
     return among[min(bisect_right(bounds, draw.stream.uniform() * bounds[-1]), len(among) - 1)]
 

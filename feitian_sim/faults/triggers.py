@@ -43,17 +43,27 @@ def prepare(facts: FactBus, faults: Sequence[Fault]) -> None:
             facts.subscribe(fault.when.fact or MESSAGE_FACTS[fault.when.key], noop)
 
 
-def watch(facts: FactBus, when: When, occurred: Callable[[Fact], None]) -> None:
+def watch(facts: FactBus, when: When, daemons: Sequence[Daemon], occurred: Callable[[Fact], None]) -> None:
     """Call ``occurred(fact)`` at each occurrence of what ``when`` waits for."""
 
     def passed(_: int, fact: MessageReceived | ReplySent) -> None:
-        if method_name(fact.payload_class) == when.name:
+        if method_name(fact.payload_class) == when.name and has_role(caller_of(fact), when.caller, daemons):
             occurred(fact)
 
     if when.fact is not None:
         facts.subscribe(when.fact, lambda _, fact: occurred(fact))
     else:
         facts.subscribe(MESSAGE_FACTS[when.key], passed)
+
+
+def caller_of(fact: MessageReceived | ReplySent) -> Owner:
+    """Return the process that sent the request."""
+    return fact.sender if isinstance(fact, MessageReceived) else fact.receiver
+
+
+def has_role(owner: Owner, role: str | None, daemons: Sequence[Daemon]) -> bool:
+    """Whether ``owner`` is a process of ``role`` or runs under one; True if no role is asked for."""
+    return role is None or any(daemon.role == role and daemon.hosts(owner) for daemon in daemons)
 
 
 def parties(fact: Fact, party: str, daemons: Sequence[Daemon]) -> list[Party]:

@@ -125,7 +125,7 @@ class InstalledFault:
             case "when":
                 when = self._fault.when
                 assert when is not None
-                watch(self._sim.facts, when, partial(self._occurred, when))
+                watch(self._sim.facts, when, self._context.daemons, partial(self._occurred, when))
                 self._sim.final_probes.append(partial(self._report_if_unfired, when))
             case "message":
                 # It takes effect when the message is sent, and emits its facts then.

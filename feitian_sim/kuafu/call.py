@@ -162,6 +162,11 @@ class Request:
         self.sequence: int
         self.tries = 0
 
+    @property
+    def payload_class(self) -> type:
+        """The class of the message that it carries for a service on Fuxi; else that of its own message."""
+        return getattr(self.message, "payload_type", type(self.message))
+
     def cause_label(self) -> tuple[str, ...]:
         """Return the label of this request in a causal chain: its method, sender and target."""
         return ("message", method_name(type(self.message)), self.caller.address, self.address)

@@ -12,10 +12,6 @@ from feitian_sim.kuafu.facts import MessageDenied, MessageReceived, MessageServe
 from feitian_sim.kuafu.guard import Need
 
 
-def _payload(request: Request) -> type:
-    return getattr(request.message, "payload_type", type(request.message))
-
-
 class MessageTracingEndpoint(Endpoint):
     """An endpoint that emits facts about served message classes, authorization decisions and call results."""
 
@@ -27,12 +23,12 @@ class MessageTracingEndpoint(Endpoint):
 
     def _admit(self, request: Request) -> None:
         if self.sim.facts.wants(MessageReceived):
-            self.sim.emit(MessageReceived(type(request.message), _payload(request), request.caller.owner, self.owner))
+            self.sim.emit(MessageReceived(type(request.message), request.payload_class, request.caller.owner, self.owner))
         super()._admit(request)
 
     def _respond(self, request: Request, message: object, error: CallError | None) -> None:
         if error is None:
-            self.sim.trace(ReplySent, _payload(request), self.owner, request.caller.owner)
+            self.sim.trace(ReplySent, request.payload_class, self.owner, request.caller.owner)
             losing = self._kuafu.losing_replies
             if losing and any(daemon.hosts(self.owner) for daemon in losing):
                 message, error = None, CallError("reset", self.address)

@@ -94,6 +94,8 @@ class Kuafu:
         self.proxies_by_address: dict[str, Proxy] = {}
         #: The processes whose replies are lost, once for each fault on them.
         self.losing_replies: list[Daemon] = []
+        #: Faults that see each call as it arrives. One that returns True must deliver the call or turn it away.
+        self.interceptors: list[Callable[[Request], bool]] = []
         self.last_number = 0
         self._incarnations = 0
         self._endpoints: dict[str, Endpoint] = {}
@@ -169,13 +171,21 @@ class Kuafu:
         return self._endpoints.get(address)
 
     def arrive(self, request: Request) -> None:
+        """Deliver what a proxy has received, unless a fault takes it."""
+        if not (self.interceptors and request.number and any(takes(request) for takes in self.interceptors)):
+            self.deliver(request)
+
+    def deliver(self, request: Request) -> None:
         """Deliver a request or one-way message to its endpoint; a request fails if no process listens there."""
         endpoint = self._endpoints.get(request.address)
         if endpoint is not None:
             endpoint.receive(request)
         elif request.number:
-            error = CallError("refused", request.address)
-            request.end.other.answer(Response(request, None, error, RESET_BYTES))
+            self.turn_away(request, "refused")
+
+    def turn_away(self, request: Request, kind: ErrorKind) -> None:
+        """Answer a call that has reached no process with an error of this kind."""
+        request.end.other.answer(Response(request, None, CallError(kind, request.address), RESET_BYTES))
 
     def _shut(self, endpoint: Endpoint) -> None:
         if self._endpoints.get(endpoint.address) is endpoint:

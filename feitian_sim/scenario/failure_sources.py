@@ -46,7 +46,7 @@ _IGNORED = ("disk-full", "disk-readonly", "disk-io-error", "network-clog", "netw
 #: The other faults of these families affect CPUs, clocks, single messages or writes in progress: no stored data.
 _HARMLESS = (
     "clock-", "machine-slow", "process-", "memory-leak", "network-", "disk-torn", "disk-fsync-", "disk-stale-",
-    "random-delay",
+    "random-delay", "rpc-failure",
 )  # fmt: skip
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Steps of the renewal equation, and quantiles from which a distribution function is read.

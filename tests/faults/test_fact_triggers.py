@@ -11,7 +11,7 @@ import pytest
 from feitian_sim.experiments.check.failure_scenario import scenario_text
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
-from feitian_sim.faults.trigger_sampler import TRIGGERED_KINDS, Occurrence, draw_chains, draw_trigger
+from feitian_sim.faults.trigger_sampler import TRIGGERED_KINDS, Occurrence, draw_chains, draw_step_failures, draw_trigger
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import SECOND, Fact, Owner, ScenarioError, Stream, fact
 from feitian_sim.scenario import load, load_text
@@ -84,6 +84,57 @@ def test_a_lost_reply_is_a_reset_for_a_request_that_was_executed():
     assert "applied" in seen[: seen.index("reset")]
 
 
+def _calls(faults: str) -> list[tuple[float, str]]:
+    """Return when Nuwa's servers get each write and read of one client, and when calls fail, with the error."""
+    seen: list[tuple[float, str]] = []
+
+    def subscribe(facts: Any) -> None:
+        facts.subscribe("kuafu.message_came", lambda ns, came: seen.append((ns / SECOND, came.payload_class.__name__)))
+        facts.subscribe("kuafu.result_came", lambda ns, result: seen.append((ns / SECOND, result.error)))
+
+    Platform(_scenario(faults), 0, subscribe=subscribe).simulate()
+    return seen
+
+
+_FAILING = "{kind: rpc-failure, at: 0s, duration: 600ms, target: {role: nuwa.server, mode: all}, message: nuwa.Write, %s}"
+
+
+@pytest.mark.parametrize(
+    ("keys", "runs", "errors"),
+    [
+        ("effects: [refuse]", False, {"refused"}),
+        ("effects: [drop]", False, set()),
+        ("effects: [stall], delay: 1s", False, set()),
+        ("effects: [interrupt]", True, {"reset"}),
+        ("caller: nuwa.server", True, set()),
+    ],
+)
+def test_one_kind_of_call_fails_while_the_fault_lasts(keys: str, runs: bool, errors: set[str]):
+    seen = _calls(_FAILING % keys)
+    during = {what for at_s, what in seen if at_s < 0.6}
+    assert "Open" in during
+    assert ("Write" in during, during & {"refused", "reset"}) == (runs, errors)
+    assert any(what == "Write" and at_s < 0.9 for at_s, what in seen)
+
+
+def test_a_stalled_call_arrives_late_by_the_delay():
+    plain, late = (
+        next(at_s for at_s, what in _calls(faults) if what == "Write")
+        for faults in ("", _FAILING % "effects: [stall], delay: 70ms")
+    )
+    assert late - plain == pytest.approx(0.07, abs=1e-4)
+
+
+def test_a_trigger_with_a_caller_ignores_the_requests_of_others():
+    fault = "{kind: process-reply-loss, when: {reply: nuwa.Write, caller: nuwa.server}, target: {party: emitter}}"
+    assert "reset" not in {what for _, what in _calls(fault)}
+
+
+def test_a_failing_call_must_exist():
+    with pytest.raises(ScenarioError, match=r"did you mean nuwa\.Write\?"):
+        _scenario(_FAILING.replace("Write", "Writ") % "share: 1")
+
+
 def test_a_trigger_that_never_fires_gets_a_warning():
     fault = "{kind: machine-crash, when: {message: nuwa.Write, nth: 999}, target: {party: peer}}"
     assert any("never fired: it awaited occurrence 999" in text for text in Platform(_scenario(fault), 0).run().warnings)
@@ -110,6 +161,8 @@ def test_the_warning_of_a_trigger_without_effect_says_why(when: str, party: str,
         ("when: {message: Write}", "write its subsystem and its class"),
         ("when: {nth: 2}", "exactly one of fact, message, reply"),
         ("when: {fact: nuwa.elected, times: 2}", "add every: 1"),
+        ("when: {reply: nuwa.Write, caller: nuwa.serve}", "did you mean nuwa.server?"),
+        ("when: {fact: nuwa.elected, caller: nuwa.server}", "caller goes with message or reply"),
         ("at: 1ms", "it does not go with at"),
     ],
 )
@@ -163,6 +216,20 @@ def test_chains_await_recovery_only_with_outages_that_follow_each_other(generato
     # 30 and 20 are expected, each with a standard deviation of about 3.
     assert 20 < with_outages < 40
     assert 10 < with_repeats < 30
+
+
+def test_step_failures_hit_only_calls_of_the_focus_and_end_with_the_first_phase(generator: TrialGenerator):
+    calls = (
+        Occurrence("reply", "a.Put", 50, in_focus=True),
+        Occurrence("reply", "b.Append", 50, processes=("peer", "emitter"), is_hosted=True, caller="a.server"),
+        Occurrence("reply", "b.Append", 50, caller="c.server"),
+    )
+    kinds = replace(generator.trigger_kinds, occurrences=calls, calls=calls)
+    faults = [FAULT.validate_python(line) for seed in range(40) for line in draw_step_failures(Stream(seed), kinds)]
+    assert max((fault.until or fault.at) + fault.lasting.value for fault in faults) <= kinds.until_ns
+    failing = {(fault.message, fault.caller) for fault in faults if fault.kind == "rpc-failure"}
+    assert failing == {("a.Put", None), ("b.Append", "a.server")}
+    assert {(fault.when.name, fault.when.caller) for fault in faults if fault.when} == {("b.Append", "a.server")}
 
 
 def test_a_trial_with_triggers_replays_from_its_file(generator: TrialGenerator):

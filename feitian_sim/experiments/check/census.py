@@ -17,8 +17,8 @@ from typing import Any
 from feitian_sim.experiments.check.aim import focus_roles
 from feitian_sim.faults.fault_sampler import FaultTargets, Line
 from feitian_sim.faults.trigger_sampler import Occurrence
-from feitian_sim.faults.triggers import MESSAGE_FACTS, declared_facts, parties
-from feitian_sim.kernel import FactBus, no_collection
+from feitian_sim.faults.triggers import MESSAGE_FACTS, caller_of, declared_facts, has_role, parties
+from feitian_sim.kernel import FactBus, Owner, no_collection
 from feitian_sim.kuafu.method_stats import method_name
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import Platform
@@ -30,7 +30,7 @@ _LOOKUPS = 20
 
 
 def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTargets) -> tuple[Occurrence, ...]:
-    """Return what triggers can wait for, sorted. ``with_faults(lines)`` is the checked scenario with these faults."""
+    """Return what occurs at servers, and all calls, sorted. ``with_faults(lines)``: the scenario with these faults."""
     calm = with_faults(())
     assert calm.scenario.check is not None
     until_ns, focus = calm.scenario.check.faults_until, focus_roles(calm.scenario)
@@ -40,11 +40,11 @@ def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTarget
         found.setdefault(key, replace(seen, follows_faults=True))
     for kind, is_canonical in declared_facts().items():
         if is_canonical and kind.partition(".")[0] in focus:
-            found.setdefault(("fact", kind), Occurrence("fact", kind))
+            found.setdefault(("fact", kind, ""), Occurrence("fact", kind))
     return tuple(
         replace(seen, in_focus=seen.name.partition(".")[0] in focus)
         for _, seen in sorted(found.items())
-        if seen.processes
+        if seen.processes or seen.key == "reply"
     )
 
 
@@ -66,16 +66,23 @@ def _failures(targets: FaultTargets, roles: Collection[str], until_ns: int) -> l
 
 def _seen(
     loaded: Loaded, targets: FaultTargets, roles: Collection[str], until_ns: int
-) -> dict[tuple[str, str], Occurrence]:
-    """Run the first phase, and return what occurred by the key of ``when`` and its value."""
-    counts: Counter[tuple[str, str]] = Counter()
-    found: dict[tuple[str, str], Occurrence] = {}
+) -> dict[tuple[str, str, str], Occurrence]:
+    """Run the first phase, and return what occurred by the key of ``when``, its value and the caller's role."""
+    counts: Counter[tuple[str, str, str]] = Counter()
+    found: dict[tuple[str, str, str], Occurrence] = {}
+    callers: dict[Owner, str] = {}
     platform: Platform | None = None
 
     def note(key: str, _: int, fact: Any) -> None:
         if platform is None:
             return
-        which = key, fact.kind if key == "fact" else method_name(fact.payload_class)
+        if key == "fact":
+            which = key, fact.kind, ""
+        else:
+            if (owner := caller_of(fact)) not in callers:
+                hosting = (role for role in targets.restartable if has_role(owner, role, platform.daemons))
+                callers[owner] = next(hosting, "")
+            which = key, method_name(fact.payload_class), callers[owner]
         counts[which] += 1
         if counts[which] <= _LOOKUPS and not (which in found and found[which].processes):
             of_fact = {party: parties(fact, party, platform.daemons) for party in ("emitter", "peer")}
@@ -99,7 +106,7 @@ def _seen(
 
 
 def _described(
-    key: str, name: str, of_fact: Mapping[str, Sequence[Any]], targets: FaultTargets, roles: Collection[str]
+    key: str, name: str, caller: str, of_fact: Mapping[str, Sequence[Any]], targets: FaultTargets, roles: Collection[str]
 ) -> Occurrence:
     role_of = {
         party: process.role
@@ -111,4 +118,6 @@ def _described(
     processes = tuple(sorted(role_of, key=lambda party: role_of[party] not in roles))
     role = role_of[processes[0]] if processes else ""
     has_peer = key == "fact" and bool(of_fact["peer"])
-    return Occurrence(key, name, processes=processes, has_peer=has_peer, role=role, is_hosted=role in roles)
+    return Occurrence(
+        key, name, processes=processes, has_peer=has_peer, role=role, is_hosted=role in roles, caller=caller
+    )

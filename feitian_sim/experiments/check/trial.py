@@ -31,6 +31,7 @@ from feitian_sim.faults.trigger_sampler import (
     TRIGGERED_PROFILES,
     TriggerKinds,
     draw_chains,
+    draw_step_failures,
     draw_triggers,
 )
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
@@ -52,8 +53,9 @@ _EXPLICIT_TO_THE_END = 0.1
 #: Share of them that do so at least in the whole first phase. The others do so only around these faults, within a margin
 #: of this many election timeouts.
 _EXPLICIT_IN_TROUBLE, _MARGIN = 0.25, 3
-#: Share of a swarm's seeds that have a few chained faults in the systems under check, instead of many anywhere.
-_CHAINED = 0.4
+#: Shares of a swarm's seeds that have a few faults in the systems under check, instead of many anywhere: chains of
+#: outages, and failures of single steps.
+_CHAINED, _STEPWISE = 0.3, 0.3
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +141,7 @@ class TrialGenerator:
         if self.profile == "none":
             return ()
         kinds = kinds_of_faults(self.profile, self.targets, self.check.faults_until)
-        kinds |= {"random-delay"} if self.profile == "swarm" else set()
+        kinds |= {"random-delay", "rpc-failure"} if self.profile == "swarm" else set()
         for budget in map(self._budget, self._trades):
             kinds |= kinds_of_budget(self.targets, budget.down_of, budget.disks_lost)
         return tuple(sorted(kinds.union(TRIGGERED_KINDS if self.profile in TRIGGERED_PROFILES else ())))
@@ -149,7 +151,8 @@ class TrialGenerator:
         """What triggered faults are drawn from. The first use runs the first phase twice (:mod:`.census`)."""
         calm = Trial(0, (), self._loads, after=f"{self.check.faults_until // 1000}us", invariants=(), elide=True)
         found = census(lambda faults: self.scenario(replace(calm, faults=tuple(faults))), self.targets)
-        return TriggerKinds(found, self.targets, self.check.faults_until)
+        at_servers, calls = (seen for seen in found if seen.processes), (seen for seen in found if seen.key == "reply")
+        return TriggerKinds(tuple(at_servers), self.targets, self.check.faults_until, tuple(calls))
 
     @property
     def _trades(self) -> range:
@@ -187,14 +190,15 @@ class TrialGenerator:
             lost_instead = 1 + trade.integer(self._down)
         budget = self._budget(lost_instead)
         chains = stream("chains")
-        is_chained = self.profile == "swarm" and bool(self.targets.aim.targets) and chains.uniform() < _CHAINED
-        faults = [] if is_chained and triggers else draw_faults(self.profile, self.targets, stream, until_ns)
+        style = chains.uniform() if triggers and self.profile == "swarm" and self.targets.aim.targets else 1.0
+        is_aimed = style < _CHAINED + _STEPWISE
+        faults = [] if is_aimed else draw_faults(self.profile, self.targets, stream, until_ns)
         if self.profile == "swarm":
             faults += draw_delays(FaultSampler(stream("delays"), self.targets, until_ns))
         if self.check.keep_faults:
             faults += map(_plain, self.loaded.data.get("faults", ()))
-        if triggers and is_chained:
-            triggered = draw_chains(chains, self.trigger_kinds)
+        if is_aimed:
+            triggered = (draw_chains if style < _CHAINED else draw_step_failures)(chains, self.trigger_kinds)
         elif triggers and self.profile in TRIGGERED_PROFILES:
             triggered = draw_triggers(stream("triggers"), self.trigger_kinds)
         else:

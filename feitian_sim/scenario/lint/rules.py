@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
-from feitian_sim.faults.fault import Fault
+from feitian_sim.faults.fault import Fault, When
+from feitian_sim.faults.rpc_failures import RpcFailure
 from feitian_sim.faults.targets import check_target
 from feitian_sim.faults.traces import check_trace
 from feitian_sim.faults.triggers import name_problem
@@ -293,13 +294,20 @@ def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
 
 
 def triggers_exist(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that every ``when`` waits for a fact or a message that exists."""
+    """Check that every fact or message that a fault names exists."""
     own = [subsystem.name for subsystem in draft.scenario.subsystems if subsystem not in SUBSYSTEMS]
     for path, fault in draft.items("faults"):
-        if draft.is_valid(("pangu",)) and draft.scenario.is_batched and (fault.when or fault.intercepts_replies):
+        failing = When(message=fault.message) if isinstance(fault, RpcFailure) else None
+        if (
+            draft.is_valid(("pangu",))
+            and draft.scenario.is_batched
+            and (fault.when or fault.intercepts_replies or failing)
+        ):
             yield draft.problem(path, "the batched model has no messages and few facts: set pangu.model: explicit")
         elif fault.when is not None and (message := name_problem(fault.when, own)):
             yield draft.problem((*path, "when", fault.when.key), message)
+        elif failing is not None and (message := name_problem(failing, own)):
+            yield draft.problem((*path, "message"), message)
 
 
 def worker_faults_hit_workers(draft: PartialScenario) -> Iterator[Problem]:
