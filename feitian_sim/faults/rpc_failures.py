@@ -35,14 +35,14 @@ class RpcFailure(Fault):
         default=("refuse",),
         min_length=1,
         description="What happens to a call; one is drawn for each. refuse (default): it is refused and does not run. "
-        "drop: it does not run, and gets no answer. interrupt: it runs, but its caller gets a connection reset. stall: it "
-        "arrives late, and the caller's later calls to that server wait behind it.",
+        "drop: it does not run, and gets no answer. interrupt: it runs, but its caller gets a connection reset. stall: "
+        "it arrives late, and the caller's later calls to that server wait behind it.",
     )
     share: Ratio = Field(default=1.0, gt=0, description="Share of these calls that are hit (ratio); default 100%.")
     delay: Duration = Field(
         default=written("100ms"),
         gt=0,
-        description="stall: how late, in time units; default 100ms. Source: chosen. No call is held after the fault ends.",
+        description="stall: how late, in time units; default 100ms. Source: chosen. It ends with the fault.",
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 

@@ -136,6 +136,12 @@ def draw_step_failures(stream: Stream, kinds: TriggerKinds) -> list[Line]:
     return lines
 
 
+def draw_failing_calls(stream: Stream, kinds: TriggerKinds) -> list[Line]:
+    """In one seed of five, let one kind of call fail, of any system."""
+    draw = FaultSampler(stream, kinds.targets, kinds.until_ns)
+    return [_failing_calls(draw, kinds.until_ns // 1000, kinds.calls)] if kinds.calls and draw.chance(0.2) else []
+
+
 def _failing_calls(draw: FaultSampler, phase_us: int, among: Sequence[Occurrence]) -> Line:
     """Let one kind of call fail, often for so long that its callers stop retrying."""
     kind, effects = _weighted(draw, among, [kind.count.bit_length() for kind in among]), draw.of(_EFFECTS)

@@ -380,7 +380,7 @@ def _add_references(values: Values, scenario: Node) -> None:
     leaders = [role for subsystem in present for role in (*subsystem.elected, *subsystem.quorums)]
     values.references = {
         **dict.fromkeys(("machine", "machines", "peer", "by", "sample_machines", "groups", "source", "target"), machines),
-        **dict.fromkeys(("role", "among"), ["pangu.chunkserver"] if is_batched else [*roles, "kuafu.proxy"]),
+        **dict.fromkeys(("role", "among", "caller"), ["pangu.chunkserver"] if is_batched else [*roles, "kuafu.proxy"]),
         **dict.fromkeys(("metric", "metrics"), tuple(METRICS)),
         **dict.fromkeys(("flavour", "flavours.*"), ("small", "large")),
         **dict.fromkeys(("version", "compatible_with"), ("1.0", "1.1")),
@@ -433,6 +433,9 @@ def _fault(values: Values, kind: str) -> Node:
         fault["together"] = True
     if kind == "network-partition":
         fault |= {"split": values.pick(("one", "majority", "racks", "ring", "bridge"))}
+    elif kind == "rpc-failure":
+        message = values.pick(("nuwa.Write", "pangu.Locate", "pangu.PullChunk", "pangu.AppendLog", "fuxi.Renew"))
+        fault |= {"message": message, "target": _target(values, "machine")}
     elif kind == "network-message":
         # It has no trigger.
         return values.required(node, ("faults", 0))

@@ -31,6 +31,7 @@ from feitian_sim.faults.trigger_sampler import (
     TRIGGERED_PROFILES,
     TriggerKinds,
     draw_chains,
+    draw_failing_calls,
     draw_step_failures,
     draw_triggers,
 )
@@ -201,6 +202,8 @@ class TrialGenerator:
             triggered = (draw_chains if style < _CHAINED else draw_step_failures)(chains, self.trigger_kinds)
         elif triggers and self.profile in TRIGGERED_PROFILES:
             triggered = draw_triggers(stream("triggers"), self.trigger_kinds)
+            if self.profile == "swarm":
+                triggered += draw_failing_calls(stream("calls"), self.trigger_kinds)
         else:
             triggered = []
         lost = budget.disks_lost if self.profile != "none" else 0
