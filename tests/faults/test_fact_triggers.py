@@ -112,7 +112,7 @@ _FAILING = "{kind: rpc-failure, at: 0s, duration: 600ms, target: {role: nuwa.ser
 def test_one_kind_of_call_fails_while_the_fault_lasts(keys: str, runs: bool, errors: set[str]):
     seen = _calls(_FAILING % keys)
     during = {what for at_s, what in seen if at_s < 0.6}
-    assert "Attach" in during
+    assert "Read" in during
     assert ("Write" in during, during & {"refused", "reset"}) == (runs, errors)
     assert any(what == "Write" and at_s < 0.9 for at_s, what in seen)
 
