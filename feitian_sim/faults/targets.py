@@ -100,12 +100,13 @@ def select(target: Target | None, names: tuple[str, ...], stream: Stream) -> tup
     mode = target.mode if target is not None else "all"
     if mode in (None, "all") or len(names) <= 1:
         return names
-    count = _amount(target, len(names)) if target is not None else len(names)
+    count = amount(target, len(names)) if target is not None else len(names)
     chosen = sorted(stream.permutation(len(names)).tolist()[:count])
     return tuple(names[position] for position in chosen)
 
 
-def _amount(target: Target, available: int) -> int:
+def amount(target: Target, available: int) -> int:
+    """Return how many of ``available`` matches a target selects if its mode is ``one``, ``fixed`` or ``percent``."""
     if target.mode == "one" or target.value is None:
         return 1
     if target.mode == "fixed":

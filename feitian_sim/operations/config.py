@@ -46,7 +46,11 @@ class MachineDrain(Operation):
 
 
 class MachineDecommission(Operation):
-    """Drains machines and switches each off for good when all its chunks have enough replicas elsewhere."""
+    """Drains machines and switches each off for good when all its chunks have enough replicas elsewhere.
+
+    Dayu replaces a server of Nuwa; no other server moves. The scenario is rejected if a decommission names a master of
+    Pangu, or can remove the majority of a replicated log or the last server of a role, such as ``dayu.source``.
+    """
 
     kind: Literal["machine-decommission"]
 

@@ -6,21 +6,22 @@ scenario is read.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, cast
 
 from feitian_sim.faults.cluster_names import CLIENT_RACK, Places, places, rack_of
-from feitian_sim.faults.targets import candidates, check_target, select
+from feitian_sim.faults.targets import amount, candidates, check_target, select
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Stream
-from feitian_sim.operations.config import Operation
+from feitian_sim.operations.config import MachineAdd, MachineDecommission, Operation
 
 _ACTIONS: Mapping[str, str] = {
     "machine-add": "add",
     "machine-drain": "drain",
     "machine-decommission": "decommission",
 }
+_MOST_LISTED = 9
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,6 +92,40 @@ def check_operation(
     if len(names) == len(where.servers) and everyone:
         return ["target matches every machine: leave at least one to hold the data"]
     return []
+
+
+def removed_servers(operations: Sequence[Operation], where: Places, role: str, needed: int) -> Iterator[tuple[int, str]]:
+    """Yield the position and the error of the first decommission that leaves fewer than ``needed`` machines of a role.
+
+    Operations accumulate in order of time. A target that draws its machines is judged by its worst draw, so that the
+    result does not depend on the seed.
+    """
+    hosts = [name for name in where.servers if where.runs(name, role)]
+    # Machines that are certainly or possibly gone, and an upper bound on how many of the latter are.
+    gone: set[str] = set()
+    drawn: set[str] = set()
+    draws = 0
+    for position, operation in sorted(enumerate(operations), key=lambda entry: entry[1].at):
+        names = candidates(operation.target, operation.unit, where)
+        count = len(names) if operation.target.mode == "all" else amount(operation.target, len(names))
+        hit, is_certain = sorted(set(names).intersection(hosts) - gone), count >= len(names)
+        if isinstance(operation, MachineAdd) and is_certain:
+            gone.difference_update(names)
+            drawn.difference_update(names)
+        if not isinstance(operation, MachineDecommission) or not hit:
+            continue
+        (gone if is_certain else drawn).update(hit)
+        draws += 0 if is_certain else min(count, len(hit))
+        left = len(hosts) - len(gone) - min(draws, len(drawn - gone))
+        if left < needed:
+            listed = ", ".join(hosts) if len(hosts) <= _MOST_LISTED else f"{len(hosts)} in all"
+            message = (
+                f"target {'matches' if is_certain else 'may select'} {hit[0]}, which runs {role}. No operation moves "
+                f"that role, and it needs {needed} of its machines ({listed}), but {f'only {left}' if left else 'none'} "
+                "would be left: name other machines, or use machine-drain, which leaves the machine on"
+            )
+            yield position, message
+            return
 
 
 def racks_left(

@@ -134,6 +134,57 @@ def test_operations_that_cannot_be_are_rejected_with_the_reason(operation: str, 
     assert says in rejection_reason(text)
 
 
+def _with_operations(sections: str, *operations: str) -> str:
+    """Four racks of eight machines. Each operation is written as ``action seconds target``."""
+    text = f"name: x\nduration: 1m\ncluster: {{racks: 4, machines_per_rack: 8}}\npangu: {{}}\n{sections}\noperations:\n"
+    for action, at, target in (operation.split(" ", 2) for operation in operations):
+        text += f"  - {{kind: machine-{action}, at: {at}s, target: {{{target}}}}}\n"
+    return text
+
+
+# Nuwa runs on m1 of each rack, the key authority on m2, Dayu's database on m6 of r0 to r2, and its source on r0/m7.
+@pytest.mark.parametrize(
+    ("sections", "operations", "says"),
+    [
+        (
+            "dayu: {}",
+            ["decommission 1 machine: r0/m7"],
+            "scenario:7:50: target matches r0/m7, which runs dayu.source",
+        ),
+        ("dayu: {}", ["decommission 1 machine: 'r*/m7', mode: one"], "may select r0/m7, which runs dayu.source"),
+        ("dayu: {servers: 1}", ["decommission 1 machine: r0/m6"], "r0/m6, which runs dayu.master"),
+        (
+            "dayu: {}",
+            ["decommission 9 machine: r1/m6", "decommission 1 machine: r2/m6"],
+            "scenario:7:50: target matches r1/m6, which runs dayu.master. No operation moves that role, and it "
+            "needs 2 of its machines (r0/m6, r1/m6, r2/m6), but only 1 would be left: name other machines",
+        ),
+        ("dayu: {}", ["decommission 1 role: zhongkui.authority"], "which runs zhongkui.authority"),
+        ("fuxi: {}", ["decommission 1 role: fuxi.master"], "which runs fuxi.master"),
+        ("nuwa: {servers: 3}", ["decommission 1 machine: [r0/m1, r1/m1]"], "which runs nuwa.server"),
+        ("", ["decommission 1 machine: 'r*/m0', mode: fixed, value: 2"], "which runs pangu.master"),
+    ],
+)
+def test_a_decommission_may_not_remove_servers_that_nothing_replaces(
+    sections: str, operations: list[str], says: str
+) -> None:
+    assert says in rejection_reason(_with_operations(sections, *operations))
+
+
+@pytest.mark.parametrize(
+    "operations",
+    [
+        ["drain 1 machine: r0/m7"],
+        ["decommission 1 machine: [r0/m2, r1/m2]"],
+        ["decommission 1 machine: 'r*/m6', mode: one"],
+        ["decommission 1 machine: r1/m6", "add 20 machine: r1/m6", "decommission 40 machine: r2/m6"],
+        ["decommission 1 role: nuwa.server, rack: [r1, r2, r3]"],
+    ],
+)
+def test_servers_may_leave_if_enough_stay_or_dayu_replaces_them(operations: list[str]) -> None:
+    load_text(_with_operations("dayu: {}", *operations))
+
+
 def test_operations_need_a_file_system() -> None:
     text = "name: x\nduration: 1m\ncluster: {racks: 2, machines_per_rack: 2}\noperations:\n"
     text += "  - {kind: machine-drain, at: 1s, target: {machine: r1/m0}}\n"

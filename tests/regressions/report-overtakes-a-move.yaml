@@ -70,7 +70,7 @@ operations:
 - kind: machine-decommission
   at: 4s
   target: {machine: r2/m2}
-- kind: machine-decommission
+- kind: machine-drain
   at: 4s
   target: {machine: r0/m2}
 load:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
+from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.targets import check_target
 from feitian_sim.faults.traces import check_trace
@@ -17,7 +18,7 @@ from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.units import format_duration, rounded_size
-from feitian_sim.operations.rules import check_operation, racks_left
+from feitian_sim.operations.rules import check_operation, racks_left, removed_servers
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
 from feitian_sim.pangu.loads.config import FileHistoryLoad
@@ -54,7 +55,7 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
 from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS
-from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
+from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, bare_machines, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 _MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_per_rack"))
@@ -326,12 +327,31 @@ def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
     scenario = draft.scenario
     if not draft.is_valid(*_MACHINES, *_MADE_OF, ("pangu",)) or _is_absurd(draft):
         return
+    sound = []
     for path, operation in draft.items("operations"):
         if scenario.pangu is None:
             yield draft.problem(path, "there is no file system whose machines could be added or drained: add pangu:")
             continue
-        for message in check_operation(operation, scenario.cluster, roles(scenario), MASTER_ROLE):
+        messages = check_operation(operation, scenario.cluster, roles(scenario), MASTER_ROLE)
+        for message in messages:
             yield draft.problem(_target_path(draft, path, message), message)
+        if not messages:
+            sound.append((path, operation))
+    if sound and draft.is_valid(("operations",), *((system.name,) for system in scenario.subsystems)):
+        where, operations = places(scenario.cluster, roles(scenario)), [operation for _, operation in sound]
+        for role, needed in _servers_needed(draft).items():
+            for position, message in removed_servers(operations, where, role, needed):
+                yield draft.problem((*sound[position][0], "target"), message)
+
+
+def _servers_needed(draft: PartialScenario) -> dict[str, int]:
+    """Return how many machines must stay for each role that cannot move: a majority of a replicated log, or one."""
+    scenario = draft.scenario
+    quorums = {role for system in scenario.subsystems for role in system.quorums}
+    needed = {role: len(hosts) // 2 + 1 if role in quorums else 1 for role, hosts in roles(scenario).items()}
+    if scenario.dayu is not None or (scenario.nuwa is not None and scenario.nuwa.changes_members):
+        needed.pop(NUWA_ROLE, None)
+    return needed
 
 
 def _widest_group(pangu: PanguConfig) -> tuple[int, str]:
