@@ -4,6 +4,9 @@ An upload is a row of the index with a cell for each part, and each part has its
 First the upload is marked, so that its parts can no longer change. Then one write of the object's row adopts the parts
 without copying them, so the object appears atomically. If the server dies between the two steps, the client or the
 collector finishes the work.
+
+The mark names every request that has started to complete the upload. They are fenced (:meth:`.Index.was_done`) before the
+upload ends, so that a slow one cannot write an object whose parts are gone.
 """
 
 from __future__ import annotations
@@ -41,7 +44,7 @@ from feitian_sim.services.ots.rows import Row
 
 _INITIATED, _STATE, _SINCE, _CHANGED = "initiated", "state", "since", "changed"
 _PART = "part_"
-#: States of an upload whose parts cannot change any more. The first is followed by a name for the request.
+#: States of an upload whose parts cannot change any more. The first is followed by a stamp and the requests, one a line.
 _COMPLETING, _ABORTING = "completing ", "aborting"
 
 
@@ -64,6 +67,11 @@ class Upload:
     def pieces(self) -> tuple[Piece, ...]:
         """The storage locations of the data of all parts."""
         return tuple([piece for part in self.parts.values() for piece in part.pieces])
+
+    @property
+    def completions(self) -> Sequence[str]:
+        """The ids of the requests that have started to complete the upload."""
+        return self.state.split("\n")[1:]
 
 
 class Uploads:
@@ -149,7 +157,8 @@ class Uploads:
         return info_of(requested.key, self._objects.new_version(bucket, requested.upload, etag, 0, ()))
 
     def _complete(self, bucket: Bucket, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
-        state = _COMPLETING + self._index.new_stamp()
+        stamp = self._index.new_stamp()
+        request = requested.request or stamp
         while True:
             upload = yield from self._find(key, requested.upload)
             if upload is None:
@@ -158,6 +167,7 @@ class Uploads:
             if upload.state == _ABORTING:
                 raise _no_upload(requested.upload)
             new = self._made_of(self._chosen(upload, requested), bucket, requested.upload)
+            state = "\n".join([_COMPLETING + stamp, *dict.fromkeys([*upload.completions, request])])
             if (yield from self._write(upload, {_STATE: state, _SINCE: self._sim.now}, _as_read(upload))):
                 break
 
@@ -173,8 +183,11 @@ class Uploads:
                 raise _no_upload(requested.upload)
 
         try:
-            is_new = yield from self._space.change(key, decide, requested.request, check)
-        except OssError:
+            is_new = yield from self._space.change(key, decide, request, check)
+        except OssError as error:
+            if error.code == OPERATION_ABORTED and (yield from self._find(key, requested.upload)) is None:
+                # It was fenced by an abort, or by another completion.
+                return (yield from self._completed(key, requested))
             if not upload.state:
                 # Nothing was done. Unless another request completes the upload, its parts can change again.
                 yield from self._write(upload, {_STATE: ""}, Condition(equals=((_STATE, state),)))
@@ -216,11 +229,27 @@ class Uploads:
         """Remove the completed upload that produced ``version``, if it still exists, and release unused parts."""
         upload = yield from self._find(key, version.origin)
         if upload is not None:
+            # A single request has made the version, and is not applied twice.
+            if len(upload.completions) > 1:
+                yield from self._fence(upload)
             kept = dict.fromkeys(version.pieces)
             yield from self._remove(upload, [piece for piece in upload.pieces if piece not in kept])
 
+    def _fence(self, upload: Upload) -> Steps:
+        """Prevent the requests that have started to complete an upload from writing the object from now on."""
+        for request in upload.completions:
+            yield from self._index.was_done(upload.key, request)
+
+    def _end_if_completed(self, upload: Upload) -> Generator[Any, Any, bool]:
+        """Stop the completions of an upload. If one has written the object, end the upload and return True."""
+        yield from self._fence(upload)
+        version = (yield from self._index.object(upload.key)).made_by(upload.id)
+        if version is not None:
+            yield from self.end(upload.key, version)
+        return version is not None
+
     def abort(self, requested: m.AbortUpload) -> Generator[Any, Any, m.Done]:
-        """Drop an upload and its parts."""
+        """Drop an upload and its parts, unless a completion has already written the object."""
         bucket = yield from self._index.bucket(requested.bucket)
         yield from self._drop(key_in(bucket, requested.key), requested.upload)
         return m.Done()
@@ -230,8 +259,8 @@ class Uploads:
             upload = yield from self._find(key, upload_id)
             if upload is None:
                 raise _no_upload(upload_id)
-            if upload.state.startswith(_COMPLETING):
-                raise OssError(OPERATION_ABORTED, f"upload {upload_id} is being completed")
+            if upload.completions and (yield from self._end_if_completed(upload)):
+                raise _no_upload(upload_id)
             if (yield from self._write(upload, {_STATE: _ABORTING}, _as_read(upload))):
                 break
         yield from self._remove(upload, upload.pieces)
@@ -245,13 +274,8 @@ class Uploads:
         if upload.state.startswith(_COMPLETING):
             if self._sim.now < upload.since_ns + self._config.space.collect_after:
                 return False
-            found = yield from self._index.object(key)
-            version = found.made_by(upload_id)
-            if version is not None:
-                yield from self.end(key, version)
+            if (yield from self._end_if_completed(upload)):
                 return True
-            if not (yield from self._write(upload, {_STATE: ""}, _as_read(upload))):
-                return False
         yield from self._drop(key, upload_id)
         return True
 

@@ -6,7 +6,9 @@ import pytest
 from oss_bench import OssBench, code_of
 
 from feitian_sim.services.oss.content import content_of, joined
+from feitian_sim.services.oss.index import Index
 from feitian_sim.services.oss.messages import PartInfo
+from feitian_sim.services.oss.uploads import Uploads
 
 MIB = 1 << 20
 
@@ -143,3 +145,65 @@ def test_a_retried_copy_succeeds_although_its_source_is_gone(bench):
     bench.do(client.delete("films", "b"))
     assert bench.do(late.copy(("films", "a"), "films", "b"))[0].etag == ""
     assert bench.do(code_of(client.copy(("films", "a"), "films", "b"))) == ["NoSuchKey"]
+
+
+def stalled_completion(bench, monkeypatch, upload, infos):
+    """Start a completion that stalls just before it writes the object; returns a function that lets it end."""
+    write, stalled, resumed = Index._write, [], bench.sim.event()
+
+    def slow(self, *args):
+        if not stalled:
+            stalled.append(True)
+            yield resumed
+        return (yield from write(self, *args))
+
+    monkeypatch.setattr(Index, "_write", slow)
+    completion = bench.sim.process(code_of(bench.objects().complete_upload("films", "a", upload, infos)))
+    bench.sim.run_until(bench.sim.now + 100_000_000)
+    assert stalled
+
+    def resume():
+        resumed.succeed()
+        bench.run(bench.sim.now / 1e9 + 60)
+        return completion.value
+
+    return resume
+
+
+@pytest.mark.parametrize("is_deleted", [True, False])
+def test_an_upload_makes_its_object_once_although_two_requests_complete_it(bench, monkeypatch, is_deleted):
+    """After the deletion the object's row is missing again, as the stalled request has read it."""
+    client = bench.objects()
+    ((upload, infos),) = bench.do(uploaded(client, {1: content_of("one", MIB)}))
+    resume = stalled_completion(bench, monkeypatch, upload, infos)
+    (info,) = bench.do(client.complete_upload("films", "a", upload, infos))
+    if is_deleted:
+        bench.do(client.delete("films", "a"))
+    bench.sim.run_until(bench.sim.now + 100_000_000)
+    answer = resume()
+    assert bench.do(code_of(client.head("films", "a"))) == ["NoSuchKey" if is_deleted else info]
+    assert answer == ("NoSuchUpload" if is_deleted else info)
+    assert len(bench.files()) == (not is_deleted)
+
+
+def test_an_interrupted_completion_can_be_aborted_and_never_writes_afterwards(bench, monkeypatch):
+    client = bench.objects()
+    ((upload, infos),) = bench.do(uploaded(client, {1: content_of("one", MIB)}))
+    resume = stalled_completion(bench, monkeypatch, upload, infos)
+    bench.do(client.abort_upload("films", "a", upload))
+    assert resume() == "NoSuchUpload"
+    assert bench.do(code_of(client.head("films", "a"))) == ["NoSuchKey"]
+    assert bench.files() == []
+    assert bench.rows("oss_uploads") == bench.rows("oss_unfinished") == 0
+
+
+def test_an_abort_keeps_the_parts_of_a_completion_that_was_interrupted_after_its_write(bench, monkeypatch):
+    client = bench.objects()
+    ((upload, infos),) = bench.do(uploaded(client, {1: content_of("one", MIB)}))
+    with monkeypatch.context() as patch:
+        patch.setattr(Uploads, "end", lambda *_: iter(()))
+        bench.do(client.complete_upload("films", "a", upload, infos))
+    assert bench.do(code_of(client.abort_upload("films", "a", upload))) == ["NoSuchUpload"]
+    bench.run(bench.sim.now / 1e9 + 60)
+    assert bench.do(client.get("films", "a"))[0].content == content_of("one", MIB)
+    assert bench.rows("oss_uploads") == 0
