@@ -29,7 +29,7 @@ from feitian_sim.services.rds.member import Member
 
 #: Pages in one object. Source: own assumption: 1 MiB, which OSS keeps among its small objects.
 _PART_PAGES = 256
-#: Interval at which a new database polls whether the state to restore has been archived.
+#: Interval at which a new database polls whether the state to restore has been archived, or retries a read.
 _CHECK_NS = 5 * SECOND
 
 
@@ -117,15 +117,24 @@ class BackupStore:
         storage = member.storage
         yield from storage.start_copy()
         for first in range(0, backup.end_page, _PART_PAGES):
-            got = yield from objects.get(bucket, _pages_name(wanted.database, backup.start_ns, first))
-            yield from storage.pool.install(first, tuple(msgpack.unpackb(_bytes_of(got.content))))
+            image = yield from _read(member, objects, bucket, _pages_name(wanted.database, backup.start_ns, first))
+            yield from storage.pool.install(first, tuple(msgpack.unpackb(image)))
         # The restored history forms an epoch of its own, which no other database has.
         yield from storage.end_copy(backup.first_lsn, ((0, 1),), backup.end_page, backup.last_lsn)
         for part in parts:
-            got = yield from objects.get(bucket, _log_name(wanted.database, part))
-            records = [record for record in records_from(_bytes_of(got.content)) if record.time_ns <= wanted.at]
+            image = yield from _read(member, objects, bucket, _log_name(wanted.database, part))
+            records = [record for record in records_from(image) if record.time_ns <= wanted.at]
             yield from _replay(member, records)
         member.sim.emit(Restored(member.database.name, wanted.database, wanted.at, storage.applied_lsn, start_ns))
+
+
+def _read(member: Member, objects: ObjectClient, bucket: str, name: str) -> Generator[Any, Any, bytes]:
+    """Read an object of a backup, retrying until OSS returns it."""
+    while True:
+        try:
+            return _bytes_of((yield from objects.get(bucket, name)).content)
+        except OssError:
+            yield member.sim.timeout(_CHECK_NS)
 
 
 def _replay(member: Member, records: Iterable[Redo]) -> Steps:
@@ -173,10 +182,12 @@ class _BackupWork:
         self._epoch = member.epoch
         # The archive has all records up to this one.
         self._archived_lsn = 0
+        self._reader = f"archive {self._epoch}"
 
     def work(self) -> Steps:
         """Archive the log at each interval, and make a full backup when one is due."""
         backups: list[FullBackup] | None = None
+        self._keep()
         while self._continues:
             try:
                 if backups is None:
@@ -188,16 +199,16 @@ class _BackupWork:
             except OssError:
                 # The next interval catches up on what is missing.
                 pass
-            self._keep()
             yield self._sim.timeout(self._config.archive_every)
+        self._member.storage.log.forget(self._reader)
 
     @property
     def _continues(self) -> bool:
         return self._member.is_primary and self._member.epoch == self._epoch
 
     def _keep(self) -> None:
-        """Retain in memory the records that are not archived yet."""
-        self._member.storage.log.keep_for("archive", self._sim.now + 2 * self._config.archive_every)
+        """Retain in memory the records that are not archived yet, however long OSS takes."""
+        self._member.storage.log.keep_after(self._reader, self._archived_lsn)
 
     def _resume(self) -> Generator[Any, Any, list[FullBackup]]:
         """Find where earlier primaries stopped archiving, and return their backups."""
@@ -227,7 +238,6 @@ class _BackupWork:
         content = _content_of(records_image(records), size_bytes)
         yield from self._objects.put(self._config.bucket, _log_name(self._database, part), content)
         self._archived_lsn = part.last_lsn
-        log.forget("archive")
         self._keep()
         return is_whole
 

@@ -10,6 +10,7 @@ from rds_bench import RdsBench
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.services.oss.client import ObjectClient
+from feitian_sim.services.oss.errors import REQUEST_TIMEOUT, OssError
 from feitian_sim.services.rds.backups import ArchivedLog, BackupStore, FullBackup, restore_plan
 from feitian_sim.services.rds.errors import INVALID_RESTORE_TIME, RdsError
 from feitian_sim.services.rds.server import DatabaseProgram
@@ -92,3 +93,44 @@ def test_a_gap_in_the_archive_ends_what_can_be_restored():
     for at_ns in (99, 300, 601):
         with pytest.raises(RdsError, match="Specified restore time"):
             restore_plan(backups, archive, at_ns)
+
+
+@pytest.mark.parametrize("folder", ["pages", "log"])
+def test_a_restore_reads_an_object_again_after_a_failure(monkeypatch: pytest.MonkeyPatch, folder: str):
+    bench = benches(standby=False)
+    client = bench.client()
+    bench.run(15)
+    bench.do(client.transaction(lambda t: t.update("accounts", (0,), add={"balance": 1})))
+    state = bench.do(client.transaction(lambda t: t.select_range("accounts")))
+    at_ns, get, failed = bench.sim.now, ObjectClient.get, []
+
+    def fail_once(self: ObjectClient, bucket: str, key: str) -> Any:
+        if f"/{folder}/" in key and not failed:
+            failed.append(key)
+            raise OssError(REQUEST_TIMEOUT)
+        return (yield from get(self, bucket, key))
+
+    monkeypatch.setattr(ObjectClient, "get", fail_once)
+    bench.add(name="copy", restore={"database": "db", "at": f"{at_ns}ns"}, standby=False)
+    bench.run(30)
+    assert failed
+    assert bench.do(bench.client(database="copy").transaction(lambda t: t.select_range("accounts"))) == state
+
+
+@pytest.mark.parametrize("put_s", [1, 25])
+def test_a_primary_that_stays_up_leaves_no_gap_in_the_archive(monkeypatch: pytest.MonkeyPatch, put_s: int):
+    """Records that commit while OSS is writing stay in memory, although checkpoints no longer need them."""
+    bench = benches(standby=False, storage={"keep_redo": "1B", "checkpoint_every": "1s"})
+    client, put, parts = bench.client(), ObjectClient.put, []
+
+    def slow(self: ObjectClient, bucket: str, key: str, content: Any) -> Any:
+        if "/log/" in key:
+            parts.append(ArchivedLog(*map(int, key.rpartition("/")[2].split("-"))))
+            yield bench.sim.timeout(put_s * SECOND)
+        return (yield from put(self, bucket, key, content))
+
+    monkeypatch.setattr(ObjectClient, "put", slow)
+    while len(parts) < 3:
+        bench.do(client.transaction(lambda t: t.update("accounts", (0,), add={"balance": 1})))
+        bench.run(0.5)
+    assert [part.first_lsn for part in parts[1:]] == [part.last_lsn + 1 for part in parts[:-1]]

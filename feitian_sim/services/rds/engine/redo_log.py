@@ -19,6 +19,7 @@ from feitian_sim.services.rds.engine.redo import BatchReader, Redo, batch_blocks
 
 #: Blocks that recovery reads at once.
 _READ_BLOCKS = 256
+_NEVER_NS = 1 << 62
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +78,7 @@ class RedoLog:
         #: The last records, and their size.
         self.tail: deque[Redo] = deque()
         self._tail_bytes = 0
-        # By member that copies pages: the LSN after which records are retained for it, and until when.
+        # By member that copies pages, or archiver: the LSN after which records are retained for it, and until when.
         self._kept_for: dict[str, tuple[int, int]] = {}
         #: Flushes, and records in them.
         self.flushes = 0
@@ -241,8 +242,12 @@ class RedoLog:
         lsn = self._kept_for[member][0] if member in self._kept_for else self.last_lsn
         self._kept_for[member] = lsn, until_ns
 
+    def keep_after(self, reader: str, lsn: int) -> None:
+        """Retain the records after ``lsn`` in memory until the next call for this reader, or :meth:`forget`."""
+        self._kept_for[reader] = lsn, _NEVER_NS
+
     def forget(self, member: str) -> None:
-        """Stop retaining records in memory for this follower (see :meth:`keep_for`)."""
+        """Stop retaining records in memory for this follower or reader (see :meth:`keep_for`)."""
         self._kept_for.pop(member, None)
 
     def since(self, lsn: int) -> list[Redo] | None:
