@@ -1,7 +1,7 @@
 """Query execution in the ODPS master: each query is compiled, waits for project quota, and runs as a Fuxi job.
 
-A query is recorded before its client gets a reply. After a failover the new master resumes the unfinished queries: job
-submission is idempotent, and a job ends only after its result is committed here.
+A query is recorded before its client gets a reply and before its job is submitted. After a failover the new master
+resumes the unfinished queries: job submission is idempotent, and a job ends only after its result is committed here.
 """
 
 from __future__ import annotations
@@ -99,13 +99,17 @@ class Queries:
     # Start
 
     def run(self, query: Query, compiled: Compiled, call: IncomingCall) -> None:
-        """Start a query, and answer the call when it is recorded."""
-        self._compiled[query.id] = compiled
-        self._log.write((query,), lambda: call.reply(m.StatementIs(query)))
-        self._admit(query)
+        """Record a query; once that is durable, answer the call and start the query."""
 
-    def _admit(self, query: Query) -> None:
-        """Admission control: run a query, or queue it behind others of its project."""
+        def durable() -> None:
+            call.reply(m.StatementIs(query))
+            self._admit(query, is_new=True)
+
+        self._compiled[query.id] = compiled
+        self._log.write((query,), durable)
+
+    def _admit(self, query: Query, *, is_new: bool = False) -> None:
+        """Admission control: run a query, or queue it behind others of its project. ``is_new``: it has not waited yet."""
         project = query.project
         if len(self._running[project]) >= self._parts.config.projects[project].queries:
             self._waiting[project].append(query.id)
@@ -138,7 +142,7 @@ class Queries:
             own=compiled.own,
         )
         read_bytes = self._parts.builder.read_bytes(compiled.plan, compiled.tables)
-        waited_ns = self._sim.now - query.started_ns
+        waited_ns = 0 if is_new else self._sim.now - query.started_ns
         started = QueryBegun(query.id, project, len(job.tasks), read_bytes, waited_ns, not compiled.has_rows)
         self._sim.emit(started)
         self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)

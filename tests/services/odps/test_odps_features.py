@@ -238,3 +238,29 @@ def test_f7_a_users_mapreduce_program_runs_over_a_table(folder: Path) -> None:
     assert bench.run("SELECT letter, times FROM letters ORDER BY letter") == sorted(right.items())
     with pytest.raises(OdpsError, match="not among the files that the scenario names"):
         bench.run("jar other.py:Count sales letters")
+
+
+def test_a_query_whose_job_is_submitted_is_known_to_the_next_master(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise the job of a client that has gone runs outside of its project's quota, and its query never ends."""
+    bench = OdpsBench(folder, tables=[SALES])
+    first = next(one for one in bench.odps.masters if one.term is not None)
+    assert first.term is not None
+    log = first.term.warehouse.log._log
+    append = log.append
+    # The first master's log is slow.
+    monkeypatch.setattr(log, "append", lambda *record: first.process.owner.timer(SECOND, append, *record))
+    begun_ns: list[int] = []
+    accepted_ns: list[int] = []
+
+    def kill(*_: object) -> None:
+        if not begun_ns:
+            bench.sim.call_later(0, first.daemon.kill)
+        begun_ns.append(bench.sim.now)
+
+    bench.sim.facts.subscribe("odps.query_begun", kill)
+    bench.sim.facts.subscribe("odps.query_ended", lambda _, fact: accepted_ns.append(fact.start_ns))
+    bench.run("SELECT count(*) AS sales FROM sales")
+    # A query that only the client's retry has brought back was accepted later.
+    assert accepted_ns[0] <= begun_ns[0]
