@@ -595,6 +595,8 @@ class Disk:
             daemon.disk_failed()
         if self.contents is not None:
             self.contents.lost()
+        if self.machine.on_disks is not None:
+            self.machine.on_disks()
 
     def replace(self) -> None:
         """Replace a failed disk by a new, empty one of the same model."""
@@ -606,6 +608,8 @@ class Disk:
             self._sim.emit(DiskReplaced(self.name))
             for daemon in self.daemons:
                 daemon.disk_replaced()
+            if self.machine.on_disks is not None:
+                self.machine.on_disks()
 
     def rot(self, uniform: float) -> str | None:
         """Silently corrupt data chosen by the random number ``uniform``; describe it, or return None if empty."""

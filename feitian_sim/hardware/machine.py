@@ -51,6 +51,7 @@ class Machine:
         "memory",
         "name",
         "occupied",
+        "on_disks",
         "on_occupied",
         "power_domain",
         "powered",
@@ -102,6 +103,8 @@ class Machine:
         self.cpu = Cpu(sim, kind.machine.cores)
         self.memory = Memory(self)
         self.disks: tuple[Disk, ...] = ()
+        #: To be called after one of its disks has failed or was replaced; None unless a process watches them.
+        self.on_disks: Callable[[], object] | None = None
         #: Resources that application processes hold here now: functions that return thousandths of cores, bytes of
         #: memory, and thousandths of GPUs.
         self.occupied: list[Callable[[], tuple[int, int, int]]] = []

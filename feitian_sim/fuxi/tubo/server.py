@@ -84,7 +84,8 @@ class TuboServer:
         self._pangu: PanguClient | None = None
         # Applications whose masters are to be notified of ended workers.
         self._notifying: dict[str, LocalApp] = {}
-        self._health = 100
+        # The health score that was last sent to the FuxiMaster, and the launch score at the last check.
+        self._health = self._launch_score = 100
         self.core = Tubo(machine.name, self._incarnation, parts.capacity_of(machine), self.table, config.tubo)
         self._packages.serve(process.endpoint, self._source() if parts.pangu is not None else None)
         self._launcher = Launcher(
@@ -92,10 +93,13 @@ class TuboServer:
         )
         self._exit_notifier = ExitNotifier(process.endpoint, machine.name, config.call, config.retry)
         self.table.watcher = self._died
-        process.owner.on_death(self._leave_table)
+        machine.on_disks = partial(process.later, 0, self._check_health)
+        process.owner.on_death(self._stop_watching)
         assert self.hearts is not None, "its heartbeats were not set"
         directory = parts.directory(machine)
         self._registration = WorkerRegistration(process, self, directory, parts.leader, self.hearts, config.call)
+        # The score may have changed while a registration was in flight.
+        self._registration.on_elide = lambda elided: self._check_health() if elided else None
         if self._sim.facts.wants(MachineOffered):
             self._sim.emit(MachineOffered(machine.name, amounts_of(parts.capacity_of(machine))))
         self._adopt()
@@ -104,8 +108,9 @@ class TuboServer:
             self.core.welcome(Welcome(epoch, ()), 0)
         self._registration.start()
 
-    def _leave_table(self) -> None:
+    def _stop_watching(self) -> None:
         self.table.watcher = None
+        self.machine.on_disks = None
 
     def _serve_orders(self) -> None:
         serve = self.process.serve
@@ -287,7 +292,9 @@ class TuboServer:
 
     def hello(self) -> Hello:
         """Build the registration message, which lists the machine's resources and running processes."""
-        return self.core.hello(*self._disks())
+        hello = self.core.hello(*self._disks())
+        self._health = hello.health
+        return hello
 
     def registered(self, reply: Welcome) -> int:
         """Apply a FuxiMaster's registration reply; return its epoch, or 0 if the reply is stale."""
@@ -298,7 +305,8 @@ class TuboServer:
 
     def heartbeat(self) -> Beat:
         """Build a heartbeat with the machine's health score."""
-        return Beat(self.machine.name, self._incarnation, self.core.health(*self._disks()))
+        self._health = self.core.health(*self._disks())
+        return Beat(self.machine.name, self._incarnation, self._health)
 
     def epoch_in(self, reply: Heard) -> int:
         """The FuxiMaster's epoch, or 0 if it requests a new registration."""
@@ -333,11 +341,10 @@ class TuboServer:
 
     def _check_health(self) -> None:
         """Report a changed health score at once, since the simulator may skip routine heartbeats."""
-        score = self.core.health(*self._disks())
-        if score < self._config.disable.health <= self._health:
+        before, self._launch_score = self._launch_score, self.core.launch_score
+        if self._launch_score < self._config.disable.health <= before:
             self.process.later(self._config.disable.reenable_after, self._forget_launches)
-        if score != self._health:
-            self._health = score
+        if self.core.health(*self._disks()) != self._health:
             self._registration.beat()
 
     def _forget_launches(self) -> None:

@@ -54,6 +54,11 @@ class Tubo(Processes):
         """Exclude the launches so far from the health score."""
         self._launches.forget()
 
+    @property
+    def launch_score(self) -> int:
+        """The share of recent launches that succeeded, in percent."""
+        return self._launches.score
+
     def health(self, working_disks: int, disks: int) -> int:
         """The health score of the machine."""
         return health(self._launches.score, working_disks, disks)
