@@ -64,6 +64,28 @@ def test_a_worker_whose_lease_has_expired_serves_nothing():
         service.inspect(2, 6)
 
 
+def test_keys_that_were_served_between_two_inspections_have_the_whole_bound_again():
+    service = _Service()
+    service.unload(1, 2)
+    service.inspect(2, 3, 4)
+    service.load(5, 2)
+    service.unload(5, 2)
+    service.inspect(6, 7, 8, 9)
+    with pytest.raises(InvariantViolated, match=r"keys from 80 on, for 4\.0 s"):
+        service.inspect(10)
+
+
+@pytest.mark.parametrize(("low", "high", "until_s"), [("", "80", 100), ("80", "", 5)], ids=["other-keys", "no-lease"])
+def test_a_load_that_does_not_serve_the_keys_does_not_extend_the_bound(low: str, high: str, until_s: int):
+    service = _Service()
+    service.unload(1, 2)
+    service.inspect(2, 3, 4)
+    service.notify(4, ServiceLease("kv", 3, "r0/m0", until_s * SECOND))
+    service.notify(5, PartitionLoaded("kv", 3, low, high, 3, "r0/m0", 3, 0))
+    with pytest.raises(InvariantViolated, match="keys from 80 on"):
+        service.inspect(6)
+
+
 def test_partitions_that_move_in_turn_are_no_violation():
     service = _Service()
     for time_s in range(2, 12):

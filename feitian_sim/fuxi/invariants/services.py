@@ -51,7 +51,8 @@ class PartitionsAreServed(EventualInvariant):
     def __init__(self, core: Core) -> None:
         super().__init__(core)
         # By service: every key that has ever been a partition boundary. Any gap starts at one of them.
-        self._bounds: dict[str, dict[str, None]] = {}
+        # Each has the time of its last load under a lease, which may lie between two inspections that find it unserved.
+        self._bounds: dict[str, dict[str, int]] = {}
         self._loaded: dict[str, dict[tuple[int, int], service_facts.PartitionLoaded]] = {}
         self._until_ns: dict[tuple[str, int], int] = {}
         # By service: the keys of every partition that it has ever had.
@@ -91,7 +92,7 @@ class PartitionsAreServed(EventualInvariant):
     @on("fuxi.service_wanted")
     def _wanted(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
         if fact.has_partitions:
-            self._bounds.setdefault(fact.app, {"": None})
+            self._bounds.setdefault(fact.app, {"": 0})
 
     @on("fuxi.service_lease")
     def _leased(self, now_ns: int, fact: service_facts.ServiceLease) -> None:
@@ -99,9 +100,16 @@ class PartitionsAreServed(EventualInvariant):
 
     @on("fuxi.partition_loaded")
     def _load(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
-        self._bounds.get(fact.app, {}).update({fact.low: None, fact.high: None})
+        bounds = self._bounds.get(fact.app, {})
+        for key in (fact.low, fact.high):
+            bounds.setdefault(key, 0)
+        bounds.update({key: now_ns for key in bounds if self._serves(fact, key, now_ns)})
         self._keys.setdefault(fact.app, {})[fact.partition] = fact.low, fact.high
         self._loaded.setdefault(fact.app, {})[fact.partition, fact.token] = fact
+
+    def _serves(self, partition: service_facts.PartitionLoaded, key: str, now_ns: int) -> bool:
+        has_key = partition.low <= key and (not partition.high or key < partition.high)
+        return has_key and self._until_ns.get((partition.app, partition.worker), 0) > now_ns
 
     @on("fuxi.partition_unloaded")
     def _unload(self, now_ns: int, fact: service_facts.PartitionUnloaded) -> None:
@@ -117,13 +125,12 @@ class PartitionsAreServed(EventualInvariant):
             return
         for app, bounds in self._bounds.items():
             loaded = self._loaded.get(app, {}).values()
-            served = [partition for partition in loaded if self._until_ns.get((app, partition.worker), 0) > now_ns]
-            for key in bounds:
+            for key, loaded_ns in bounds.items():
                 self.evaluated += 1
-                if any(partition.low <= key and (not partition.high or key < partition.high) for partition in served):
+                if any(self._serves(partition, key, now_ns) for partition in loaded):
                     continue
                 if not self.excuse("file-unreadable", self.is_unreadable(app, (key, key + "00"))):
-                    yield Open((app, key), f"no worker of {app} serves the keys from {key or 'the first'} on")
+                    yield Open((app, key, loaded_ns), f"no worker of {app} serves the keys from {key or 'the first'} on")
 
 
 class ProcessInvariant(EventualInvariant):
