@@ -68,11 +68,8 @@ class LeaderTerm:
         #: Reports of freed resources, by machine and number, that have arrived and not been decided on.
         self.pending_updates: Counter[tuple[str, int]] = Counter()
         # The term ends before its process does when another FuxiMaster is elected.
-        self._owner = sim.owner(f"fuxi.reign@{process.machine.name}#{core.context.epoch}")
-        self._owner.whole = process.owner
-        self._end_with = self._owner.kill
+        self._owner = process.owner.part(f"fuxi.reign@{process.machine.name}#{core.context.epoch}")
         self._process = process.owner
-        self._process.on_death(self._end_with)
         self._calls: dict[int, tuple[IncomingCall, int]] = {}
         self._tickets = 0
         self._admission = Admission(sim, config.admission, config.concurrent_decisions, self._start, self._drop)
@@ -107,7 +104,6 @@ class LeaderTerm:
     def end(self) -> None:
         """End the term and abort all in-flight work, because another FuxiMaster may have been elected."""
         self.sample()
-        self._process.forget_death(self._end_with)
         self._owner.kill()
         calls, self._calls = self._calls, {}
         if not self._process.alive:

@@ -44,9 +44,7 @@ class LeaderTerm:
         self._address_of = address_of
         self._after_decision = after_decision
         # It ends before its process does when another master is elected.
-        self._owner = sim.owner(f"pangu.reign@{endpoint.machine.name}#{core.context.incarnation}")
-        self._owner.whole = endpoint.owner
-        endpoint.owner.on_death(self._owner.kill)
+        self._owner = endpoint.owner.part(f"pangu.reign@{endpoint.machine.name}#{core.context.incarnation}")
         self._calls: dict[int, IncomingCall] = {}
         self._tickets = 0
         self._wake: Timer | None = None
