@@ -221,19 +221,20 @@ class WorkConserving(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._at_ns = -1
         self._free: dict[str, tuple[int, ...]] = {}
+
+    @on("fuxi.adjusted")
+    def _adjusted(self, now_ns: int, fact: trace_facts.Adjusted) -> None:
+        # A deposed FuxiMaster may adjust at the same instant as its successor, and knows other machines.
+        self._free.clear()
 
     @on("fuxi.machine_free")
     def _is_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
-        if now_ns != self._at_ns:
-            self._at_ns = now_ns
-            self._free.clear()
         self._free[fact.machine] = vector_of(fact.vector)
 
     @on("fuxi.unit_waits")
     def _waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
-        if now_ns != self._at_ns or not fact.room:
+        if not fact.room:
             return
         self.evaluated += 1
         needs, avoided = vector_of(fact.vector), dict.fromkeys(fact.avoid.split())
