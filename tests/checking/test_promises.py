@@ -10,7 +10,8 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.eventual_invariant import Core
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.checking.liveness import Recoverable
-from feitian_sim.fuxi.invariants.services import PartitionsAreServed
+from feitian_sim.fuxi.facts import ProcessEnded, ProcessStarted
+from feitian_sim.fuxi.invariants.services import PartitionsAreServed, WorkersAreReplaced
 from feitian_sim.fuxi.service.facts import PartitionLoaded, PartitionUnloaded, ServiceLease, ServiceWanted
 from feitian_sim.kernel import SECOND
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus
@@ -21,10 +22,10 @@ _NUWA = "r0/m0 r1/m0 r2/m0"
 class _Service:
     """A service of two partitions with a worker each. The core is healed at 2 s, and the bound is 4 s."""
 
-    def __init__(self, core: str = _NUWA) -> None:
+    def __init__(self, core: str = _NUWA, invariant: Any = PartitionsAreServed) -> None:
         config = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2s", "core": core.split()}})
         self._core = Core(config, Recoverable())
-        self.invariant = PartitionsAreServed(self._core)
+        self.invariant = invariant(self._core)
         self.notify(0, ServiceWanted("kv", 1, 2, has_partitions=True))
         for number in (1, 2):
             self.load(0, number)
@@ -101,3 +102,17 @@ def test_nothing_is_promised_without_a_majority_in_the_core():
     service.unload(1, 2)
     service.inspect(2, 6, 10)
     assert not service.invariant.evaluated
+
+
+@pytest.mark.parametrize(("unit", "workers", "gap_s"), [(1, (1, 2), 4), (1, (1,), 8), (2, (1, 2), 8)])
+def test_only_a_role_that_was_complete_between_two_inspections_has_the_whole_bound_again(
+    unit: int, workers: tuple[int, ...], gap_s: int
+):
+    service = _Service(invariant=WorkersAreReplaced)
+    service.inspect(2, 3, 4, 5)
+    for worker in workers:
+        service.notify(5, ProcessStarted("r0/m0", "kv", unit, worker, "1"))
+    service.notify(5, ProcessEnded("r0/m0", "kv", unit, 1, "preempted"))
+    service.inspect(6, 7, 8, 9, 10)
+    with pytest.raises(InvariantViolated, match=rf"unit 1 of kv .* for {gap_s}\.0 s"):
+        service.invariant.at_end(10 * SECOND)

@@ -168,6 +168,18 @@ class WorkersAreReplaced(ProcessInvariant):
         super().__init__(core)
         self._wanted: dict[tuple[str, int], int] = {}
         self._overdue: dict[Any, str] = {}
+        # By role: when it last regained all its processes, which may lie between two inspections that find some missing.
+        self._complete_ns: dict[tuple[str, int], int] = {}
+
+    def _count(self, role: tuple[str, int]) -> int:
+        return sum(name[1:3] == role for name in self._running)
+
+    @on("fuxi.process_started")
+    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
+        super()._started(now_ns, fact)
+        role = fact.app, fact.unit
+        if role in self._wanted and self._count(role) >= self._wanted[role]:
+            self._complete_ns[role] = now_ns
 
     @on("fuxi.service_wanted")
     def _described(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
@@ -194,13 +206,15 @@ class WorkersAreReplaced(ProcessInvariant):
             return
         for role, wanted in self._wanted.items():
             self.evaluated += 1
-            count = sum(name[1:3] == role for name in self._running)
+            count = self._count(role)
             if count < wanted and not self.excuse("file-unreadable", _cannot_start(self.core, role[0])):
-                yield Open(role, f"unit {role[1]} of {role[0]} has {count} of {wanted} processes")
+                text = f"unit {role[1]} of {role[0]} has {count} of {wanted} processes"
+                yield Open((role, self._complete_ns.get(role)), text)
 
     def overdue(self, now_ns: int, promise: Open, text: str) -> None:
         """Defer the violation until the end of the run."""
-        self._overdue[promise.key] = text
+        assert isinstance(promise.key, tuple)
+        self._overdue[promise.key[0]] = text
 
     def at_end(self, now_ns: int) -> None:
         """Report a violation for each overdue role that has no pending request."""
