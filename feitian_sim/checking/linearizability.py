@@ -8,12 +8,15 @@ Lowe's cache ("Testing for linearizability", Concurrency and Computation 2017) m
 ordered operations with the same state is searched only once. As in Porcupine (Athalye, 2017), calls and returns are a
 doubly linked list by time. Ordered operations are unlinked, and relinked on backtracking.
 
-Four optimisations do not change any verdict:
+Five optimisations do not change any verdict:
 
 * An operation that does not change the state (a read, a rejected request) is ordered as soon as it is legal, and is no
   backtracking point: if it could come later, it can come now.
 * An operation of unknown outcome has no return, so it never has to come next. It is tried only when no other is legal,
   and only if it changes the state: otherwise the history is explained as well without it.
+* A run of consecutive unknown operations is not tried if it ends in the same state with one of them left out (a write
+  that the next overwrites unseen). A legal order with the fewest unknown operations has no such run, and no part of it
+  can be replaced by one that has, so this also holds together with the cache.
 * Of two equal unknown operations (two deletes of a path), the one called first comes first. A search that failed with
   some unknown operations used also fails with more of them used.
 * The set of ordered operations is a bit mask above the first one in order of call that is not in it, so its size is that
@@ -161,6 +164,8 @@ class _Move(NamedTuple):
     state: State
     first: int
     mask: int
+    #: If this move ends a run of unknown operations: the states in which the run ends with one of them left out.
+    shorter: frozenset[State] = frozenset()
 
 
 class _Search:
@@ -300,6 +305,7 @@ class _Search:
         Candidates start at index ``number`` and must have been called by ``until_ns``.
         """
         state, happened = self.state, self.happened
+        others = self.moves[-1].shorter if self.moves else frozenset()
         for candidate in range(number, bisect_right(self.maybe_called_ns, until_ns)):
             entry = self.maybe[candidate]
             same = self.same[candidate]
@@ -309,8 +315,13 @@ class _Search:
                 continue
             self.steps += 1
             legal, after = self.step(state, entry.op, entry.argument, entry.result)
-            if legal and after != state:
-                self.moves.append(_Move(self.maybes + candidate, False, state, self.first, self.mask))
+            if not legal or after == state:
+                continue
+            self.steps += len(others)
+            stepped = (self.step(other, entry.op, entry.argument, entry.result) for other in others)
+            shorter = frozenset([state, *(end for allowed, end in stepped if allowed)])
+            if after not in shorter:
+                self.moves.append(_Move(self.maybes + candidate, False, state, self.first, self.mask, shorter))
                 self.happened, self.state = happened | 1 << candidate, after
                 return True
         return False
