@@ -330,6 +330,8 @@ class Done:
 
 #: Error code of a chunk server that has no usable replica of the chunk.
 NO_REPLICA = "no-replica"
+#: Error code of a chunk server that has no replica of the chunk at all, not even a damaged one or one of another version.
+NOT_STORED = "not-stored"
 
 
 @record

@@ -39,6 +39,7 @@ from feitian_sim.pangu.chunkserver.stripe_coding import StripeCoding
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.messages import (
     NO_REPLICA,
+    NOT_STORED,
     BadReplica,
     Done,
     DropReplicas,
@@ -236,7 +237,8 @@ class ChunkServer:
             call.reply(Failed(str(error)))
             return
         if length_bytes is None:
-            call.reply(Failed("there is no good replica of the version before", code=NO_REPLICA))
+            code = NO_REPLICA if before is not None or self.replicas.is_quarantined(order.chunk) else NOT_STORED
+            call.reply(Failed("there is no good replica of the version before", code=code))
             return
         if order.lease_until_ns:
             self._leases[order.chunk] = (order.version, self._local_expiry_ns(order.lease_until_ns))

@@ -49,6 +49,7 @@ from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages import (
     NO_REPLICA,
+    NOT_STORED,
     AddChunk,
     ChunkCreated,
     Done,
@@ -95,6 +96,8 @@ class Grant:
     taken: dict[int, int] = field(default_factory=dict)
     #: Whether a server may have a replica that it has not reported.
     in_doubt: bool = False
+    #: Number of servers that have no replica at all.
+    not_stored: int = 0
     #: Whether a replica had taken a version before that was not logged.
     was_ahead: bool = False
 
@@ -132,6 +135,8 @@ class ChunkRequests:
         self._to_copy: dict[int, int] = {}
         # The last version of each open chunk that was sent to servers, whether it was logged or not.
         self._tried: dict[int, int] = {}
+        # Open chunks whose lease ended because no replica answered: until when its writes may continue.
+        self._writable_until_ns: dict[int, int] = {}
         # Servers that did not answer: no new chunk is placed on them for a while, until the heartbeats say more.
         self._suspects = SuspectList(context.config.client.avoid)
 
@@ -270,6 +275,7 @@ class ChunkRequests:
 
     def _log_sealed(self, chunk: int, length_bytes: int) -> list[Effect]:
         self._tried.pop(chunk, None)
+        self._writable_until_ns.pop(chunk, None)
         return self._context.log(ChunkSealed(chunk, length_bytes))
 
     def _end_lease(self, chunk: int, now_ns: int) -> None:
@@ -299,6 +305,8 @@ class ChunkRequests:
         if isinstance(reply, VersionTaken):
             grant.taken[server] = reply.length_bytes
             grant.was_ahead |= reply.was_ahead
+        elif isinstance(reply, Failed) and reply.code == NOT_STORED:
+            grant.not_stored += 1
         elif not isinstance(reply, Failed) or reply.code != NO_REPLICA:
             grant.in_doubt = True
         return self._advance(requested.chunk, grant, now_ns)
@@ -371,12 +379,30 @@ class ChunkRequests:
         if grant.reason == "poll":
             return self._on_polled(chunk, grant, took, now_ns)
         if not took:
-            self._context.leases.end(chunk)
+            if (lease := self._context.leases.end(chunk)) is not None:
+                self._writable_until_ns[chunk] = lease.until_ns + self._last_turn_ns
+            if self._was_never_written(chunk, grant, now_ns):
+                self._writable_until_ns.pop(chunk, None)
+                return self._context.log(ChunkAbandoned(grant.path, chunk)) + self._handle_all_again(grant, now_ns)
             failed = Failed(f"no replica of chunk {chunk} answers", final=False)
             return [Reply(ticket, failed) for ticket, _ in grant.tickets]
         if grant.reason == "raise" and took == grant.servers and not grant.was_ahead:
             return self._lease_raised(chunk, grant, now_ns)
         return self._seal_and_continue(chunk, grant, took, now_ns)
+
+    def _was_never_written(self, chunk: int, grant: Grant, now_ns: int) -> bool:
+        """Whether the primary of a new chunk was lost before the first write, which creates the other replicas.
+
+        The master still lists those servers. An acknowledged byte would be on all of them. A primary that is merely
+        unreachable can complete a write until its lease has run out.
+        """
+        context = self._context
+        table = context.state.chunks
+        if grant.not_stored < len(grant.servers) or chunk in table.direct or table.version(chunk) > 1:
+            return False
+        if context.settled and context.all_registered:
+            return True
+        return self._may_have_nothing(chunk, now_ns) and now_ns >= self._writable_until_ns.get(chunk, 0)
 
     def _on_polled(self, chunk: int, grant: Grant, took: tuple[int, ...], now_ns: int) -> list[Effect]:
         """After querying all reachable servers, adopt the replicas found. If none has one, abandon the chunk."""
