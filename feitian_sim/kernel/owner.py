@@ -35,8 +35,10 @@ class Owner:
         "_deaths",
         "_max_processes",
         "_parts",
+        "_paused_ns",
         "_processes",
         "_resumed",
+        "_resumes",
         "_sim",
         "_sleeping",
         "alive",
@@ -60,6 +62,8 @@ class Owner:
         #: Callbacks that fell due while the process is paused, in order; None while it runs.
         self.deferred: list[tuple[Callable[..., object], tuple[Any, ...]]] | None = None
         self._resumed: Event | None = None
+        self._paused_ns = 0
+        self._resumes: tuple[Callable[[int, int], object], ...] = ()
         #: The process of which this is a part; None for a process.
         self.whole: Owner | None = None
 
@@ -123,6 +127,7 @@ class Owner:
         if self.alive and self.deferred is None:
             self._sim.starts(f"pause of {self.name}", f"{self.name} is paused")
             self.deferred = []
+            self._paused_ns = self._sim.now
             for part in [part for part in self._parts if part.deferred is None]:
                 part.pause()
                 self._sleeping.append(part)
@@ -131,6 +136,8 @@ class Owner:
         """Resume: the deferred callbacks run now, in their order, until one of them kills or pauses the process."""
         deferred, self.deferred = self.deferred, None
         resumed, self._resumed = self._resumed, None
+        for notify in self._resumes if deferred is not None else ():
+            notify(self._paused_ns, self._sim.now)
         if resumed is not None:
             resumed.succeed()
         for position, (callback, args) in enumerate(deferred or ()):
@@ -144,6 +151,10 @@ class Owner:
             sleeping, self._sleeping = self._sleeping, []
             for part in sleeping:
                 part.resume()
+
+    def on_resume(self, callback: Callable[[int, int], object]) -> None:
+        """Call ``callback(start_ns, end_ns)`` at the end of each pause, before the deferred callbacks."""
+        self._resumes += (callback,)
 
     @property
     def paused(self) -> bool:

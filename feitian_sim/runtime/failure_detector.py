@@ -2,6 +2,8 @@
 
 The leader scans at multiples of ``scan``. A server is dead when no heartbeat has arrived for ``timeout``. A server whose
 heartbeats are elided (assumed to arrive, not simulated) never times out; see :mod:`.heartbeats`.
+
+Only time in which the leader runs counts as silence. While it is paused, heartbeats wait in its queue.
 """
 
 from __future__ import annotations
@@ -30,6 +32,11 @@ class FailureDetector:
         self._last_seen_ns[server] = max(int(self._last_seen_ns[server]), at_ns)
         self._watched[server] = True
         self._is_fresh = self._is_fresh and bool(self._elided[server])
+
+    def discount_pause(self, start_ns: int, end_ns: int) -> None:
+        """Do not count the leader's own pause as silence. Pass this method to :meth:`Owner.on_resume`."""
+        np.minimum(self._last_seen_ns + (end_ns - start_ns), end_ns, out=self._last_seen_ns)
+        self._is_fresh = False
 
     def elide(self, server: int, elided: bool) -> None:
         """Set whether the server's heartbeats are elided. A server with elided heartbeats never times out."""

@@ -1,4 +1,4 @@
-"""A paused master decides nothing: the timers of its term stop with its process."""
+"""A paused master decides nothing: the timers of its term stop with its process, and the pause is not silence."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import MILLISECOND, SECOND
 from feitian_sim.scenario import load
 from feitian_sim.scenario.platform.wiring import Platform
 
@@ -14,7 +14,7 @@ from feitian_sim.scenario.platform.wiring import Platform
 _SCENARIO = """
 name: paused-master
 question: Does a paused master notice a crashed machine?
-duration: 5s
+duration: 9s
 cluster:
   racks: 3
   machines_per_rack: 3
@@ -28,17 +28,38 @@ fuxi:
   session: 10s
   heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
 faults:
-  - {kind: process-pause, at: 1s, duration: 2s, target: {leader: ROLE}}
-  - {kind: machine-crash, at: 1s, target: {machine: r2/m2}}
+  - {kind: process-pause, at: 3s, duration: PAUSE, target: {leader: ROLE}}
+  - {kind: machine-crash, at: 3s, target: {machine: r2/m2}}
 """
 
 
-@pytest.mark.parametrize(("role", "kind"), [("fuxi.master", "fuxi.machine_lost"), ("pangu.master", "pangu.server_dead")])
-def test_a_paused_master_declares_a_machine_dead_only_after_it_resumes(role: str, kind: str, tmp_path: Path):
+_ECS = """
+ecs:
+  session: 10s
+  hosts: {heartbeat: 200ms, lease: 600ms, timeout: 1500ms}
+"""
+
+
+@pytest.mark.parametrize("pause_ms", [700, 2000])
+@pytest.mark.parametrize(
+    ("role", "kind", "field"),
+    [
+        ("fuxi.master", "fuxi.machine_lost", "machine"),
+        ("pangu.master", "pangu.server_dead", "server"),
+        ("ecs.master", "ecs.host_lost", "host"),
+    ],
+)
+def test_a_paused_master_declares_only_the_crashed_machine_dead_after_it_resumes(
+    role: str, kind: str, field: str, pause_ms: int, tmp_path: Path
+):
     path = tmp_path / "paused.yaml"
-    path.write_text(_SCENARIO.replace("ROLE", role))
+    is_ecs = role == "ecs.master"
+    path.write_text(_SCENARIO.replace("ROLE", role).replace("PAUSE", f"{pause_ms}ms") + (_ECS if is_ecs else ""))
     platform = Platform(load(path), 0, tables=False)
-    times_ns: list[int] = []
-    platform.sim.facts.subscribe(kind, lambda now_ns, _: times_ns.append(now_ns))
+    dead: list[tuple[int, str]] = []
+    platform.sim.facts.subscribe(kind, lambda now_ns, fact: dead.append((now_ns, getattr(fact, field))))
     platform.simulate()
-    assert 3 * SECOND <= min(times_ns) <= 4 * SECOND
+    assert [name for _, name in dead] == ["r2/m2"]
+    # At most one timeout and one scan after the pause.
+    resumed_ns = 3 * SECOND + pause_ms * MILLISECOND
+    assert resumed_ns <= dead[0][0] <= resumed_ns + (2500 if is_ecs else 900) * MILLISECOND

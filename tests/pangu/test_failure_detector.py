@@ -32,6 +32,17 @@ def test_an_elided_server_is_never_silent():
     assert detector.silent(130) == [0]
 
 
+def test_a_pause_of_the_leader_is_not_silence():
+    detector = FailureDetector(2, timeout_ns=30, scan_ns=10, now_ns=0)
+    assert detector.next_check_ns(0) == 30
+    detector.record_contact(1, 60)
+    detector.discount_pause(10, 60)
+    assert detector.silent(60) == []
+    assert detector.next_check_ns(60) == 80
+    assert detector.silent(80) == [0]
+    assert detector.silent(90) == [1]
+
+
 @given(st.lists(st.integers(1, 40), min_size=1, max_size=8), st.integers(1, 12), st.integers(5, 60))
 def test_looking_when_told_finds_everybody_at_the_first_tick_past_the_timeout(received, scan, timeout):
     detector = FailureDetector(len(received), timeout, scan, 0)

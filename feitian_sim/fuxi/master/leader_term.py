@@ -69,6 +69,7 @@ class LeaderTerm:
         self.pending_updates: Counter[tuple[str, int]] = Counter()
         # The term ends before its process does when another FuxiMaster is elected.
         self._owner = process.owner.part(f"fuxi.reign@{process.machine.name}#{core.context.epoch}")
+        self._owner.on_resume(core.machines.discount_pause)
         self._process = process.owner
         self._calls: dict[int, tuple[IncomingCall, int]] = {}
         self._tickets = 0

@@ -218,6 +218,10 @@ class Machines:
         for mastered_app in self._mastered(machine):
             self._applications.master_ended(mastered_app.name, mastered_app.attempt, "machine-lost", now_ns)
 
+    def discount_pause(self, start_ns: int, end_ns: int) -> None:
+        """Do not count the master's own pause as silence of the machines."""
+        self._detector.discount_pause(start_ns, end_ns)
+
     def elide(self, index: int, elided: bool) -> None:
         """Start or stop eliding a machine's heartbeats, which then count as received without being simulated."""
         self._detector.elide(index, elided)

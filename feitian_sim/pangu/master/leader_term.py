@@ -45,6 +45,7 @@ class LeaderTerm:
         self._after_decision = after_decision
         # It ends before its process does when another master is elected.
         self._owner = endpoint.owner.part(f"pangu.reign@{endpoint.machine.name}#{core.context.incarnation}")
+        self._owner.on_resume(core.context.detector.discount_pause)
         self._calls: dict[int, IncomingCall] = {}
         self._tickets = 0
         self._wake: Timer | None = None

@@ -97,6 +97,7 @@ class Controller:
                 self.registry.restore(instance, instance.host)
             elif instance.goal == "running":
                 self._pending[instance.id] = "host-lost"
+        self._process.owner.on_resume(self.registry.discount_pause)
         self.check()
 
     def end(self) -> None:

@@ -119,6 +119,10 @@ class HostRegistry:
         """Record that a heartbeat from a host has arrived."""
         self._detector.record_contact(self._machines[name], now_ns)
 
+    def discount_pause(self, start_ns: int, end_ns: int) -> None:
+        """Do not count the master's own pause as silence of the hosts."""
+        self._detector.discount_pause(start_ns, end_ns)
+
     def elide(self, name: str, elided: bool) -> None:
         """Set whether a host's heartbeats are elided (assumed to arrive) or simulated explicitly."""
         self._detector.elide(self._machines[name], elided)
