@@ -58,6 +58,7 @@ class Endpoint:
         "_replies",
         "_subscribers",
         "_timer",
+        "_unadmitted",
         "account",
         "address",
         "calls",
@@ -99,6 +100,8 @@ class Endpoint:
         # Requests that have arrived and are not answered, by the call's number.
         self._held: dict[int, IncomingCall] = {}
         self._held_bytes = 0
+        # Requests that wait for the end of a pause or of their permission check, by the call's number.
+        self._unadmitted: dict[int, Request] = {}
         self._backlog: FairQueue | None = None
         # Whether requests from the backlog are being admitted now.
         self._admits = False
@@ -385,6 +388,8 @@ class Endpoint:
         """Authenticate and authorize an incoming message, then dispatch it to its handler."""
         if self.owner.deferred is not None:
             # The process is paused: the message stays in the socket until the process continues.
+            if request.number:
+                self._unadmitted[request.number] = request
             self.owner.run(self.receive, request)
             return
         kuafu, message = self._kuafu, request.message
@@ -414,6 +419,8 @@ class Endpoint:
         if verdict.reason:
             self._deny(request, verdict.reason)
         elif verdict.cpu_ns > kuafu.inline_ns:
+            if request.number:
+                self._unadmitted[request.number] = request
             self.machine.cpu.submit(verdict.cpu_ns, self.owner, self._admit, request)
         else:
             self._admit(request)
@@ -431,6 +438,7 @@ class Endpoint:
             if note_handler is not None:
                 note_handler(request.caller.address, request.message)
             return
+        self._unadmitted.pop(request.number, None)
         if self._held_bytes and self._held_bytes + request.size_bytes > self._kuafu.inbox_bytes:
             if self._backlog is None:
                 self._backlog = FairQueue(self._kuafu.config.quantum)
@@ -510,17 +518,20 @@ class Endpoint:
             self._backlog = None
 
     def _respond(self, request: Request, message: object, error: CallError | None) -> None:
+        self._unadmitted.pop(request.number, None)
         if not request.end.connection.broken:
             size_bytes = wire_bytes(message) if error is None else RESET_BYTES + len(error.text)
             request.end.other.answer(Response(request, message, error, size_bytes, self.incarnation))
 
     def die(self) -> None:
-        """Handle the death of the process: drop its outgoing calls and reset the calls that it was serving."""
+        """Handle the death of the process: drop its outgoing calls and reset all unanswered calls to it."""
         for pending in self.calls.values():
             pending.stop_timer()
         self.calls.clear()
         held = [call.request for call in self._held.values()]
         held += self._backlog.clear() if self._backlog is not None else []
+        held += self._unadmitted.values()
+        self._unadmitted.clear()
         for call in self._held.values():
             call.answered = True
         self._held.clear()

@@ -159,3 +159,31 @@ def test_k7_fair_turns_differ_by_no_more_than_a_quantum_and_a_message(items: lis
 
 def _ignore(_: object) -> None:
     """An end that the test does not look at."""
+
+
+@pytest.mark.parametrize("obstacle", ["pause", "permission check"])
+@pytest.mark.parametrize("fate", ["dies", "answers", "denies"])
+def test_a_request_that_no_handler_has_seen_returns_its_credit_once(
+    obstacle: str, fate: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The request fills the window, so the next process at the address gets a call only if the credit is back."""
+    bench = Bench(window="1KiB")
+    server, caller = bench.echo("r0/m0"), bench.process("r1/m0", 9000, "ann")
+    if obstacle == "pause":
+        server.owner.pause()
+    else:
+        check = bench.guard.check
+        monkeypatch.setattr(bench.guard, "check", lambda *args: check(*args)._replace(cpu_ns=2 * SECOND))
+    if fate == "denies":
+        bench.guard.rejected["ann"] = "no"
+    first, second = Echo(1, 1024), Echo(2, 1024)
+    bench.call(caller, server.address, first)
+    bench.run(1)
+    if fate != "dies":
+        server.owner.resume()
+        bench.run(2)
+    server.owner.kill()
+    bench.guard.rejected.clear()
+    bench.call(caller, bench.echo("r0/m0").address, second)
+    bench.run(5)
+    assert bench.results == [{"dies": "reset", "answers": first, "denies": "denied"}[fate], second]

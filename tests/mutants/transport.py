@@ -106,6 +106,7 @@ def _inbox_without_end(patch: Patch, hit: Hit) -> None:
         held_bytes = self._held_bytes
         if request.number and held_bytes and held_bytes + request.size_bytes > self._kuafu.inbox_bytes:
             hit()
+            self._unadmitted.pop(request.number, None)
             self._handle(request)
         else:
             admit(self, request)
