@@ -116,6 +116,7 @@ class NuwaClient:
         self.on_over: list[Callable[[], object]] = []
         self.on_suspended: list[Callable[[], object]] = []
         self.on_connected: list[Callable[[], object]] = []
+        # Servers given up in a row. The client pauses after each round of the cell.
         self._attempts = 0
         self._sequence = 0
         self._answered = 0
@@ -359,7 +360,9 @@ class NuwaClient:
             self._server_lost(server, None)
         else:
             self._note_contact(sent_ns)
-            self._attempts = 0
+            # A server that accepts the session may still fail the operations: only their answer ends the round.
+            if not self._unanswered and not self._parked:
+                self._attempts = 0
             self._connected()
             for operation in list(self._unanswered.values()):
                 self._send(operation)
@@ -540,6 +543,8 @@ class NuwaClient:
 
     def _finish(self, operation: PendingOperation, answer: Answer) -> None:
         message = operation.message
+        if self.is_connected:
+            self._attempts = 0
         if isinstance(message, Write):
             self._unanswered.pop(message.sequence, None)
             # A write that waits for a connection has no answer either.

@@ -96,6 +96,8 @@ class NuwaServer:
         self._deleted: dict[str, int] = {}
         #: Reads and attachments that wait until this server's state is as new as the client's: (slot, call).
         self._waiting: list[tuple[int, IncomingCall]] = []
+        # The writes that it has proposed and not yet applied, by (epoch, session, sequence): who waits for the answer.
+        self._proposed: dict[tuple[int, int, int], list[Callable[[Answer], object]]] = {}
         self._expiry_timer: Timer | None = None
         #: Called when the leadership changes.
         self.on_turn: Callable[[], object] = noop
@@ -168,6 +170,7 @@ class NuwaServer:
         credential = self._identities.module(NUWA_ROLE, self.machine.name)
         self._endpoint: Endpoint = self._kuafu.endpoint(owner, self.machine, NUWA_PORT, credential)
         self._waiting = []
+        self._proposed = {}
         handlers: dict[type, Callable[..., object]] = {
             Open: self._open,
             Attach: self._attach,
@@ -537,10 +540,28 @@ class NuwaServer:
         self, command: Command | OpenSession | EndSession, call: IncomingCall, done: Callable[[Answer], object]
     ) -> None:
         if self.leads:
-            assert self.log is not None
-            self.log.propose(command, command.size_bytes, done, lambda _: done(failed(self.state.zxid, "no-leader")))
+            self._propose(command, done)
         else:
             self._query_leader(Forward(command), call, done)
+
+    def _propose(self, command: Command | OpenSession | EndSession, done: Callable[[Answer], object]) -> None:
+        """Propose a client's command. A write that is still on its way through the log is not proposed again.
+
+        Otherwise retries would fill the log faster than it is written, and delay every later command.
+        """
+        assert self.log is not None
+        if isinstance(command, Command):
+            key, proposed = (self.log.epoch, command.session, command.sequence), self._proposed
+            proposed.setdefault(key, []).append(done)
+            if len(proposed[key]) > 1:
+                return
+
+            def answer_all(answer: Answer) -> None:
+                for waiter in proposed.pop(key):
+                    waiter(answer)
+
+            done = answer_all
+        self.log.propose(command, command.size_bytes, done, lambda _: done(failed(self.state.zxid, "no-leader")))
 
     def _query_leader(self, message: object, call: IncomingCall, done: Callable[[Answer], object]) -> None:
         leader = self.log.leader if self.log is not None else None
@@ -561,14 +582,7 @@ class NuwaServer:
         if not self.leads:
             call.reply(failed(self.state.zxid, "no-leader"))
             return
-        assert self.log is not None
-        command = call.message.command
-        self.log.propose(
-            command,
-            command.size_bytes,
-            call.reply,
-            lambda _: call.reply(failed(self.state.zxid, "no-leader")),
-        )
+        self._propose(call.message.command, call.reply)
 
     def _reply(self, call: IncomingCall, answer: Answer) -> None:
         session = getattr(call.message, "session", 0)
