@@ -107,6 +107,8 @@ class DataCenter:
         clients = [Kind("", config.machine, config.client_config.machines)] * config.client_config.machines
         client_zones = [config.client_zone(client) for client in range(len(clients))]
         self.client_machines = self._fill(self.client_rack, config.server_count, clients, client_zones)
+        #: Where the scenario's one-time setup runs. Nothing takes it over, so it avoids the servers, which may be lost.
+        self.setup_machine = (self.client_machines or self.machines)[0]
         #: Whether machines keep accounts.
         self.measured = measured
         everywhere = (*self.machines, *self.client_machines)

@@ -95,8 +95,7 @@ class OtsCell:
     # Startup
 
     def _submit(self) -> None:
-        datacenter = self._context.datacenter
-        machine = (datacenter.client_machines or datacenter.machines)[0]
+        machine = self._context.datacenter.setup_machine
         owner = self._sim.owner("ots.setup")
         endpoint = self._context.kuafu.endpoint(owner, machine, _PORT, self._context.identities.user(_USER))
         submitted = partial(self._submitted, self.client(endpoint, internal=True))

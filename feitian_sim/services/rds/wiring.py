@@ -114,7 +114,7 @@ def build(context: CellContext, config: RdsConfig) -> RdsCell:
     cell, ecs = RdsCell(context, config), context.cell(EcsCell)
     ecs.programs[ROLE] = cell.program
     instances = DatabaseInstances(context.sim, ecs, config, has_zones=len(context.datacenter.config.zone_names) > 1)
-    machine = context.datacenter.machines[0]
+    machine = context.datacenter.setup_machine
     context.at_start.append(lambda: instances.start(ecs.client(machine, "rds", name="rds.setup")))
 
     def agent(machine: Machine, _: int) -> DatabaseAgent:
