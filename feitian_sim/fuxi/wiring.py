@@ -179,7 +179,7 @@ class FuxiCell:
 
     def _upload(self, pangu: PanguCell) -> Generator[Any, Any, None]:
         """Put the declared packages into Pangu, as an operator would."""
-        client = pangu.client(self._datacenter.machines[0], "fuxi.packages")
+        client = pangu.client(self._datacenter.setup_machine, "fuxi.packages")
         for name, package in self.config.packages.items():
             for copy in range(package.copies):
                 written = False

@@ -86,7 +86,7 @@ class Content:
             then()
             return
         cell = self._context.cell(OssCell)
-        client = cell.client(self._context.datacenter.machines[0], "ace.content")
+        client = cell.client(self._context.datacenter.setup_machine, "ace.content")
         cell.when_ready(lambda: self._sim.process(self._write(client, then)))
 
     def _write(self, client: ObjectClient, then: Callable[[], object]) -> Steps:

@@ -134,7 +134,7 @@ class AceCell:
 
     def _order_releases(self) -> None:
         """Schedule the developer's request for each release."""
-        machine = self._context.datacenter.machines[0]
+        machine = self._context.datacenter.setup_machine
         owner, credential = self._sim.owner("ace.developer"), self._context.identities.user(_USER)
         if any(application.releases for application in self.config.applications):
             endpoint = self._context.kuafu.endpoint(owner, machine, _DEVELOPER_PORT, credential)

@@ -133,7 +133,7 @@ class EcsCell:
 
     def _start(self) -> None:
         """Request hosts from Fuxi, and write the images to Pangu."""
-        machine = self._context.datacenter.machines[0]
+        machine = self._context.datacenter.setup_machine
         owner = self._sim.owner("ecs.setup")
         self._count = self.config.hosts.count or len(self.hosts)
         role = {"instances": self._count, "resources": self._resources, "program": HOST_ROLE}

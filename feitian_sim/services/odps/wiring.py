@@ -69,7 +69,7 @@ class OdpsCell:
 
     def _load(self) -> Generator[Any, Any, None]:
         """Write the initial tables to Pangu concurrently, and register them with the master."""
-        machine = self._context.datacenter.machines[0]
+        machine = self._context.datacenter.setup_machine
         written = [self._sim.process(self._write(machine, table, partitions)) for table, partitions in self._tables]
         yield self._sim.all_of(written)
         self._ready.open()

@@ -36,6 +36,7 @@ class OssCell:
     def __init__(self, context: CellContext, config: OssConfig, preloaded: PreloadedObjects | None = None) -> None:
         self._sim = sim = context.sim
         self._kuafu, self._identities = context.kuafu, context.identities
+        self._setup_machine = context.datacenter.setup_machine
         self.config = config
         self._pangu, self._ots = context.cell(PanguCell), context.cell(OtsCell)
         #: See :class:`~.server.Stores`.
@@ -89,7 +90,7 @@ class OssCell:
         return ObjectClient(endpoint, self._names.resolver(machine), self.config.client, name=name, load=load)
 
     def _create_tables(self) -> Generator[Any, Any, None]:
-        machine = self.servers[0].process.machine
+        machine = self._setup_machine
         owner = self._sim.owner("oss.setup")
         endpoint = self._kuafu.endpoint(owner, machine, _FIRST_CLIENT_PORT, self._identities.user("oss"))
         tables = self._ots.client(endpoint, internal=True)
