@@ -58,7 +58,12 @@ class Done:
 
 @dataclass(frozen=True, slots=True)
 class AskNews:
-    """Trust agent to authority: request the current :class:`News`."""
+    """Trust agent to authority: request the current :class:`News`.
+
+    With ``newer_than``, any later version will do, even if it is not the current one.
+    """
+
+    newer_than: int | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,9 +8,10 @@ capabilities, unless it is barred.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from functools import partial
 
+from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CredentialIssuer
 from feitian_sim.authority.facts import ChangeProposed, Issued, KeyProposed, KeyRotated, Revoked
@@ -26,7 +27,6 @@ from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
-from feitian_sim.zhongkui import Keyring, Revocations
 
 AUTHORITY_ROLE = "zhongkui.authority"
 AUTHORITY_PORT = 5300
@@ -53,7 +53,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         issuing: CredentialIssuer,
         config: ZhongkuiConfig,
         everybody: Sequence[Machine],
-        learn: Callable[[str, Keyring, Revocations], object],
+        authorizer: Authorizer,
     ) -> None:
         process = ServerProcess(kuafu, issuing, machine, AUTHORITY_ROLE, AUTHORITY_PORT, name=AUTHORITY_ROLE)
         super().__init__(process, election, NOT_SERVING)
@@ -61,8 +61,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._issuing = issuing
         self._config = config
         self._everybody = everybody
-        # The servers on its own machine learn a new key at once; otherwise they could not verify what it has just signed.
-        self._learn = learn
+        self._authorizer = authorizer
         self._is_changing = False
         self.serve(Renew, self._renew, NEEDS[Renew])
         process.serve(AskNews, self._request_updates, NEEDS[AskNews])
@@ -105,10 +104,16 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         """Reply with the keys and revocations. A server that does not lead reads them from Nuwa.
 
         The next candidate may be the one that asks: without the newest key it rejects Nuwa's notice that its turn has
-        come, and no authority would be elected until its session expires.
+        come, and no authority would be elected until its session expires. A machine of Nuwa may be the one that asks: it
+        rejects this server's read if it lacks the key of its capability, so what this machine knows is tried first.
         """
         if self.term is not None:
             call.reply(_updates(self.term))
+            return
+        trust = self._authorizer.trust(self.machine.name)
+        local = AuthorityState(trust.keyring, trust.revocations)
+        if call.message.newer_than is not None and local.version > call.message.newer_than:
+            call.reply(_updates(local))
             return
 
         def read(answer: Answer) -> None:
@@ -172,7 +177,8 @@ class AuthorityServer(ElectedServer[AuthorityState]):
 
     def _publish(self, state: AuthorityState) -> None:
         """Push the state to every machine until it replies or a newer version supersedes it."""
-        self._learn(self.machine.name, state.keyring, state.revocations)
+        # The servers on its own machine learn a new key at once; otherwise they could not verify what it has just signed.
+        self._authorizer.learn(self.machine.name, state.keyring, state.revocations)
         for machine in self._everybody:
             send_until_answered(
                 self.process.owner,

@@ -70,7 +70,7 @@ class KeyUpdateAgent:
 
     def _query_each(self, _: CallError) -> None:
         for address in self._authorities:
-            self.process.endpoint.call(address, AskNews(), _DEADLINE_NS, self._received, lambda _: None)
+            self.process.endpoint.call(address, AskNews(self._known), _DEADLINE_NS, self._received, lambda _: None)
 
     def _request(self, on_reply: OnReply, on_error: OnError) -> None:
         if self._caller is None:

@@ -33,7 +33,7 @@ class AuthorityCell:
         ]
         self.servers = context.servers(
             AUTHORITY_ROLE,
-            lambda machine, _: AuthorityServer(sim, kuafu, machine, election, issuer, config, machines, authorizer.learn),
+            lambda machine, _: AuthorityServer(sim, kuafu, machine, election, issuer, config, machines, authorizer),
             leads=lambda server: server.term is not None,
             name=AUTHORITY_ROLE,
         )

@@ -41,6 +41,7 @@ from feitian_sim.nuwa.permissions import CLIENT_NEEDS
 from feitian_sim.nuwa.results import Answer, failed
 from feitian_sim.nuwa.trace import delivered, sent
 from feitian_sim.nuwa.watches import Watch, WatchProgress, What
+from feitian_sim.zhongkui.verify import Reason
 
 Done = Callable[[Answer], object]
 Notice = Callable[[Fired], object]
@@ -501,7 +502,8 @@ class NuwaClient:
             self._parked.append(operation)
 
     def _failed(self, operation: PendingOperation, server: int, error: CallError) -> None:
-        if error.kind in ("denied", "too-large"):
+        # A server that does not know the signing key has missed a rotation and will catch up: that denial is not final.
+        if error.kind in ("denied", "too-large") and error.text != Reason.KEY_UNKNOWN.value:
             if isinstance(operation.message, Write) and operation.message.sequence not in self._unanswered:
                 # Another attempt has been answered, or it has ended with the session.
                 return
