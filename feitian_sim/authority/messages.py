@@ -22,14 +22,16 @@ class Renew:
 
 @dataclass(frozen=True, slots=True)
 class Renewed:
-    """Authority to process: capabilities that are valid from now on."""
+    """Authority to process: capabilities that are valid from now on, and the ``updates`` that verify them, if any."""
 
     capabilities: tuple[Capability, ...]
+    updates: News | None = None
 
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return _ENTRY_BYTES + _CAPABILITY_BYTES * len(self.capabilities)
+        updates_bytes = 0 if self.updates is None else self.updates.wire_bytes
+        return _ENTRY_BYTES + _CAPABILITY_BYTES * len(self.capabilities) + updates_bytes
 
 
 @dataclass(frozen=True, slots=True)

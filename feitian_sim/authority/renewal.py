@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import Credential
 from feitian_sim.authority.facts import RenewalDue
@@ -28,11 +29,13 @@ class Renewals:
         sim: Simulation,
         config: ZhongkuiConfig,
         resolver: Callable[[Machine], NameResolver | None],
+        authorizer: Authorizer,
         until_ns: int,
     ) -> None:
         self.sim = sim
         self.config = config
         self.resolver = resolver
+        self.authorizer = authorizer
         self.until_ns = until_ns
         #: The deadline of a request, and the pause after one that failed. Several fit before the capabilities expire.
         self.deadline_ns = min(_DEADLINE_NS, config.renew_before // 16)
@@ -93,6 +96,8 @@ class Renewal:
         self._caller.call(AUTHORITY, Renew(), self._all.deadline_ns, self._renewed, self._not_renewed, repeatable=True)
 
     def _renewed(self, reply: Renewed) -> None:
+        if reply.updates is not None:
+            self._all.authorizer.learn(self._endpoint.machine.name, reply.updates.keyring, reply.updates.revocations)
         self._credential.renew(reply.capabilities)
         self._take()
 

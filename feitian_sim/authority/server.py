@@ -53,6 +53,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         issuing: CredentialIssuer,
         config: ZhongkuiConfig,
         everybody: Sequence[Machine],
+        peers: Sequence[Machine],
         authorizer: Authorizer,
     ) -> None:
         process = ServerProcess(kuafu, issuing, machine, AUTHORITY_ROLE, AUTHORITY_PORT, name=AUTHORITY_ROLE)
@@ -61,6 +62,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._issuing = issuing
         self._config = config
         self._everybody = everybody
+        self._peers = peers
         self._authorizer = authorizer
         self._is_changing = False
         self.serve(Renew, self._renew, NEEDS[Renew])
@@ -98,7 +100,11 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         key = self._issuing.signing_key(len(state.keyring.keys) - 1)
         capability = self._issuing.renewed(subject, key, epoch, self._sim.now)
         self._sim.emit(Issued(subject, capability.serial, key.key_id))
-        self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, Renewed((capability,)))
+        # A standby gets a new key no later than a capability signed with it. If this server died before its push arrived,
+        # Nuwa would otherwise reject every standby, and the key could be read only from Nuwa.
+        is_standby = call.machine is not self.machine and call.machine in self._peers
+        reply = Renewed((capability,), _updates(state) if is_standby and state.keyring.version else None)
+        self.machine.cpu.submit(self._config.sign_cpu, self.process.owner, call.reply, reply)
 
     def _request_updates(self, call: IncomingCall) -> None:
         """Reply with the keys and revocations. A server that does not lead reads them from Nuwa.

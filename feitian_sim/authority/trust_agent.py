@@ -27,6 +27,8 @@ _DEADLINE_NS = 5 * SECOND
 _AGAIN_NS = 30 * SECOND
 #: Minimum interval between queries about unknown keys: an attacker's key is unknown too.
 _CHECK_EVERY_NS = SECOND
+#: Deadline of such a query by service name. It is short: without the key, the name may never lead to the new leader.
+_BY_NAME_NS = _CHECK_EVERY_NS // 4
 
 
 class KeyUpdateAgent:
@@ -66,17 +68,17 @@ class KeyUpdateAgent:
             self._checked_ns = self._sim.now
             # Deferred, since that server is in the middle of rejecting the key. A failed call is retried at the next
             # unknown key.
-            self.process.owner.call_later(0, self._request, self._received, self._query_each)
+            self.process.owner.call_later(0, self._request, self._received, self._query_each, _BY_NAME_NS)
 
     def _query_each(self, _: CallError) -> None:
         for address in self._authorities:
             self.process.endpoint.call(address, AskNews(self._known), _DEADLINE_NS, self._received, lambda _: None)
 
-    def _request(self, on_reply: OnReply, on_error: OnError) -> None:
+    def _request(self, on_reply: OnReply, on_error: OnError, deadline_ns: int = _DEADLINE_NS) -> None:
         if self._caller is None:
             stream = self._sim.stream("zhongkui.agent", self._machine.name)
             self._caller = ServiceCaller(self.process.endpoint, self._resolver(self._machine), stream)
-        self._caller.call(AUTHORITY, AskNews(), _DEADLINE_NS, on_reply, on_error, repeatable=True)
+        self._caller.call(AUTHORITY, AskNews(), deadline_ns, on_reply, on_error, repeatable=True)
 
     def _reported(self, call: IncomingCall) -> None:
         self._received(call.message)

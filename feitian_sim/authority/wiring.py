@@ -26,14 +26,17 @@ class AuthorityCell:
         election = context.election(SERVICE, ELECTION, config.session)
         self._nuwa.make(STATE_PATH, to_bytes(AuthorityState(issuer.keyring, issuer.revocations)))
         machines = (*datacenter.machines, *datacenter.client_machines)
-        addresses = [f"tcp://{machine.name}:{AUTHORITY_PORT}" for machine in context.machines(AUTHORITY_ROLE)]
+        peers = context.machines(AUTHORITY_ROLE)
+        addresses = [f"tcp://{machine.name}:{AUTHORITY_PORT}" for machine in peers]
         # The agents first: a machine that restarts starts its processes in the order in which they were made.
         self.agents = [
             KeyUpdateAgent(sim, kuafu, machine, issuer, authorizer, self.resolver, addresses) for machine in machines
         ]
         self.servers = context.servers(
             AUTHORITY_ROLE,
-            lambda machine, _: AuthorityServer(sim, kuafu, machine, election, issuer, config, machines, authorizer),
+            lambda machine, _: AuthorityServer(
+                sim, kuafu, machine, election, issuer, config, machines, peers, authorizer
+            ),
             leads=lambda server: server.term is not None,
             name=AUTHORITY_ROLE,
         )

@@ -186,7 +186,7 @@ class Platform:
         if renews and scenario.check is not None and scenario.check.liveness is not None:
             # After the faults that end at that instant.
             self.sim.call_at(scenario.check.liveness.after + 1, self._set_clocks, scenario.check.liveness.core)
-        renewals = Renewals(self.sim, scenario.zhongkui, self._resolver, scenario.duration)
+        renewals = Renewals(self.sim, scenario.zhongkui, self._resolver, self.authorizer, scenario.duration)
         if scenario.coordination is not None:
             # Without Nuwa there is no authority, and capabilities cannot be renewed.
             self.authorizer.on_hold.append(renewals.hold)
