@@ -22,14 +22,16 @@ class Renew:
 
 @dataclass(frozen=True, slots=True)
 class Renewed:
-    """Authority to process: capabilities that are valid from now on."""
+    """Authority to process: capabilities that are valid from now on, and the ``updates`` that verify them, if any."""
 
     capabilities: tuple[Capability, ...]
+    updates: News | None = None
 
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return _ENTRY_BYTES + _CAPABILITY_BYTES * len(self.capabilities)
+        updates_bytes = 0 if self.updates is None else self.updates.wire_bytes
+        return _ENTRY_BYTES + _CAPABILITY_BYTES * len(self.capabilities) + updates_bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +60,12 @@ class Done:
 
 @dataclass(frozen=True, slots=True)
 class AskNews:
-    """Trust agent to authority: request the current :class:`News`."""
+    """Trust agent to authority: request the current :class:`News`.
+
+    With ``newer_than``, any later version will do, even if it is not the current one.
+    """
+
+    newer_than: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
