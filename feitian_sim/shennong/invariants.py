@@ -20,6 +20,7 @@ from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.kernel import Fact
     from feitian_sim.shennong import facts
 
 _NEEDS = ("shennong",)
@@ -327,7 +328,7 @@ class AlarmsFollowTheTruth(Invariant):
         self.latest: dict[str, facts.RulesEvaluated] = {}
 
     @on("dayu.role_listed")
-    def _deployed(self, now_ns: int, fact: object) -> None:
+    def _deployed(self, now_ns: int, fact: Fact) -> None:
         self._has_dayu = True
 
     @on("hardware.process_started", "hardware.process_ended")

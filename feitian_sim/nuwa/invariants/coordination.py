@@ -9,7 +9,6 @@ from bisect import bisect_right
 from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.nuwa.election import token_of
 from feitian_sim.nuwa.invariants.tree_model import TreeModel
 
 if TYPE_CHECKING:
@@ -358,7 +357,10 @@ class FencedExclusion(Invariant):
             )
         self._offices[fact.path] = (fact.token, fact.owner)
         first = self._model.first_candidate(fact.path)
-        if first and token_of(max(1, self._model.changes[first][-1]), first) < fact.token:
+        if not first:
+            return
+        # A token holds the log slot that created the candidate's file, above 34 bits of its sequence number.
+        if (max(1, self._model.changes[first][-1]), int(first.rpartition("-")[2])) < divmod(fact.token, 2**34):
             self.violate(now_ns, f"{fact.owner} holds {fact.path} although the earlier candidate {first} exists")
 
 

@@ -19,7 +19,6 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.kernel.sql_connection import CachedQueries, open_sql_connection
-from feitian_sim.services.odps import errors
 
 if TYPE_CHECKING:
     from feitian_sim.services.odps import facts
@@ -31,8 +30,9 @@ _ODPS = ("odps",)
 _MAX_STATES = 64
 #: Relative error of doubles: sums over parts are added in another order.
 _ERROR = 1e-9
-#: After these errors a statement, or a delayed duplicate of it, may still take effect.
-_UNDECIDED = (errors.TIMEOUT, errors.UNAVAILABLE, errors.FORBIDDEN, errors.NO_TABLE)
+#: After these errors a statement, or a delayed duplicate of it, may still take effect. The last two are
+#: "authorization failed" and "table not found".
+_UNDECIDED = ("RequestTimeout", "ServiceUnavailable", "ODPS-0130013", "ODPS-0130131")
 
 
 @cache

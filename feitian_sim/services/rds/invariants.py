@@ -12,13 +12,14 @@ from feitian_sim.checking.isolation import Step, Transaction, find_anomaly
 from feitian_sim.checking.linearizability import check_all
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.checking.models import Deterministic
-from feitian_sim.services.rds.errors import DUPLICATE_KEY
 
 if TYPE_CHECKING:
     from feitian_sim.services.rds import facts
     from feitian_sim.workloads import facts as load_facts
 
 _REJECTED = "refused"
+#: MySQL's error code ER_DUP_ENTRY.
+_DUPLICATE_KEY = "1062"
 
 
 class Bank(Deterministic):
@@ -76,7 +77,7 @@ class Rows(Deterministic):
             elif statement == "delete":
                 rows.pop(key, None)
             elif statement == "insert" and key in rows:
-                result = DUPLICATE_KEY
+                result = _DUPLICATE_KEY
             elif statement == "insert" or (statement == "update" and key in rows):
                 result = rows[key] = value
             results.append(result)
