@@ -122,7 +122,7 @@ class AlarmsMatchSamples(Invariant):
             return
         # A deposed monitor may evaluate at the same time as the leader, on other samples.
         line, evaluations = f"{fact.rule} {fact.subject}", self._evaluations.get(fact.fired_ns, ())
-        flaws = [self._flaw(one.address, rule, fact) for one in evaluations if line in one.firing.splitlines()]
+        flaws = [self._flaw(seen.address, rule, fact) for seen in evaluations if line in seen.firing.splitlines()]
         if all(flaws):
             self.violate(now_ns, f"{fact.rule} fires for {fact.subject}, {flaws[0] if flaws else 'with no evaluation'}")
 

@@ -23,12 +23,12 @@ _NO_PACKAGE = re.compile(r"needs package ([^/,][^,]*),")
 
 
 class OutcomesAreTrue(Invariant):
-    """FX21: a job has one outcome, which has a cause, and its user is told that outcome."""
+    """FX21: a job has one outcome, which has a cause, and its user receives that outcome."""
 
     id = "FX21"
     name = "fuxi.true-job-outcomes"
     needs = JOBS
-    claim = "a job ends once, for a reason that has occurred, and its user is told so; a rejected job never runs"
+    claim = "a job ends once, for a reason that has occurred, and its user is notified; a rejected job never runs"
     remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self) -> None:
@@ -51,7 +51,7 @@ class OutcomesAreTrue(Invariant):
     def _ordered(self, now_ns: int, fact: trace_facts.MasterOrdered) -> None:
         self._masters[fact.app] += 1
         if fact.app in self._rejected:
-            self.violate(now_ns, f"{fact.app} is started, and its user was told that it was rejected")
+            self.violate(now_ns, f"{fact.app} is started, but was reported to its user as rejected")
 
     @on("fuxi.job_stop_asked")
     def _stop_asked(self, now_ns: int, fact: loads_facts.JobStopAsked) -> None:
@@ -81,9 +81,9 @@ class OutcomesAreTrue(Invariant):
         elif fact.answer == "rejected":
             self._rejected[fact.job] = None
             if self._masters[fact.job]:
-                self.violate(now_ns, f"{fact.job} was started, and its user is told that it is rejected: {fact.reason}")
+                self.violate(now_ns, f"{fact.job} was started, but is reported to its user as rejected: {fact.reason}")
         else:
-            self._judge(now_ns, fact.job, fact.answer == "finished", fact.reason, "its user is told")
+            self._judge(now_ns, fact.job, fact.answer == "finished", fact.reason, "the reply to its user says")
             if ended := self._ended.get(fact.job):
                 self._judge(now_ns, fact.job, ended.ok, ended.reason, "the FuxiMaster has recorded")
 

@@ -107,7 +107,7 @@ def _change_of(fact: facts.CommandSent | facts.CommandApplied) -> tuple[Any, ...
 
 
 class AnswersAreTrue(Invariant):
-    """NW20: what a client's process is told matches the reference model of the tree."""
+    """NW20: every reply to a client matches the reference model of the tree."""
 
     id = "NW20"
     name = "nuwa.answers-match-model"

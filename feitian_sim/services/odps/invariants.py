@@ -126,7 +126,7 @@ class AnswersAreRight(Invariant):
         # The states of each table: since when, and its rows, or None once it was dropped.
         self._states: dict[str, list[tuple[int, Any]]] = {}
         self._requested: dict[str, tuple[int, str]] = {}
-        # The writes that were committed, and the statements whose clients were told that they failed.
+        # The writes that were committed, and the statements that were reported to their clients as failed.
         self._committed: set[str] = set()
         self._failed: set[str] = set()
 
@@ -150,7 +150,7 @@ class AnswersAreRight(Invariant):
             return
         self._committed.add(fact.query)
         if fact.query in self._failed:
-            self.violate(now_ns, f"{fact.query} is committed, although its client was told that it failed")
+            self.violate(now_ns, f"{fact.query} is committed, although it was reported to its client as failed")
         if isinstance(tree, exp.Create) and any(t.name not in self._states for t in tree.expression.find_all(exp.Table)):
             return
         # Statements of a checked load read tables that never change.
@@ -165,12 +165,12 @@ class AnswersAreRight(Invariant):
 
     @on("odps.statement")
     def _answered(self, now_ns: int, fact: facts.StatementEnded) -> None:
-        """Compare what a client was told with what was committed, and apply an acknowledged drop."""
+        """Compare the reply to a client with what was committed, and apply an acknowledged drop."""
         requested_ns, text = self._requested[fact.query]
         if fact.error and fact.error not in _UNDECIDED:
             self._failed.add(fact.query)
             if fact.query in self._committed:
-                self.violate(now_ns, f"{fact.query} is committed, although its client was told that it failed")
+                self.violate(now_ns, f"{fact.query} is committed, although it was reported to its client as failed")
         elif not fact.error and text.upper().startswith("INSERT") and fact.query not in self._committed:
             self.violate(now_ns, f"{fact.query} was acknowledged, but is not committed")
         elif not fact.error and text.upper().startswith("DROP TABLE"):
