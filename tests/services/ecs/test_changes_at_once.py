@@ -8,7 +8,9 @@ from typing import Any
 import pytest
 from instance_bench import InstanceBench
 
+from feitian_sim.kernel import SECOND
 from feitian_sim.services.ecs.errors import NO_SNAPSHOT, EcsError
+from feitian_sim.services.ecs.host.server import EcsHost
 
 
 @pytest.fixture
@@ -113,3 +115,67 @@ def test_a_reboot_ends_the_migration_that_it_interrupts(bench: InstanceBench):
     name, client = bench.run(), bench.client
     bench.do(code_of(client.migrate(name)), client.change(name, "reboot"))
     assert bench.do(code_of(client.migrate(name))) == [None]
+
+
+@pytest.mark.parametrize("change", ["migrate", "start"])
+def test_a_late_copy_for_a_snapshot_does_not_fence_the_instance(monkeypatch: pytest.MonkeyPatch, change: str):
+    """The first command to copy is delayed, and the instance is meanwhile sent to another host."""
+    copy, copiers = EcsHost._copy, []
+
+    def late(host: EcsHost, call: Any) -> None:
+        copiers.append(host.machine.name)
+        host.process.later(2 * SECOND if len(copiers) == 1 else 0, copy, host, call)
+
+    monkeypatch.setattr(EcsHost, "_copy", late)
+    bench = InstanceBench()
+    # The first instance occupies the host that copies the disks of stopped instances.
+    _, name, client = bench.run(), bench.run(), bench.client
+    # Only segments that have been written can be fenced.
+    bench.wait(1)
+    if change == "start":
+        bench.do(client.change(name, "stop"))
+    (snapshot,) = bench.do(client.snapshot(f"d-{name[2:]}", waits=False))
+    bench.do(client.migrate(name) if change == "migrate" else client.change(name, "start"))
+    assert bench.host_of(name) != copiers[0]
+    bench.wait(4)
+    assert bench.controller.instances[name].boot == (1 if change == "migrate" else 2)
+    assert bench.do(client.describe(snapshot))[0][1] == "ready"
+
+
+def test_a_host_accepts_the_first_disk_command_of_a_new_master(bench: InstanceBench):
+    name, client, master = bench.run(), bench.client, bench.master
+    (disk,) = bench.do(client.create_disk(1 << 30))
+    for _ in range(3):
+        bench.do(client.attach(disk, name))
+        bench.do(client.detach(disk))
+    guest = bench.cell.hosts[bench.host_of(name)].guests[name]
+    next(one for one in bench.cell.masters if one.machine.name == master).daemon.kill()
+    bench.wait(5)
+    assert bench.master != master
+    # Numbered from 0 again, the command would be rejected five times, with a backoff after each.
+    bench.do(client.attach(disk, name), within_s=0.4)
+    assert guest.disks["vdb"].record.id == disk
+
+
+def test_a_host_that_was_declared_dead_abandons_its_copy(monkeypatch: pytest.MonkeyPatch):
+    """It hangs before it opens the disk of a stopped instance, and resumes when that runs on another host."""
+    copy, hung = EcsHost._copy_free_disk, list[str]()
+
+    def hanging(host: EcsHost, order: Any) -> Any:
+        hung.append(host.machine.name)
+        bench.pause(hung[0])
+        yield bench.sim.timeout(SECOND)
+        return (yield from copy(host, order))
+
+    monkeypatch.setattr(EcsHost, "_copy_free_disk", hanging)
+    bench = InstanceBench()
+    name, client = bench.run(), bench.client
+    bench.wait(1)
+    bench.do(client.change(name, "stop"))
+    (snapshot,) = bench.do(client.snapshot(f"d-{name[2:]}", waits=False))
+    bench.do(client.change(name, "start"))
+    bench.wait(0.2)
+    bench.resume(hung[0])
+    bench.do(client.describe(snapshot, "ready"))
+    bench.wait(1)
+    assert bench.cell.hosts[bench.host_of(name)].guests[name].boot == 2
