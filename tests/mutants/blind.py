@@ -1,8 +1,10 @@
 """Blind tests of the checker: ``python -m tests.mutants.blind [ID ...]`` hunts each bug once, for three CPU minutes.
 
 The bugs were planted by developers who had not studied the checks. They named the check for each bug beforehand, and
-showed that it can harm a client (``test_blind_*_harm.py``). :data:`FIRST_SET` is the record of the first hunt, and is
-never changed. ``make mutants`` leaves these bugs out, since no invariant is expected for them.
+showed that it can harm a client (``test_blind_*_harm.py``). :data:`FIRST_SET` and :data:`SECOND_SET` record the first
+hunt of each bug, and are never changed. The checks were improved once between the two sets.
+
+``make mutants`` leaves these bugs out, since no invariant is expected for them.
 """
 
 from __future__ import annotations
@@ -15,10 +17,10 @@ from typing import NamedTuple
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.scenario import load
-from tests.mutants import blind_platform, blind_services
+from tests.mutants import blind_platform, blind_platform_2, blind_services, blind_services_2
 from tests.mutants.mutant import Mutant, planted
 
-MUTANTS = (*blind_platform.MUTANTS, *blind_services.MUTANTS)
+MUTANTS = (*blind_platform.MUTANTS, *blind_services.MUTANTS, *blind_platform_2.MUTANTS, *blind_services_2.MUTANTS)
 _CPU_S = 180
 
 
@@ -50,6 +52,28 @@ FIRST_SET = {
     "BL-18": Outcome("RD7", 2),
     "BL-19": Outcome("OD1", 6),
     "BL-20": Outcome("TN3", 2),
+}
+SECOND_SET = {
+    "BL-21": Outcome("NW21", 40),
+    "BL-22": Outcome("NW13", 59),
+    "BL-23": Outcome("KF1", 1),
+    "BL-24": Outcome("ZG4", 3),
+    "BL-25": Outcome("PG8T", 41),
+    "BL-26": Outcome("", 186),
+    "BL-27": Outcome("FX21", 1),
+    "BL-28": Outcome("", 260),
+    "BL-29": Outcome("SN6", 4),
+    "BL-30": Outcome("", 220),
+    "BL-31": Outcome("TN1", 7),
+    "BL-32": Outcome("EC7", 1),
+    "BL-33": Outcome("", 54),
+    "BL-34": Outcome("OS1", 3),
+    "BL-35": Outcome("", 67),
+    "BL-36": Outcome("FX7L", 1),
+    "BL-37": Outcome("RD1", 10),
+    "BL-38": Outcome("", 47),
+    "BL-39": Outcome("", 47),
+    "BL-40": Outcome("TN3", 5),
 }
 
 

@@ -79,7 +79,7 @@ def test_ids_are_unique_and_accounted_for():
 def test_each_published_bug_has_its_first_try():
     assert list(FIRST_TRY) == [mutant.id for mutant in PUBLISHED]
     assert "11 of 30 (37 %)" in format_first_try()
-    assert list(blind.FIRST_SET) == [mutant.id for mutant in blind.MUTANTS]
+    assert [*blind.FIRST_SET, *blind.SECOND_SET] == [mutant.id for mutant in blind.MUTANTS]
 
 
 @pytest.mark.slow
