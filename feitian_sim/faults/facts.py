@@ -33,6 +33,15 @@ class FaultAbsorbed(Fact):
     reason: str
 
 
+@fact("faults.missed", canonical=False)
+class FaultMissed(Fact):
+    """At the end of a run, a fault that was injected had hit no ``target``, for ``reason``."""
+
+    fault: str
+    target: str
+    reason: str
+
+
 @fact("faults.severity_drawn")
 class SeverityDrawn(Fact):
     """A randomised fault option was sampled for the next injection on ``target``.

@@ -55,6 +55,8 @@ class FaultContext:
     clocks_stood_ns: dict[str, int] = field(default_factory=dict)
     #: Stalled calls, in order: by the server's machine, then by the caller's incarnation and the server's address.
     stalled_calls: dict[str, dict[tuple[int, str], list[Request]]] = field(default_factory=dict)
+    #: Whether each injected ``rpc-failure`` has hit a call, by its identity in facts.
+    has_hit: dict[str, bool] = field(default_factory=dict)
     #: Injects faults into single messages, in a run in which they are numbered.
     injector: FaultyMessages | None = None
     #: The fault that is being injected at this moment: its identity in facts.

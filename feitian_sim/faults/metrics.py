@@ -20,6 +20,8 @@ def ineffective_faults(tables: Tables) -> list[str]:
     started = dict.fromkeys(tables.column("faults.started", "fault").tolist())
     columns = (tables.column("faults.absorbed", name).tolist()[::-1] for name in ("fault", "target", "reason"))
     first = {fault: (target, reason) for fault, target, reason in zip(*columns, strict=True) if fault not in started}
+    missed = (tables.column("faults.missed", name).tolist() for name in ("fault", "target", "reason"))
+    first |= {fault: (target, reason) for fault, target, reason in zip(*missed, strict=True)}
     return [
         f"fault {fault} had no effect on {target}: {reason}{_hint(tables, target, reason)}"
         for fault, (target, reason) in sorted(first.items())

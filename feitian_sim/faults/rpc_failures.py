@@ -8,10 +8,12 @@ that callers also get without it, never reorders the calls that run, and leaves 
 
 from __future__ import annotations
 
+from functools import partial
 from typing import ClassVar, Literal
 
 from pydantic import Field
 
+from feitian_sim.faults.facts import FaultMissed
 from feitian_sim.faults.fault import FOREVER, Fault, Target, Unit
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.timing import Streams
@@ -36,7 +38,8 @@ class RpcFailure(Fault):
         min_length=1,
         description="What happens to a call; one is drawn for each. refuse (default): it is refused and does not run. "
         "drop: it does not run, and gets no answer. interrupt: it runs, but its caller gets a connection reset. stall: "
-        "it arrives late, and the caller's later calls to that server wait behind it.",
+        "it arrives late, and the caller's later calls to that server wait behind it, without a delay of their own. "
+        "When the fault ends, dropped calls get a connection reset, and stalled calls are delivered.",
     )
     share: Ratio = Field(default=1.0, gt=0, description="Share of these calls that are hit (ratio); default 100%.")
     delay: Duration = Field(
@@ -51,6 +54,9 @@ class RpcFailure(Fault):
         kuafu, sim, stream = context.kuafu, context.sim, streams(target, "calls")
         assert kuafu is not None, "calls fail in a run without RPC"
         stalled = context.stalled_calls.setdefault(target, {})
+        if (fault_id := context.injecting) not in context.has_hit:
+            context.has_hit[fault_id] = False
+            sim.final_probes.append(partial(self._report_if_missed, context, fault_id))
         # The dropped calls whose callers still wait, by number.
         dropped: dict[int, Request] = {}
 
@@ -66,6 +72,7 @@ class RpcFailure(Fault):
                 or stream.uniform() >= self.share
             ):
                 return False
+            context.has_hit[fault_id] = True
             effect = stream.choice(self.effects)
             if effect == "refuse":
                 kuafu.turn_away(request, "refused")
@@ -98,6 +105,12 @@ class RpcFailure(Fault):
 
         kuafu.interceptors.append(takes)
         return end
+
+    def _report_if_missed(self, context: FaultContext, fault_id: str) -> None:
+        if not context.has_hit[fault_id]:
+            calls = f"call from {self.caller}" if self.caller else "call"
+            reason = f"it hit no {calls} at its targets while it lasted. One-way messages are not calls"
+            context.sim.trace(FaultMissed, fault_id, self.message, reason)
 
 
 def _is_connected(request: Request) -> bool:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.faults.power import ClusterBrownout, RackPowerLoss
+from feitian_sim.faults.rpc_failures import RpcFailure
 from feitian_sim.hardware.config import ClientMachines
 from feitian_sim.hardware.network_config import TreeNetwork
 from feitian_sim.hardware.sharing import SharingConfig
@@ -232,6 +233,7 @@ RULES: tuple[Rule[Scenario], ...] = (
          "while machine_loss_probability is 0: every machine comes back with the power"),
     Rule(ClusterBrownout, "power_loss_duration", lambda fault, _: not fault.power_loss_probability,
          "while power_loss_probability is 0: no machine loses power"),
+    Rule(RpcFailure, "delay", lambda fault, _: "stall" not in fault.effects, "without stall among the effects"),
 )
 # fmt: on
 
