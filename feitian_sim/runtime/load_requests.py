@@ -106,8 +106,8 @@ class LoadRequests:
     def of_any_kind(cls, tables: Tables, load: str, kinds: Iterable[str]) -> LoadRequests | None:
         """Collect one load's requests in the whole run from facts of ``kinds``, or return None if there are none.
 
-        This serves systems that declare no ``Subsystem.requests``. Every error counts as a failure. Pass tables
-        ``with_bins`` to include histograms.
+        This serves systems that declare no ``Subsystem.requests``. Every error but the load's regular answers counts as
+        a failure. Pass tables ``with_bins`` to include histograms.
         """
         parts = []
         # The parts that are rows of histograms, by their index.
@@ -116,6 +116,7 @@ class LoadRequests:
             if "ok" in columns or "error" in columns:
                 ended = select(columns, loads_of(columns) == load)
                 failed = ~peek(ended, "ok") if "ok" in ended else peek(ended, "error") != ""
+                failed = _without_answers(tables, ended, failed)
                 parts.append(_part(peek(ended, "start_s"), peek(ended, "time_s"), failed, False))
                 if "spread_s" in ended:
                     bins[len(parts) - 1] = ended
@@ -284,6 +285,15 @@ class LoadRequests:
 
     def _loads(self) -> Iterator[Column]:
         return (self.load == load for load in dict.fromkeys(self.load))
+
+
+def _without_answers(tables: Tables, ended: Mapping[str, Column], failed: Column) -> Column:
+    """Clear the mask ``failed`` for the requests in ``ended`` whose error is a regular answer to their load."""
+    answers = tables.columns("workloads.regular_answer")
+    for load in dict.fromkeys(answers["load"]) if answers and "error" in ended else ():
+        errors = list(dict.fromkeys(rows(answers, load=load)["error"]))
+        failed = failed & ~((loads_of(ended) == load) & among(peek(ended, "error"), errors))
+    return failed
 
 
 def _coded(column: Column) -> Callable[[], Column]:

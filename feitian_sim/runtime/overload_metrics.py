@@ -60,6 +60,7 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
     baseline = requests.count(before & answered)
     is_complete = tables.count("run.load_complete", load=load) > 0
     last_s = float(np.max(start_s)) if is_complete else tables.duration_s
+    last_s = float(np.min(rows(tables.columns("workloads.stopping"), load=load).get("from_s", ()), initial=last_s))
     if baseline < _MIN_BASELINE or last_s <= until_s:
         return None
     grid_s = until_s + (last_s - until_s) * _GRID

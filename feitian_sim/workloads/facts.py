@@ -43,6 +43,22 @@ class NotStarted(Fact):
     service: str
 
 
+@fact("workloads.regular_answer", canonical=False)
+class RegularAnswer(Fact):
+    """To this load, a request that ends with ``error`` was answered and has not failed: "no such file", for example."""
+
+    load: str
+    error: str
+
+
+@fact("workloads.stopping", canonical=False)
+class LoadStopping(Fact):
+    """From ``from_ns`` on, a load issues fewer requests by design: it has reached its ``stop``, or a client is done."""
+
+    load: str
+    from_ns: int
+
+
 @fact("workloads.trigger", canonical=False)
 class Trigger(Fact):
     """At the end of a run, for each load: the span from the start of the first fault or surge to the end of the last.

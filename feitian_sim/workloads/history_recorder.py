@@ -16,7 +16,7 @@ from zlib import crc32
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
+from feitian_sim.workloads.facts import Invoked, LoadAccount, LoadStopping, Returned
 from feitian_sim.workloads.history_config import HistoryLoad
 
 #: Called at the end of an operation with its outcome (ok, fail, unknown) and result.
@@ -96,6 +96,8 @@ class HistoryRecorder:
                 due_ns = self._config.start + self._done[client] // bursts.operations * bursts.every
                 pause_ns += max(0, due_ns - self._sim.now)
             self._sim.call_later(pause_ns, self._next_drawn, client)
+        else:
+            self._sim.trace(LoadStopping, self._name, self._sim.now)
 
     def _next_drawn(self, client: int) -> None:
         choice = self._choices[client]
@@ -116,6 +118,8 @@ class HistoryRecorder:
         if self._scripts[client]:
             due_ns = max(self._scripts[client][0].at, self._sim.now)
             self._sim.call_at(due_ns, self._do_scripted, client)
+        elif self._started[client]:
+            self._sim.trace(LoadStopping, self._name, self._sim.now)
 
     def _do_scripted(self, client: int) -> None:
         step = self._scripts[client].pop(0)

@@ -13,8 +13,9 @@ from feitian_sim.kernel import LoadComplete, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
-from feitian_sim.pangu.loads.context import pangu_clients
+from feitian_sim.pangu.loads.context import note_answer, pangu_clients
 from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import LoadStopping
 
 
 class BlockHistory:
@@ -65,9 +66,11 @@ class BlockHistory:
                 else:
                     yield self._sim.timeout(config.abandon_duration.sample(self._pauses[number]))
                     yield from self._use(number, file)
-            except SimulatedError:
+            except SimulatedError as error:
                 # Another client has the file, or it cannot be reached now.
+                note_answer(self._sim, self.name, error)
                 yield self._pause(number)
+        self._sim.trace(LoadStopping, self.name, min(self._sim.now, config.stop or self._sim.now))
         self._left -= 1
         if not self._left:
             self._sim.emit(LoadComplete(self.name))

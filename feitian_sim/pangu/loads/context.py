@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from feitian_sim.hardware import TrafficClass
-from feitian_sim.kernel import SimulatedError, Steps
+from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.loads.files import DatasetFiles, Files, OwnFiles
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import RegularAnswer
 from feitian_sim.workloads.load_driver import Ended
 
 
@@ -35,6 +36,12 @@ def files(context: LoadContext, load: str, over: str) -> Files:
     if over == "dataset":
         return DatasetFiles(context.sim, context.cell(PanguCell))
     return own_files(context, load if over == "own" else over)
+
+
+def note_answer(sim: Simulation, load: str, error: SimulatedError) -> None:
+    """Report ``error`` as a regular answer to the history load ``load`` if it only reveals the state of a file."""
+    if getattr(error, "code", None) in ("no-node", "exists", "not-empty", "busy", "beyond-end", "fenced", "sealed"):
+        sim.trace(RegularAnswer, load, str(error))
 
 
 def run_and_report(operation: Steps, ended: Ended) -> Steps:

@@ -13,7 +13,7 @@ from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.loads.config import FileHistoryLoad
-from feitian_sim.pangu.loads.context import pangu_clients
+from feitian_sim.pangu.loads.context import note_answer, pangu_clients
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 
@@ -76,6 +76,7 @@ class FileHistory(HistoryOfSteps):
 
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
         """See :class:`HistoryOfSteps`. An operation that failed without an error code may take effect later."""
+        note_answer(self._sim, self.name, error)
         code = getattr(error, "code", None)
         if code in _REPORTING:
             return "ok", f"!{code}"

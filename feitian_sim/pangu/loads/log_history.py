@@ -17,8 +17,9 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.pangu.loads.config import LogHistoryLoad
-from feitian_sim.pangu.loads.context import pangu_clients
+from feitian_sim.pangu.loads.context import note_answer, pangu_clients
 from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import LoadStopping
 
 _PAUSE_NS = 20 * MILLISECOND
 #: Share of the readers' reads that cover a whole snapshot; small, because these cost the most.
@@ -44,6 +45,7 @@ class LogHistory:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
+        self._sim.trace(LoadStopping, self.name, self.config.stop)
         for log in range(self.config.logs):
             self._sim.process(self._run_log(log))
 
@@ -91,7 +93,8 @@ class LogHistory:
                 offset_bytes = yield from writer.append(size_bytes, f"{entity}/{number}".encode())
                 if writer.path in self._acknowledged:
                     self._acknowledged.pop(writer.path).succeed((offset_bytes, size_bytes))
-            except PanguRejected:
+            except PanguRejected as error:
+                note_answer(self._sim, self.name, error)
                 return
             except SimulatedError:
                 yield self._sim.timeout(_PAUSE_NS)
@@ -120,7 +123,8 @@ class LogHistory:
         for what, late in (("an append to", writer.append(1)), ("a recovery of", clients[0].recover_log(path))):
             try:
                 yield from late
-            except SimulatedError:
+            except SimulatedError as error:
+                note_answer(self._sim, self.name, error)
                 continue
             self._problems.append(f"{what} {path} succeeded after the log was sealed")
 
@@ -133,6 +137,7 @@ class LogHistory:
             try:
                 return (yield from steps())
             except SimulatedError as error:
+                note_answer(self._sim, self.name, error)
                 if isinstance(error, PanguRejected) and error.code == unless:
                     return None
                 yield self._sim.timeout(_PAUSE_NS)

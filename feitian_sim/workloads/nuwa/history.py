@@ -21,6 +21,7 @@ from feitian_sim.nuwa.pubsub import Subscription
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import RegularAnswer
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
 
@@ -28,6 +29,8 @@ from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
 _OF_A_FILE = ("create", "create", "ephemeral", "put", "put-v0", "delete", "delete", "delete-v0")
 _CHANGES = {"d/": ("create", "create", "delete"), "d/a": _OF_A_FILE, "d/b": _OF_A_FILE, "n": _OF_A_FILE}
 _READS = ("names:", "names:", "values:", "names:d/", "values:d/", "stat:d/", "stat:n", "get:d/a")
+#: Errors that count as results, because they reveal the state of the tree.
+_ANSWERS = (*STATE_ERRORS, "no-parent")
 
 
 class NuwaHistory:
@@ -79,6 +82,8 @@ class NuwaHistory:
         if self.config.opens_late:
             for client in self._clients:
                 self._sim.call_at(self.config.start, client.open, noop)
+        for error in _ANSWERS:
+            self._sim.trace(RegularAnswer, self.name, error)
         self._recorder.start()
 
     def check(self) -> list[str]:
@@ -162,7 +167,7 @@ class NuwaHistory:
     def _answered(self, client: int, wish: PlannedOperation, ended: Ended, answer: Answer) -> None:
         if answer.ok:
             ended("ok", self._result(client, wish, answer.value))
-        elif answer.error in (*STATE_ERRORS, "no-parent"):
+        elif answer.error in _ANSWERS:
             ended("ok", f"!{answer.error}")
         elif wish.op in ("fresh", "get", "stat", "watch", "browse", "subscribe"):
             ended("fail", answer.error)

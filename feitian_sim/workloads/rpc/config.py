@@ -54,7 +54,7 @@ class LargeRequests(StrictModel):
 
 
 class RpcLoad(ShapedLoad):
-    """Processes that call other processes."""
+    """Processes that call other processes. Failed calls are retried as kuafu.retry says: by default up to 4 attempts."""
 
     kind: Literal["rpc"]
     callers: Processes = Field(default_factory=Processes, description="Calling processes; default one on each machine.")

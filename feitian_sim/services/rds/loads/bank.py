@@ -21,7 +21,7 @@ from feitian_sim.services.rds.loads.oltp import database_named
 from feitian_sim.services.rds.statements import SelectRange
 from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
+from feitian_sim.workloads.facts import Invoked, LoadAccount, LoadStopping, Returned
 from feitian_sim.workloads.readiness import awaiting
 
 Config = TypeVar("Config", bound=RdsHistoryLoad)
@@ -56,7 +56,11 @@ class HistoryClients(ABC, Generic[Config]):
 
     def _start(self) -> None:
         for client in range(self.config.clients):
-            self._sim.process(self._run(client))
+            self._sim.process(self._run_to_end(client))
+
+    def _run_to_end(self, client: int) -> Steps:
+        yield from self._run(client)
+        self._sim.trace(LoadStopping, self.name, self._sim.now)
 
     @abstractmethod
     def _run(self, client: int) -> Steps:
