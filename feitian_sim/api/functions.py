@@ -371,6 +371,8 @@ def check(
         for warning in generator.loaded.warnings:
             warnings.warn(str(warning), RuntimeWarning, stacklevel=2)
         prepare([generator], folder)
+        for text in generator.warnings:
+            warnings.warn(text, RuntimeWarning, stacklevel=2)
         found = hunt(generator, first, total, count, None, None if keep_going else SHRUNK, budget=events)
         return CheckResults(conclude(generator, found, repeats, folder))
 

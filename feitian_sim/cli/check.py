@@ -238,6 +238,8 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         rows.append((label, str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
     click.echo("")
     print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
+    for warning in generator.warnings:
+        click.echo(f"warning: {warning}", err=True)
 
 
 def _growth(found: Hunt) -> str:

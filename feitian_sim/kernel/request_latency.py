@@ -28,7 +28,7 @@ def loads_of(columns: Mapping[str, Column]) -> Column:
     if "load" in columns:
         return peek(columns, "load")
     owners = peek(columns, "owner")
-    loads = {owner: _load_of(owner) for owner in dict.fromkeys(owners)}
+    loads = {owner: load_of(owner) for owner in dict.fromkeys(owners)}
     return np.fromiter(map(loads.__getitem__, owners), object, len(owners))
 
 
@@ -98,7 +98,7 @@ def dropped_in_flight(tables: Tables) -> Mapping[str, Column]:
     return rows(dropped, reason=tuple(reasons))
 
 
-def _load_of(owner: str) -> str:
+def load_of(owner: str) -> str:
     """Return the name of the workload whose client is ``owner``, or "" if ``owner`` is no workload client."""
     load, _, number = owner.rpartition("-")
     return load if number.isdigit() and "@" not in load else ""

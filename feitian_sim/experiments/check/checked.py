@@ -72,6 +72,7 @@ class Checked:
             "growth": [dict(zip(("seeds", "events", "behaviours"), row, strict=True)) for row in found.growth],
             "failed": failed,
             "note": generator.note,
+            "warnings": list(generator.warnings),
             "not_repeatable": leaks,
             "judged": dict(sorted(found.evaluated.items())),
             "never_judged": list(found.unevaluated),

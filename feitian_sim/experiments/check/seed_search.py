@@ -18,6 +18,7 @@ from time import monotonic
 
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.experiments.check.coverage import Coverage
+from feitian_sim.experiments.check.exposure import Exposure
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.results.signals import raise_if_requested
@@ -249,12 +250,14 @@ def _invariants(generator: TrialGenerator) -> list[Invariant]:
 
 
 def check_without_faults(generator: TrialGenerator) -> Finding:
-    """Run the scenario without faults, and raise ScenarioError if it fails even then."""
-    faultless = TrialGenerator(generator.loaded, "none")
-    finding = evaluate_trial(faultless, faultless.trial(generator.loaded.scenario.seed))
+    """Run the scenario without faults, and raise ScenarioError if it fails even then. Sets ``generator.warnings``."""
+    faultless, exposure = TrialGenerator(generator.loaded, "none"), Exposure()
+    finding = evaluate_trial(faultless, faultless.trial(generator.loaded.scenario.seed), exposure.subscribe)
     if finding.failed:
         raise ScenarioError(
             f"{generator.loaded.path}: this scenario fails without any fault: {finding.label} at "
             f"{finding.time_ns / 1e9:.3f} s: {finding.text}. Correct that first; random faults were not tried"
         )
+    if generator.profile != "none":
+        generator.warnings = tuple(exposure.warnings(generator.loaded.scenario, generator.check))
     return finding

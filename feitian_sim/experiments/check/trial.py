@@ -94,6 +94,8 @@ class TrialGenerator:
         self.loaded = loaded
         #: The note says how the check was fitted to the scenario's timeouts.
         self.check, self.note = fitted(loaded.scenario, check)
+        #: Loads that the faults do not test; known after the run without faults.
+        self.warnings: tuple[str, ...] = ()
         #: The remaining invariants, where the timeouts rule out some.
         self._only = self.check.invariants if check.invariants is None else None
         #: Trials run so far in this process.

@@ -22,7 +22,7 @@ from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.paced_config import PacedLoad
 
 #: Operations by which a load prepares its files and buckets, by the kind of their facts.
-_SETUP_OPS = {"pangu.operation": ("create", "open", "make-directory"), "oss.operation": ("create-bucket",)}
+SETUP_OPS = {"pangu.operation": ("create", "open", "make-directory"), "oss.operation": ("create-bucket",)}
 #: The kinds of requests that run as jobs. They may outlast a run, and make progress by the instances that end.
 _JOBS = ("fuxi.app_ended", "odps.statement")
 
@@ -86,13 +86,15 @@ def _tally(texts: Column, counts: Column) -> Counter[str]:
 
 
 def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool:
-    return kind in _SETUP_OPS and all(op in _SETUP_OPS[kind] for op in peek(columns, "op")[chosen])
+    return kind in SETUP_OPS and all(op in SETUP_OPS[kind] for op in peek(columns, "op")[chosen])
 
 
 def _reason(load: Any, name: str, errors: Counter[str], tables: Tables) -> str:
     """Explain why a load had no successful request, or return "" if there is no sign of a problem."""
     if service := tables.lookup("workloads.not_started", "load", "service").get(name):
         return f"it never started, because {service} did not become ready before the run ended"
+    if getattr(load, "operations", 0) and tables.lookup("workloads.account", "load", "started").get(name) == 0:
+        return "its clients issued no request before the run ended; raise duration"
     is_stopped_by_user = getattr(load, "time_limit", None) is not None and "stopped" in errors
     if isinstance(load, HistoryLoad) or is_stopped_by_user:
         return ""
