@@ -125,7 +125,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("fuxi.spread.seeds", "fuxi={spread: {peers: false, seeds: 9}}"),
     ("faults[0].replace_after", "faults=[{kind: rack-power-loss, at: 1s, target: {rack: r1}, replace_after: 1d}]"),
     ("faults[0].power_loss_duration", "faults=[{kind: cluster-brownout, at: 1s, power_loss_duration: 5s}]"),
-    ("faults[0].delay", "faults=[{kind: rpc-failure, at: 1s, message: nuwa.Write, delay: 2s, target: {mode: all}}]"),
+    ("faults[0].delay", "faults=[{kind: rpc-failure, at: 1s, message: nuwa.Write, delay: 2s, target: {machine: r1/m0}}]"),
     ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),
     ("load[0].workload", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: c, readproportion: 0.5, "
      "updateproportion: 0.5}]"),
