@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
@@ -74,8 +73,6 @@ class VersionsAreInstalled(Invariant):
         self.crashed: dict[str, None] = {}
         #: Machines that rollouts skip as offline, and since when.
         self.away: dict[str, int] = {}
-        #: Machines that the operator is decommissioning.
-        self.leaving: dict[str, bool] = {}
         self._epochs: dict[str, int] = {}
         #: Whether the rollout is paused, and when that last changed.
         self.is_paused, self.steered_ns = False, 0
@@ -89,7 +86,7 @@ class VersionsAreInstalled(Invariant):
     def processes(self, modules: Any) -> list[Process]:
         """Return the Dayu-deployed processes of ``modules`` that have ever run, omitting offline machines."""
         deployed = [(machine, name) for name in self.roles if _module(name) in modules for machine in self.machines(name)]
-        return [process for process in deployed if process in self.running and not self.is_excused(process[0])]
+        return [process for process in deployed if process in self.running and process[0] not in self.away]
 
     def machines(self, role: str) -> list[str]:
         """The machines on which Dayu deploys a role."""
@@ -115,14 +112,6 @@ class VersionsAreInstalled(Invariant):
     @on("hardware.machine_restarted")
     def _restarted(self, now_ns: int, fact: hardware_facts.MachineRestarted) -> None:
         self.crashed.pop(fact.machine, None)
-
-    @on("operations.ordered")
-    def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
-        self.leaving[fact.machine] = fact.action == "decommission"
-
-    def is_excused(self, machine: str) -> bool:
-        """Whether rollouts skip a machine: it is offline, or it is down and may have been decommissioned."""
-        return machine in self.away or (machine in self.crashed and self.leaving.get(machine, False))
 
     @on("dayu.node_away")
     def _lost(self, now_ns: int, fact: facts.NodeAway) -> None:
@@ -293,7 +282,7 @@ class GatesAreKept(_RolloutInvariant):
         soak_ns = 0 if fact.is_back else strategy.canary_ns if before.is_canary else strategy.soak_ns
         for machine in before.machines.split():
             process = (machine, before.role)
-            if process not in self._installed.running or self.excuse("offline", self._installed.is_excused(machine)):
+            if process not in self._installed.running or self.excuse("offline", machine in self._installed.away):
                 continue
             runs = self._installed.version(process)
             if runs != before.version:

@@ -22,7 +22,7 @@ class MachineRestarted(Fact):
 
 @fact("hardware.machine_switched_off")
 class MachineSwitchedOff(Fact):
-    """An operator took a machine out of service: it was not added yet, or will be removed."""
+    """An operator took a machine out of service, whether up or down: it was not added yet, or will be removed."""
 
     machine: str
     reason: str

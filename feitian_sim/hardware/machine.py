@@ -221,9 +221,13 @@ class Machine:
 
     def switch_off(self, reason: str) -> None:
         """An operator takes the machine out of service until :meth:`switch_on`: on purpose, so this is no crash."""
-        was_up, self._off = self.up, True
-        if was_up:
+        if self._off:
+            return
+        self._off = True
+        if self.up:
             self._halt(MachineSwitchedOff(self.name, reason))
+        else:
+            self.sim.emit(MachineSwitchedOff(self.name, reason))
 
     def switch_on(self) -> None:
         """An operator puts the machine into service; it boots if it has power and has not crashed."""

@@ -76,6 +76,18 @@ def test_disk_use_leaves_out_machines_that_are_switched_off(sim: Simulation, dat
     assert "r0/m1" not in seen
 
 
+def test_a_machine_that_is_down_is_reported_as_switched_off_once(sim: Simulation, datacenter: DataCenter) -> None:
+    seen: list[str] = []
+    sim.facts.subscribe("hardware.machine_switched_off", lambda _, item: seen.append(item.reason))
+    machine = datacenter.machines[1]
+    machine.crash("a test")
+    machine.switch_off("first")
+    machine.switch_off("second")
+    machine.restart()
+    assert seen == ["first"]
+    assert not machine.up
+
+
 def test_samples_do_not_enter_the_digest(sim: Simulation, datacenter: DataCenter) -> None:
     before = sim.facts.digest()
     sim.facts.subscribe("*", lambda _, item: None)
