@@ -299,7 +299,10 @@ class Controller:
             advance(self._config.retry if error else 0)
 
         def failed(_: CallError) -> None:
-            advance(self._config.retry)
+            if has_slot:
+                self._process.later(self._config.retry, self._resume_install, machine, role, self._sim.now)
+            else:
+                advance(self._config.retry)
 
         def advance(pause_ns: int) -> None:
             if has_slot:
@@ -316,6 +319,31 @@ class Controller:
             self._operators.vacate(machine, role, install)
         else:
             install()
+
+    def _resume_install(self, machine: str, role: str, since_ns: int) -> None:
+        """Repeat an install whose call failed at ``since_ns``.
+
+        The process may be stopped, so the machine keeps its disruption budget slot until it answers or counts as offline.
+        """
+        if self._is_over:
+            return
+
+        def give_up(_: str = "") -> None:
+            self._release_slot(machine, role, self._config.retry)
+            self.check()
+
+        def failed(_: CallError) -> None:
+            if self._sim.now - since_ns < self._config.node_timeout:
+                self._process.later(self._config.retry, self._resume_install, machine, role, since_ns)
+            elif machine in self._database.away:
+                give_up()
+            else:
+                self._log.propose(NoteAway(machine, since_ns), give_up)
+
+        if self._database.is_off(machine) or role not in self._database.missing(machine):
+            give_up()
+        else:
+            self._query_one(machine, role, lambda _: self._may_stop(machine, role), failed)
 
     def _release_slot(self, machine: str, role: str, pause_ns: int) -> None:
         """Release the machine's disruption budget slot; after a pause, upgrade its next outdated role."""

@@ -79,7 +79,7 @@ MUTANTS = (
     _m(315, "a machine that has caught up counts as away for ever", "DY6", "drains",
        Controller._install_next, "self._note_back(machine)", "pass"),
     _m(316, "an installation that was not answered keeps its turn", "DY1", "operations",
-       Controller._install, "        advance(self._config.retry)\n", "        pass\n"),
+       Controller._install, "self._resume_install,", "lambda *_: None,"),
     # Alarms
     _m(872, "an alarm stays pending for twice its time", "SN6", "monitoring",
        _RuleAlarms.evaluate, ">= self._rule.for_", ">= 2 * self._rule.for_"),
