@@ -355,7 +355,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "OWN-21",
         "a write is acknowledged when it is forwarded",
         "ZAB without a quorum",
-        ("NW5", "NW6"),
+        ("NW5", "NW6", "NW20"),
         _acknowledged_when_forwarded,
     ),
     _m(
