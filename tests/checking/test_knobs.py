@@ -50,6 +50,17 @@ def test_a_threshold_falls_on_both_sides_of_a_size_of_the_loads():
     assert {40 * KIB - 1, 40 * KIB} <= _values(Threshold("1kB", "1MB"), 5)
 
 
+def test_a_fast_load_after_the_faults_does_not_narrow_the_range_of_costs():
+    def costs(*loads: str) -> set[str]:
+        knobs = _generator("databases", f"load=[{', '.join(loads)}]").knobs
+        drawn = (dict(knobs.draw(Stream(seed), Stream(seed))) for seed in range(12))
+        return {value for settings in drawn for key, value in settings.items() if key.endswith("apply_cpu")}
+
+    during = "{kind: rds-bank, name: during, database: bank, think: 200ms}"
+    after = "{kind: rds-bank, name: after, database: bank, think: 1ms, start: 26s}"
+    assert costs(during, after) == costs(during) != set()
+
+
 def test_every_system_declares_ranges():
     options = [option for name in ("everything", "drains") for option in _generator(name).knobs.options]
     assert {option.system for option in options} == {"kuafu", *(subsystem.name for subsystem in SUBSYSTEMS)}

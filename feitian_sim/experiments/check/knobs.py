@@ -50,7 +50,7 @@ class Knobs:
         self._focus = focus
         self._listed = scenario.check.knobs or {}
         phase_ns = max(scenario.check.faults_until, 2 * timeout_ns)
-        self._scales = Scales(_sizes(scenario), min([timeout_ns, *_paces_ns(scenario)]), phase_ns)
+        self._scales = Scales(_sizes(scenario), min([timeout_ns, *_paces_ns(scenario, scenario.check.faults_until)]), phase_ns)
         #: The options with a declared range, except those for which ``check.knobs`` lists values.
         self.options = tuple(
             option
@@ -130,9 +130,13 @@ def _sizes(scenario: Scenario) -> tuple[int, ...]:
     return tuple(sorted({size for size in sizes if isinstance(size, int)}))
 
 
-def _paces_ns(scenario: Scenario) -> Iterator[int]:
-    """The mean time between two operations of each load that has an arrival rate or a think time."""
-    for load in scenario.load:
+def _paces_ns(scenario: Scenario, until_ns: int) -> Iterator[int]:
+    """The mean time between two operations of each load that has an arrival rate or a think time.
+
+    Loads that start at ``until_ns`` or later only read back after the faults, and count only if there are no others.
+    """
+    early = [load for load in scenario.load if getattr(load, "start", 0) < until_ns]
+    for load in early or scenario.load:
         rate, think = getattr(getattr(load, "arrival", None), "rate", None), getattr(load, "think", None)
         think_ns = think.quantile(0.5) if isinstance(think, Distribution) else think
         if rate:
