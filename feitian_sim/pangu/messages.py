@@ -239,6 +239,8 @@ class ChunkPlace:
     version: int
     length_bytes: int
     servers: tuple[int, ...]
+    #: Tells a chunk that was sealed empty from an open one: the length of both is 0.
+    is_sealed: bool = False
     #: Of a coded chunk: the stripe from which it can be decoded.
     stripe: StripePlace | None = None
 

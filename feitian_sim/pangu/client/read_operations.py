@@ -125,6 +125,9 @@ class ReadOperations:
             if position >= located.chunk_count:
                 return None
             place: ChunkPlace = located.places[position]
+            if place.is_sealed and not place.length_bytes:
+                # Sealed before its first write. It has nothing to read, and may never have had more than one replica.
+                return None
             promised, started_ns = self._acknowledged.promised(place.chunk), self._sim.now
             replicas = 1 if place.length_bytes else self._replicas_of_open
             if place.stripe is None:

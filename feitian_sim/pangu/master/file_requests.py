@@ -260,11 +260,12 @@ class FileRequests:
         lengths = self._context.state.namespace.lengths(request.path, table.lengths)
         wanted = slice(request.first, request.first + request.count)
         requested = chunks[wanted]
-        columns = requested, table.versions[requested].tolist(), lengths[wanted], locations.servers_of(requested)
+        versions, sealed = table.versions[requested].tolist(), table.sealed[requested].tolist()
+        columns = requested, versions, lengths[wanted], locations.servers_of(requested), sealed
         places = tuple(
             [
-                ChunkPlace(chunk, version, length_bytes, servers + self._hot.servers(chunk, now_ns))
-                for chunk, version, length_bytes, servers in zip(*columns, strict=True)
+                ChunkPlace(chunk, version, length_bytes, servers + self._hot.servers(chunk, now_ns), bool(is_sealed))
+                for chunk, version, length_bytes, servers, is_sealed in zip(*columns, strict=True)
             ]
         )
         if self._context.stripes is not None:
