@@ -73,6 +73,11 @@ class VersionsAreInstalled(Invariant):
         self.crashed: dict[str, None] = {}
         #: Machines that rollouts skip as offline, and since when.
         self.away: dict[str, int] = {}
+        #: Processes whose machine joined too late for their last batch to wait for it, each with that batch's version.
+        self.skipped: dict[Process, str] = {}
+        # The last batch of each process, and the last batch of all.
+        self._batches: dict[Process, facts.BatchOrdered] = {}
+        self._current: facts.BatchOrdered | None = None
         self._epochs: dict[str, int] = {}
         #: Whether the rollout is paused, and when that last changed.
         self.is_paused, self.steered_ns = False, 0
@@ -112,6 +117,28 @@ class VersionsAreInstalled(Invariant):
     @on("hardware.machine_restarted")
     def _restarted(self, now_ns: int, fact: hardware_facts.MachineRestarted) -> None:
         self.crashed.pop(fact.machine, None)
+
+    @on("dayu.batch_ordered")
+    def _on_batch(self, now_ns: int, fact: facts.BatchOrdered) -> None:
+        self._current = fact
+        for machine in fact.machines.split():
+            self._batches[machine, fact.role] = fact
+            self.skipped.pop((machine, fact.role), None)
+
+    @on("hardware.machine_switched_on")
+    def _joined(self, now_ns: int, fact: hardware_facts.MachineSwitchedOn) -> None:
+        for role in self.roles:
+            batch = self._batches.get((fact.machine, role))
+            if batch is not None and not self._is_installing(batch, fact.machine):
+                self.skipped[fact.machine, role] = batch.version
+
+    def _is_installing(self, batch: facts.BatchOrdered, joining: str) -> bool:
+        """Whether a batch still waits for another machine, and must therefore also wait for one that joins now."""
+        others = [(machine, batch.role) for machine in batch.machines.split() if machine not in (joining, *self.away)]
+        return batch is self._current and any(
+            process in self.running and process not in self.skipped and self.version(process) != batch.version
+            for process in others
+        )
 
     @on("dayu.node_away")
     def _lost(self, now_ns: int, fact: facts.NodeAway) -> None:
@@ -223,7 +250,8 @@ class DisruptionBudgetIsKept(_RolloutInvariant):
 class GatesAreKept(_RolloutInvariant):
     """DY5: a batch starts only after the previous batch has served for its whole soak time.
 
-    A chunk server counts as serving once its report reaches a Pangu master.
+    A chunk server counts as serving once its report reaches a Pangu master. A machine that joins after the rest of its
+    batch was installed catches up on its own (DY1).
     """
 
     id = "DY5"
@@ -284,10 +312,12 @@ class GatesAreKept(_RolloutInvariant):
             process = (machine, before.role)
             if process not in self._installed.running or self.excuse("offline", machine in self._installed.away):
                 continue
-            runs = self._installed.version(process)
+            runs, ran_ns = self._installed.version(process), now_ns - self._installed.since_ns[process]
+            is_behind = runs != before.version or ran_ns < soak_ns
+            if is_behind and self.excuse("joined-late", process in self._installed.skipped):
+                continue
             if runs != before.version:
                 self.violate(now_ns, f"{text}, and {before.role} on {machine} runs {runs}, not {before.version}")
-            ran_ns = now_ns - self._installed.since_ns[process]
             if ran_ns < soak_ns and machine not in self._away[fact.rollout, fact.place - 1]:
                 self.violate(now_ns, f"{text} when {machine} had run {before.version} for {ran_ns} ns, not {soak_ns}")
 
@@ -368,11 +398,14 @@ class RolloutsLeaveOneVersion(_RolloutInvariant):
         if fact.outcome == "done":
             self._left |= versions
         for process in installed.processes(versions):
+            runs = installed.version(process)
+            if self.excuse("joined-late", installed.skipped.get(process, runs) != runs):
+                continue
             self.evaluated += 1
             wanted = self._left.get(_module(process[1]), installed.strategy.version)
-            if wanted and installed.version(process) != wanted:
+            if wanted and runs != wanted:
                 text = f"rollout {fact.rollout} is {fact.outcome}, and {process[1]} on {process[0]} runs"
-                self.violate(now_ns, f"{text} {installed.version(process)}, not {wanted}")
+                self.violate(now_ns, f"{text} {runs}, not {wanted}")
 
 
 class RolloutsEnd(_RolloutInvariant):

@@ -20,7 +20,7 @@ from feitian_sim.dayu.facts import (
     RolloutEnded,
 )
 from feitian_sim.dayu.invariants import invariants as dayu_invariants
-from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted
+from feitian_sim.hardware.facts import MachineSwitchedOff, MachineSwitchedOn, ProcessEnded, ProcessStarted
 from feitian_sim.kernel import SECOND
 
 MACHINES = "r0/m0 r0/m1 r1/m0 r1/m1"
@@ -73,9 +73,23 @@ def test_a_careful_rollout_is_right():
     assert all(evaluated.values()), evaluated
 
 
+_OFF = MachineSwitchedOff("r0/m1", "decommission")
+_JOINS = MachineSwitchedOn("r0/m1"), ProcessStarted("r0/m1", CHUNKS, 2, "1.0")
+_BEGUN, _DONE = RolloutBegun(1, "upgrade", "pangu 1.1", 2), RolloutEnded(1, "upgrade", "done", 0, 3, "")
+_FIRST = _batch(0, "r0/m0 r0/m1"), *_upgraded("r0/m0", CHUNKS)
+_SECOND = _batch(1, "r1/m0 r1/m1"), *_upgraded("r1/m0", CHUNKS), *_upgraded("r1/m1", CHUNKS)
+
+
+@pytest.mark.parametrize("facts", [(*_FIRST, *_JOINS, *_SECOND), (*_FIRST, *_SECOND, *_JOINS)], ids=["gate", "end"])
+def test_a_rollout_does_not_wait_for_a_machine_that_joins_after_its_batch(facts: tuple[Any, ...]):
+    assert _emit(_OFF, _BEGUN, *facts, _DONE)["DY3R"] == 3
+
+
 @pytest.mark.parametrize(
     ("facts", "finder"),
     [
+        ([_OFF, *_JOINS, *_FIRST, *_SECOND], "DY5.*r0/m1 runs 1.0, not 1.1"),
+        ([_OFF, _FIRST[0], *_JOINS, *_FIRST[1:], *_SECOND], "DY5.*r0/m1 runs 1.0, not 1.1"),
         ([ProcessStarted("r0/m0", CHUNKS, 2, "1.1")], "DY4.*was not stopped for it"),
         ([*_upgraded("r0/m0", CHUNKS), *_upgraded("r0/m0", CHUNKS)], "DY4.*runs already"),
         ([*_upgraded("r0/m0", CHUNKS, epoch=2), *_upgraded("r0/m0", NUWA)], "DY4.*order of controller 1"),
