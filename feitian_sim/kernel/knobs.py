@@ -27,6 +27,8 @@ class Scales:
     sizes: tuple[int, ...]
     #: Mean time between two operations of the busiest load, at most an election timeout.
     pace_ns: int
+    #: The same for all loads together.
+    total_pace_ns: int
     #: Length of the phase with faults, at least two election timeouts.
     phase_ns: int
 
@@ -92,16 +94,16 @@ class Interval(Knob):
 class Cost(Knob):
     """A CPU time, from twice the scenario's up to a share of the time between two operations of the loads.
 
-    A cost that clients wait for, often several times in one operation, reaches 2%. Work in the ``background`` reaches
-    100%: it builds up a backlog under load, and catches up when the load pauses.
+    A cost that clients wait for, often several times in one operation, reaches 2% for the busiest load. Work in the
+    ``background`` reaches 100% for all loads together: it builds up a backlog, and catches up when the loads pause.
     """
 
     def __init__(self, *, background: bool = False) -> None:
-        self._share = 1.0 if background else 0.02
+        self._is_background = background
 
     def draw(self, stream: Stream, current: Any, scales: Scales) -> int:
         """See :meth:`Knob.draw`."""
-        high = max(2 * current, int(self._share * scales.pace_ns))
+        high = max(2 * current, scales.total_pace_ns if self._is_background else int(0.02 * scales.pace_ns))
         return _between(stream, max(2 * current, high // 30), high)
 
 

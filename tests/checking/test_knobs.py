@@ -18,7 +18,7 @@ from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 _CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
-_SCALES = Scales(sizes=(40 * KIB,), pace_ns=100 * MILLISECOND, phase_ns=16 * SECOND)
+_SCALES = Scales(sizes=(40 * KIB,), pace_ns=100 * MILLISECOND, total_pace_ns=60 * MILLISECOND, phase_ns=16 * SECOND)
 
 
 @cache
@@ -37,7 +37,7 @@ def _values(knob: Knob, current: int) -> set[int]:
         (Interval(), 300 * SECOND, SECOND, 8 * SECOND),
         (Interval(), SECOND, SECOND // 2, SECOND),
         (Cost(), 100_000, 200_000, 2 * MILLISECOND),
-        (Cost(background=True), MILLISECOND, 3_333_333, 100 * MILLISECOND),
+        (Cost(background=True), MILLISECOND, 2 * MILLISECOND, 60 * MILLISECOND),
         (Threshold("1kB", "1MB"), 5, 1000, 1_000_000),
     ],
 )
@@ -59,6 +59,15 @@ def test_a_fast_load_after_the_faults_does_not_narrow_the_range_of_costs():
     during = "{kind: rds-bank, name: during, database: bank, think: 200ms}"
     after = "{kind: rds-bank, name: after, database: bank, think: 1ms, start: 26s}"
     assert costs(during, after) == costs(during) != set()
+
+
+def test_background_work_is_sized_for_all_loads_together():
+    """Regression: one operation each 50 ms in each of two loads leaves 25 ms; with 50 ms a standby never catches up."""
+    loads = [f"{{kind: rds-bank, name: {name}, database: bank, clients: 4, think: 200ms}}" for name in "ab"]
+    knobs = _generator("databases", f"load=[{', '.join(loads)}]").knobs
+    (option,) = (option for option in knobs.options if option.name == "apply_cpu")
+    stream = Stream(1)
+    assert max(option.knob.draw(stream, 1000, knobs._scales) for _ in range(50)) == 25 * MILLISECOND
 
 
 def test_every_system_declares_ranges():

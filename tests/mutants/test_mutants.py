@@ -42,7 +42,7 @@ _QUICK = (
 )  # fmt: skip
 _SEEDS = 40
 #: Known shortfall: since the checks draw settings and triggers, only a recorded seed beyond ``_SEEDS`` finds these.
-_FOUND_LATE = {"OWN-143"}
+_FOUND_LATE = {"OWN-143", "OWN-571"}
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
 #: entry that has gone out of date costs time and nothing else.
 _FOUND_BY = {
@@ -56,7 +56,7 @@ _FOUND_BY = {
     "OWN-268": 3, "OWN-270": 3, "OWN-271": 4, "OWN-272": 2, "OWN-273": 1, "AC-02": 2, "AC-05": 2, "OD-03": 6,
     "RD-03": 2, "OWN-353": 2, "OWN-305": 6, "OWN-320": 2, "OWN-321": 7, "OWN-327": 1, "OWN-280": 2, "OWN-281": 2,
     "OWN-283": 13, "OWN-410": 2, "NW-10": 1, "OWN-361": 4, "OWN-362": 4, "PB-02": 10, "PB-03": 1, "PB-06": 1,
-    "PB-08": 1, "PB-11": 2, "PB-29": 4, "CAP-01": 2, "CAP-02": 2, "CAP-03": 2, "OWN-570": 10, "OWN-571": 32,
+    "PB-08": 1, "PB-11": 2, "PB-29": 4, "CAP-01": 2, "CAP-02": 2, "CAP-03": 2, "OWN-570": 10, "OWN-571": 60,
     "OWN-572": 2, "RD-20": 1, "FX-31": 1, "FX-33": 1,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.

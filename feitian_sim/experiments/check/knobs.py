@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
+from math import fsum
 from typing import Any, NamedTuple
 
 from pydantic import BaseModel
@@ -50,7 +51,9 @@ class Knobs:
         self._focus = focus
         self._listed = scenario.check.knobs or {}
         phase_ns = max(scenario.check.faults_until, 2 * timeout_ns)
-        self._scales = Scales(_sizes(scenario), min([timeout_ns, *_paces_ns(scenario, scenario.check.faults_until)]), phase_ns)
+        paces_ns = [pace_ns for pace_ns in _paces_ns(scenario, scenario.check.faults_until) if pace_ns] or [timeout_ns]
+        total_pace_ns = int(1 / fsum(1 / pace_ns for pace_ns in paces_ns))
+        self._scales = Scales(_sizes(scenario), min(timeout_ns, *paces_ns), min(timeout_ns, total_pace_ns), phase_ns)
         #: The options with a declared range, except those for which ``check.knobs`` lists values.
         self.options = tuple(
             option
