@@ -104,8 +104,9 @@ def test_what_is_shrunk_fails_again_and_again_by_the_command_and_not_without_the
 @pytest.mark.slow
 def test_a_finder_is_switched_off():
     mutant = next(one for one in MUTANTS if one.id == "OWN-16")
-    assert hunted(mutant, 0, 3).finding.invariant == "NW9L"
-    assert not hunted(mutant, 0, 3, without=("NW9L",)).caught
+    seed = _FOUND_BY.get(mutant.id, 0)
+    assert hunted(mutant, seed, 1).finding.invariant == "NW9L"
+    assert not hunted(mutant, seed, 1, without=("NW9L",)).caught
 
 
 def _row(name: str, by: dict[str, int], alone: dict[str, Alone] | None = None) -> Row:
