@@ -53,7 +53,7 @@ def test_elided_heartbeats_keep_as_many_connections_as_explicit_ones(scenarios: 
 
     def connections(elide: str) -> list[int]:
         nonlocal machines
-        settings = ["load=[]", "duration=30m", f"pangu.heartbeat.elide={elide}"]
+        settings = ["load=[]", "check=null", "duration=30m", f"pangu.heartbeat.elide={elide}"]
         platform = build(load(scenarios / "check" / "pangu.yaml", settings), 0)
         machines, found = len(platform.datacenter.machines), []
         for minute in (0, 6, 7, 14):
