@@ -355,7 +355,7 @@ MUTANTS: tuple[Mutant, ...] = (
        _damage_is_read, _CHUNKS, "disks"),
     _m("OWN-94", "a client that has found the master never looks for another", "generic", ("PG8L",),
        _first_master_for_ever, "scenarios/check/failover.yaml", "crash-heavy"),
-    _m("OWN-95", "an open chunk of which nobody answers is given up", "generic", ("PG1", "PG25"),
+    _m("OWN-95", "an open chunk whose servers do not answer is abandoned", "generic", ("PG1", "PG25"),
        _given_up_in_doubt, _CHUNKS, "network"),
     _m("OWN-96", "a write is taken in though there is no room for it", "generic", ("PG11",), _room_not_checked,
        "scenarios/check/full.yaml"),

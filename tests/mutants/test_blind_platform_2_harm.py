@@ -62,7 +62,7 @@ def test_bl_21_a_free_lock_is_never_granted() -> None:
         bench = NuwaBench()
         clients = [bench.client(name=name) for name in ("a", "b")]
         bench.do(clients[0].create, "/lock/", b"")
-        holder, waiter = (Candidate(bench.sim, bench.owners[one.name], one, "/lock/", noop, noop) for one in clients)
+        holder, waiter = (Candidate(bench.sim, bench.owners[user.name], user, "/lock/", noop, noop) for user in clients)
         holder.join_election()
         bench.run(1)
         waiter.join_election()
@@ -125,7 +125,9 @@ def test_bl_24_a_revoked_user_is_served() -> None:
         cell = Cell()
         bob = cell.user("bob", 40_001)
         assert isinstance(cell.query(cell.operator, AUTHORITY, Revoke(subject="user:ann")), Done)
-        next(one for one in cell.platform.cell(AuthorityCell).servers if one.term is not None).process.daemon.kill()
+        next(
+            server for server in cell.platform.cell(AuthorityCell).servers if server.term is not None
+        ).process.daemon.kill()
         cell.sim.run_until(cell.sim.now + MINUTE)
         assert isinstance(cell.query(cell.operator, AUTHORITY, Revoke(subject="user:bob")), Done)
         return cell.echoes(bob)
@@ -201,7 +203,7 @@ def test_bl_29_a_dead_process_is_missing_from_the_alarms() -> None:
         platform.simulate()
         machine, user = platform.datacenter.client_machines[0], platform.identities.user("ann")
         endpoint = platform.kuafu.endpoint(platform.sim.owner("user"), machine, 9000, user)
-        monitor = next(one for one in platform.cell(ShennongCell).monitors if one.term is not None)
+        monitor = next(server for server in platform.cell(ShennongCell).monitors if server.term is not None)
         answers: list[Any] = []
         endpoint.call(monitor.process.address, AskAlarms(), SECOND, answers.append, answers.append)
         platform.sim.run_until(platform.sim.now + SECOND)

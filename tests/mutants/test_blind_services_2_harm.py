@@ -27,7 +27,7 @@ BLOCK = 4096
 
 def without_and_with(name: str, situation: Callable[[], Any]) -> tuple[Any, Any]:
     """What the client sees in a situation without the named bug, and with it."""
-    (mutant,) = [one for one in MUTANTS if one.id == name]
+    (mutant,) = [bug for bug in MUTANTS if bug.id == name]
     healthy = situation()
     with planted(mutant):
         return healthy, situation()
@@ -42,7 +42,7 @@ def test_a_retried_creation_after_a_failover_resets_the_disk() -> None:
         bench.do(disk.write(GIB, BLOCK, (b"kept",)))
         bench.do(user.snapshot(disk.record.id))
         bench.do(user.change(name, "stop"))
-        next(one for one in bench.cell.masters if one.term is not None).daemon.kill()
+        next(server for server in bench.cell.masters if server.term is not None).daemon.kill()
         assert bench.do(user.run("t-small", token="once", waits=False)) == [name]
         bench.do(user.change(name, "start"))
         return bench.do(bench.guest(name).disk("vda").read(GIB, BLOCK))[0]

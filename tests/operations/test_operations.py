@@ -182,7 +182,7 @@ def test_a_decommission_may_not_remove_servers_that_nothing_replaces(
     ],
 )
 def test_servers_may_leave_if_enough_stay_or_dayu_replaces_them(operations: list[str]) -> None:
-    load_text(_with_operations("dayu: {}", *operations))
+    assert len(load_text(_with_operations("dayu: {}", *operations)).scenario.operations) == len(operations)
 
 
 def test_operations_need_a_file_system() -> None:

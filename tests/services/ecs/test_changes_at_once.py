@@ -92,7 +92,7 @@ def test_an_instance_stays_when_the_master_dies_before_its_switch_is_in_the_log(
 
     def switched(_: int, fact: Any) -> None:
         if fact.reason == "moved":
-            next(one for one in bench.cell.masters if one.machine.name == master).daemon.kill()
+            next(server for server in bench.cell.masters if server.machine.name == master).daemon.kill()
 
     bench.sim.facts.subscribe("ecs.instance_placed", switched)
     bench.sim.process(caught(bench.client.migrate(name)))
@@ -149,7 +149,7 @@ def test_a_host_accepts_the_first_disk_command_of_a_new_master(bench: InstanceBe
         bench.do(client.attach(disk, name))
         bench.do(client.detach(disk))
     guest = bench.cell.hosts[bench.host_of(name)].guests[name]
-    next(one for one in bench.cell.masters if one.machine.name == master).daemon.kill()
+    next(server for server in bench.cell.masters if server.machine.name == master).daemon.kill()
     bench.wait(5)
     assert bench.master != master
     # Numbered from 0 again, the command would be rejected five times, with a backoff after each.

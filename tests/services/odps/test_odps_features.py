@@ -245,7 +245,7 @@ def test_a_query_whose_job_is_submitted_is_known_to_the_next_master(
 ) -> None:
     """Otherwise the job of a client that has gone runs outside of its project's quota, and its query never ends."""
     bench = OdpsBench(folder, tables=[SALES])
-    first = next(one for one in bench.odps.masters if one.term is not None)
+    first = next(server for server in bench.odps.masters if server.term is not None)
     assert first.term is not None
     log = first.term.warehouse.log._log
     append = log.append
