@@ -360,7 +360,7 @@ def check(
     any fault. A violation under faults is a result and raises nothing.
     """
     from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
-    from feitian_sim.experiments.check.seed_search import hunt
+    from feitian_sim.experiments.check.seed_search import search_seeds
     from feitian_sim.experiments.check.trial import TrialGenerator
 
     call, count, folder = Call(scenario, overrides), whole(jobs, "jobs", 1), Path(output) if shrink else None
@@ -373,7 +373,7 @@ def check(
         prepare([generator], folder)
         for text in generator.warnings:
             warnings.warn(text, RuntimeWarning, stacklevel=2)
-        found = hunt(generator, first, total, count, None, None if keep_going else SHRUNK, budget=events)
+        found = search_seeds(generator, first, total, count, None, None if keep_going else SHRUNK, budget=events)
         return CheckResults(conclude(generator, found, repeats, folder))
 
 

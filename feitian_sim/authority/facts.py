@@ -56,7 +56,7 @@ class RenewalDue(Fact):
     retry_ns: int
 
 
-@fact("zhongkui.news_heard")
+@fact("zhongkui.key_updates_received")
 class KeyUpdatesReceived(Fact):
     """A machine received a key or revocation update."""
 
@@ -99,7 +99,7 @@ class KeyProposed(Fact):
     overlap_ns: int
 
 
-@fact("zhongkui.looked_at", canonical=False, detail=True)
+@fact("zhongkui.capability_inspected", canonical=False, detail=True)
 class CapabilityInspected(Fact):
     """A server verified a capability for the first time since its last key or revocation update.
 

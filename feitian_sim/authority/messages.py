@@ -25,7 +25,7 @@ class Renewed:
     """Authority to process: capabilities that are valid from now on, and the ``updates`` that verify them, if any."""
 
     capabilities: tuple[Capability, ...]
-    updates: News | None = None
+    updates: KeyUpdates | None = None
 
     @property
     def wire_bytes(self) -> int:
@@ -59,8 +59,8 @@ class Done:
 
 
 @dataclass(frozen=True, slots=True)
-class AskNews:
-    """Trust agent to authority: request the current :class:`News`.
+class GetKeyUpdates:
+    """Trust agent to authority: request the current :class:`KeyUpdates`.
 
     With ``newer_than``, any later version will do, even if it is not the current one.
     """
@@ -69,7 +69,7 @@ class AskNews:
 
 
 @dataclass(frozen=True, slots=True)
-class News:
+class KeyUpdates:
     """Authority to trust agent: verification keys and revocations. ``version`` grows with each change."""
 
     version: int
@@ -85,8 +85,8 @@ class News:
 
 NEEDS: dict[type, Need] = {
     Renew: Need("", RENEWAL),
-    AskNews: Need("", RENEWAL),
-    News: Need("write", KEY_UPDATES),
+    GetKeyUpdates: Need("", RENEWAL),
+    KeyUpdates: Need("write", KEY_UPDATES),
     Rotate: Need("admin", KEYS),
     Revoke: Need("admin", KEYS),
 }

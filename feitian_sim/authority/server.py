@@ -15,7 +15,7 @@ from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CredentialIssuer
 from feitian_sim.authority.facts import ChangeProposed, Issued, KeyProposed, KeyRotated, Revoked
-from feitian_sim.authority.messages import NEEDS, AskNews, Done, News, Renew, Renewed, Revoke, Rotate
+from feitian_sim.authority.messages import NEEDS, Done, GetKeyUpdates, KeyUpdates, Renew, Renewed, Revoke, Rotate
 from feitian_sim.authority.state import AuthorityState, from_bytes, to_bytes
 from feitian_sim.authority.trust_agent import UPDATES_PORT
 from feitian_sim.hardware import Machine
@@ -66,7 +66,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._authorizer = authorizer
         self._is_changing = False
         self.serve(Renew, self._renew, NEEDS[Renew])
-        process.serve(AskNews, self._request_updates, NEEDS[AskNews])
+        process.serve(GetKeyUpdates, self._request_updates, NEEDS[GetKeyUpdates])
         self.serve(Rotate, self._rotate, NEEDS[Rotate], once=True)
         self.serve(Revoke, self._revoke, NEEDS[Revoke], once=True)
 
@@ -148,7 +148,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
 
     def _change(self, call: IncomingCall, after: AuthorityState, fact: KeyRotated | Revoked) -> None:
         if self._is_changing:
-            call.fail("another change is under way, try again")
+            call.fail("another change is in flight, try again")
             return
         self._is_changing = True
         before, requested_ns = self.term, self._sim.now
@@ -197,5 +197,5 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             )
 
 
-def _updates(state: AuthorityState) -> News:
-    return News(state.version, state.keyring, state.revocations)
+def _updates(state: AuthorityState) -> KeyUpdates:
+    return KeyUpdates(state.version, state.keyring, state.revocations)

@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.credentials import CredentialIssuer
 from feitian_sim.authority.facts import KeyUpdatesReceived
-from feitian_sim.authority.messages import NEEDS, AskNews, Done, News
+from feitian_sim.authority.messages import NEEDS, Done, GetKeyUpdates, KeyUpdates
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import CallError, IncomingCall, Kuafu, NameResolver, ServiceCaller
@@ -51,7 +51,7 @@ class KeyUpdateAgent:
         self._resolver = resolver
         self._known = 0
         self.process = ServerProcess(kuafu, issuing, machine, UPDATES_ROLE, UPDATES_PORT)
-        self.process.serve(News, self._reported, NEEDS[News])
+        self.process.serve(KeyUpdates, self._reported, NEEDS[KeyUpdates])
         self.process.on_start.append(self._start)
         self.daemon = self.process.daemon
 
@@ -72,19 +72,19 @@ class KeyUpdateAgent:
 
     def _query_each(self, _: CallError) -> None:
         for address in self._authorities:
-            self.process.endpoint.call(address, AskNews(self._known), _DEADLINE_NS, self._received, lambda _: None)
+            self.process.endpoint.call(address, GetKeyUpdates(self._known), _DEADLINE_NS, self._received, lambda _: None)
 
     def _request(self, on_reply: OnReply, on_error: OnError, deadline_ns: int = _DEADLINE_NS) -> None:
         if self._caller is None:
             stream = self._sim.stream("zhongkui.agent", self._machine.name)
             self._caller = ServiceCaller(self.process.endpoint, self._resolver(self._machine), stream)
-        self._caller.call(AUTHORITY, AskNews(), deadline_ns, on_reply, on_error, repeatable=True)
+        self._caller.call(AUTHORITY, GetKeyUpdates(), deadline_ns, on_reply, on_error, repeatable=True)
 
     def _reported(self, call: IncomingCall) -> None:
         self._received(call.message)
         call.reply(Done(self._known))
 
-    def _received(self, updates: News) -> None:
+    def _received(self, updates: KeyUpdates) -> None:
         if updates.version > self._known:
             self._known = updates.version
             self._authorizer.learn(self._machine.name, updates.keyring, updates.revocations)

@@ -79,8 +79,8 @@ class RpcRun(Protocol):
     repeatable: bool
 
 
-class Ordered(Protocol):
-    """``operations.ordered``."""
+class OperationRequested(Protocol):
+    """``operations.requested``."""
 
     action: str
     machine: str

@@ -36,8 +36,8 @@ class TimeAdvances(Invariant):
     is_built_on = True
     claim = "no loop of events runs for ever within one instant"
 
-    @on("kernel.time_stood_still")
-    def _on_stalled(self, now_ns: int, fact: kernel_simulation.TimeStoodStill) -> None:
+    @on("kernel.time_stalled")
+    def _on_stalled(self, now_ns: int, fact: kernel_simulation.TimeStalled) -> None:
         # Enabled even if only other invariants are selected: the run could not reach them.
         self.is_evaluating = True
         self.violate(now_ns, f"{fact.events:,} events have run at this instant, and time does not advance")

@@ -16,7 +16,7 @@ from feitian_sim.cli.progress import progress_listener
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
     from feitian_sim.experiments.check.coverage import Coverage
-    from feitian_sim.experiments.check.seed_search import Hunt, SearchProgress
+    from feitian_sim.experiments.check.seed_search import SearchProgress, SearchResult
 
 #: The shipped scenario that is checked if no file is given.
 _DEFAULT = "check/platform"
@@ -77,7 +77,7 @@ def check_command(
     example check/platform is checked. `feitian explain ID` explains an invariant.
     """
     from feitian_sim.experiments.check.checked import SHRUNK, conclude, prepare
-    from feitian_sim.experiments.check.seed_search import hunt
+    from feitian_sim.experiments.check.seed_search import search_seeds
     from feitian_sim.experiments.check.trial import TrialGenerator
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.shipped_scenarios import shipped_scenario
@@ -99,7 +99,7 @@ def check_command(
         with interruptible():
             with progress_listener(quiet, _describe) as reported:
                 try:
-                    found = hunt(
+                    found = search_seeds(
                         generator,
                         first,
                         seeds,
@@ -110,7 +110,7 @@ def check_command(
                         budget=budget,
                     )
                 except KeyboardInterrupt as error:
-                    partial: Hunt | None = getattr(error, "found", None)
+                    partial: SearchResult | None = getattr(error, "found", None)
                     for finding in partial.failed if partial is not None else ():
                         click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
                     raise
@@ -242,7 +242,7 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         click.echo(f"warning: {warning}", err=True)
 
 
-def _growth(found: Hunt) -> str:
+def _growth(found: SearchResult) -> str:
     """Describe how the number of distinct behaviours grew with the seeds."""
     marks = sorted({1, found.seeds // 4, found.seeds // 2} - {0, found.seeds})
     steps = ", ".join(f"{found.behaviours_after(seeds):,} after {seeds}" for seeds in marks)

@@ -111,7 +111,7 @@ def _print_plan(rollout: PlannedRollout) -> None:
     processes = [batch for batch in rollout.batches if not batch.role.endswith(PACKAGE)]
     at, minimum = quantity(rollout.at_ns / 1e9, "s"), quantity(rollout.min_ns / 1e9, "s")
     versions = ", ".join(f"{module} {version}" for module, version in rollout.versions.items())
-    name = f"order {rollout.order}" if rollout.order >= 0 else "deployment of the platform"
+    name = f"command {rollout.order}" if rollout.order >= 0 else "deployment of the platform"
     click.echo(f"{name} at {at}: {versions}; {len(processes)} batches, {minimum} at least")
     rows = []
     for (role, version), found in groupby(processes, key=lambda batch: (batch.role, batch.version)):
@@ -137,9 +137,9 @@ def _batches(batches: Sequence[Batch]) -> str:
 
 def _planned_document(rollout: PlannedRollout) -> dict[str, Any]:
     return {
-        "order": rollout.order,
+        "command": rollout.order,
         "at_s": rollout.at_ns / 1e9,
-        "least_s": rollout.min_ns / 1e9,
+        "min_duration_s": rollout.min_ns / 1e9,
         "versions": dict(rollout.versions),
         "batches": [
             {
@@ -348,12 +348,12 @@ def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
     ):
         batches = list(same)
         machines = [name for batch in batches for name in batch.machines]
-        last = batches[-1].gate_s or batches[-1].got_s
+        last = batches[-1].gate_s or batches[-1].installed_s
         yield (
             role,
             version,
             str(len(batches)),
-            machines[0] if len(machines) == batches[0].got == 1 else reached(batches),
+            machines[0] if len(machines) == batches[0].installed == 1 else reached(batches),
             quantity(batches[0].ordered_s, "s"),
             "-" if last is None else quantity(last, "s"),
             f"{verdict}: {found}" if found else verdict,
@@ -365,5 +365,5 @@ def _print_gate(gate: OpenGate) -> None:
     machines = ", ".join(batch.machines[:4]) + (" and others" if len(batch.machines) > 4 else "")
     click.echo(f"Gate     {quantity(gate.at_s, 's')}: {batch.role} {batch.version} runs on {machines}")
     click.echo(f"Found    {gate.found or 'no alarm, and every process serves'}")
-    if gate.away:
-        click.echo(f"Away     {', '.join(gate.away[:8])}")
+    if gate.offline:
+        click.echo(f"Offline  {', '.join(gate.offline[:8])}")

@@ -117,9 +117,9 @@ def print_problems(done: SweepResult) -> None:
     for point, record in done.records:
         for warning in record.warnings:
             runs.setdefault(("warning", point, warning), []).append(record.run)
-    for broken in done.broken:
-        status = "did not hold" if broken.declared is None else "failed as expected"
-        runs.setdefault((status, broken.point, broken.expectation), []).append(broken.run)
+    for missed in done.missed_expectations:
+        status = "did not hold" if missed.declared is None else "failed as expected"
+        runs.setdefault((status, missed.point, missed.expectation), []).append(missed.run)
     for (status, point, text), numbers in runs.items():
         which = f"run {numbers[0]}" if len(numbers) == 1 else f"{len(numbers)} runs"
         print_message(f"{status}: {' '.join(point.overrides)} {which}: {text}")
@@ -194,10 +194,10 @@ def study_document(done: SweepResult) -> dict[str, Any]:
         "seed": done.seed,
         "digest": done.digest,
         "failed": [failure.document() for failure in done.failed],
-        "broken": [
+        "missed_expectations": [
             {"axes": dict(failure.point.values), "run": failure.run, "expectation": failure.expectation}
             | ({"expected": True} if failure.declared else {})
-            for failure in done.broken
+            for failure in done.missed_expectations
         ],
         "directory": str(done.directory),
         "figures": [str(path) for path in done.figures],

@@ -89,7 +89,7 @@ class StrategyConfig(StrictModel):
     )
 
 
-class UpgradeOrder(StrictModel):
+class UpgradeCommand(StrictModel):
     """Operator command: upgrade or downgrade some modules to the given versions."""
 
     kind: Literal["upgrade"]
@@ -99,14 +99,14 @@ class UpgradeOrder(StrictModel):
     )
 
 
-class SteerOrder(StrictModel):
+class ControlCommand(StrictModel):
     """Operator command: pause, resume, roll back or stop the rollout in progress."""
 
     kind: Literal["pause", "resume", "rollback", "stop"]
     at: Duration = Field(description="When the operator issues the command, in time units; no default.")
 
 
-DayuOrder = Annotated[UpgradeOrder | SteerOrder, Field(discriminator="kind")]
+DayuCommand = Annotated[UpgradeCommand | ControlCommand, Field(discriminator="kind")]
 
 
 class DayuConfig(StrictModel):
@@ -122,7 +122,7 @@ class DayuConfig(StrictModel):
     version: Version = Field(default="1.0", description="The initial version of all modules (no unit); default 1.0.")
     releases: tuple[PackageConfig, ...] = Field(default=(), description="Releases other than the initial one.")
     strategy: StrategyConfig = Field(default_factory=StrategyConfig, description="The rollout strategy.")
-    commands: tuple[DayuOrder, ...] = Field(default=(), description="The operator's commands, with their times.")
+    commands: tuple[DayuCommand, ...] = Field(default=(), description="The operator's commands, with their times.")
     spread: OneSourceSpreadConfig = Field(
         default_factory=OneSourceSpreadConfig, description="How packages spread from machine to machine."
     )

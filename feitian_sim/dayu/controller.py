@@ -16,19 +16,19 @@ from typing import Protocol
 from feitian_sim.dayu.config import DayuConfig
 from feitian_sim.dayu.database import (
     Command,
+    ControlRollout,
     Database,
-    NoteAway,
-    NoteInstalled,
-    OrderBatch,
     PassGate,
+    RecordInstalled,
+    RecordOffline,
     ReplaceCanary,
     Rollout,
-    Steer,
+    StartBatch,
 )
 from feitian_sim.dayu.disruption_budget import DisruptionBudget
-from feitian_sim.dayu.facts import BatchWaits, GateBlocked, GateJudged, GateWaits
-from feitian_sim.dayu.gates import Evidence, Gate, Soak, concerning
-from feitian_sim.dayu.messages import Action, AskProcess, Install, InstallEnded, ProcessState
+from feitian_sim.dayu.facts import BatchWaits, GateBlocked, GateEvaluated, GateWaits
+from feitian_sim.dayu.gates import BatchHealth, Gate, Soak, concerning
+from feitian_sim.dayu.messages import Action, GetProcessState, Install, InstallEnded, ProcessState
 from feitian_sim.dayu.moves import MachineMoves, Operators
 from feitian_sim.dayu.plan import PACKAGE, Role, max_concurrent
 from feitian_sim.dayu.ports import node_at
@@ -182,7 +182,7 @@ class Controller:
     def _query_one(
         self, machine: str, role: str, then: Callable[[ProcessState], object], failed: Callable[[CallError], object]
     ) -> None:
-        self._process.endpoint.call(node_at(machine), AskProcess(self._log.epoch, role), _REQUEST_NS, then, failed)
+        self._process.endpoint.call(node_at(machine), GetProcessState(self._log.epoch, role), _REQUEST_NS, then, failed)
 
     def _order(self, rollout: Rollout, machines: tuple[str, ...]) -> None:
         if not machines:
@@ -196,7 +196,7 @@ class Controller:
                     self._reconcile(machine)
                 self.check()
 
-        self._log.propose(OrderBatch(rollout.number, rollout.place, machines), ordered)
+        self._log.propose(StartBatch(rollout.number, rollout.place, machines), ordered)
 
     # Reconciling the machines
 
@@ -239,7 +239,7 @@ class Controller:
         def failed(_: CallError) -> None:
             silent_ns = self._sim.now - since_ns
             if silent_ns >= self._config.node_timeout and machine not in self._database.away:
-                self._log.propose(NoteAway(machine, since_ns), lambda _: self.check())
+                self._log.propose(RecordOffline(machine, since_ns), lambda _: self.check())
             # Backoff: the longer a machine has been offline, the less often it is retried.
             pause_ns = min(max(self._config.retry, silent_ns // 4), self._config.node_timeout)
             self._process.later(pause_ns, self._install_next, machine, since_ns)
@@ -291,7 +291,7 @@ class Controller:
         def ended(reply: InstallEnded) -> None:
             if has_slot:
                 self._operators.vacate(machine, role, noop, is_back=True)
-            note = NoteInstalled(machine, role, version, reply.error)
+            note = RecordInstalled(machine, role, version, reply.error)
             self._log.propose(note, partial(noted, reply.error))
 
         def noted(error: str, _: str) -> None:
@@ -338,7 +338,7 @@ class Controller:
             elif machine in self._database.away:
                 give_up()
             else:
-                self._log.propose(NoteAway(machine, since_ns), give_up)
+                self._log.propose(RecordOffline(machine, since_ns), give_up)
 
         if self._database.is_off(machine) or role not in self._database.missing(machine):
             give_up()
@@ -361,7 +361,7 @@ class Controller:
 
     def _note_back(self, machine: str) -> None:
         if machine in self._database.away:
-            self._log.propose(NoteAway(machine, -1), noop)
+            self._log.propose(RecordOffline(machine, -1), noop)
 
     # Gates
 
@@ -419,7 +419,7 @@ class Controller:
 
         self._gate.query(self._process.owner, machines, monitored, is_needed)
 
-    def _evaluate(self, rollout: Rollout, place: int, soak: Soak, evidence: Evidence, reported: str) -> None:
+    def _evaluate(self, rollout: Rollout, place: int, soak: Soak, evidence: BatchHealth, reported: str) -> None:
         if evidence.state == "lost":
             self._batch_lost(rollout, place)
         elif evidence.state != "pending":
@@ -456,10 +456,10 @@ class Controller:
         )
         if decision is None:
             self._sim.emit(GateWaits(rollout.number, place, found))
-            self._sim.end("a gate waits for the operator; `feitian dayu apply FILE --step` asks")
+            self._sim.end("a gate waits for the operator; `feitian dayu apply FILE --step` prompts for a decision")
             return
         verdict, requested = decision.verdict, decision.by_operator
-        self._sim.emit(GateJudged(rollout.number, place, verdict, found))
+        self._sim.emit(GateEvaluated(rollout.number, place, verdict, found))
         if verdict == "go":
             self._pass(rollout, place, requested=requested)
         else:
@@ -489,4 +489,4 @@ class Controller:
             self.check()
             then(rejection)
 
-        self._log.propose(Steer(rollout.number, action, reason, place, requested, order), steered)
+        self._log.propose(ControlRollout(rollout.number, action, reason, place, requested, order), steered)

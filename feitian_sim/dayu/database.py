@@ -23,7 +23,7 @@ _ENTRY_BYTES = 64
 
 
 @record
-class BeginRollout:
+class StartRollout:
     """Command: start a rollout. Its result is empty, or the reason for its rejection."""
 
     order: str
@@ -34,7 +34,7 @@ class BeginRollout:
 
 
 @record
-class OrderBatch:
+class StartBatch:
     """Command: assign the batch's version to ``machines``. ``place`` is the batch number."""
 
     rollout: int
@@ -43,7 +43,7 @@ class OrderBatch:
 
 
 @record
-class NoteInstalled:
+class RecordInstalled:
     """Command: record that a machine runs this version of a role, or failed to start it (``error``)."""
 
     machine: str
@@ -53,7 +53,7 @@ class NoteInstalled:
 
 
 @record
-class NoteAway:
+class RecordOffline:
     """Command: mark a machine as unreachable since ``since_ns``, or as reachable again if that is -1."""
 
     machine: str
@@ -85,7 +85,7 @@ class ReplaceCanary:
 
 
 @record
-class Steer:
+class ControlRollout:
     """Command: pause, resume, roll back or stop a rollout.
 
     ``place`` is the batch number for a decision at a gate, and -1 otherwise. ``order`` is the id of the operator's
@@ -110,7 +110,7 @@ class MoveMachines:
 
 
 @record
-class NoteMoved:
+class RecordMoved:
     """Command: record that a machine has finished joining, draining or leaving."""
 
     machine: str
@@ -127,15 +127,15 @@ class PlaceRole:
 
 
 Command = (
-    BeginRollout
-    | OrderBatch
-    | NoteInstalled
-    | NoteAway
+    StartRollout
+    | StartBatch
+    | RecordInstalled
+    | RecordOffline
     | PassGate
     | ReplaceCanary
-    | Steer
+    | ControlRollout
     | MoveMachines
-    | NoteMoved
+    | RecordMoved
     | PlaceRole
 )
 
@@ -284,7 +284,7 @@ class Database:
         return tuple(sorted(spares, key=lambda machine: machine in busy)[:count])
 
     @property
-    def machines_hit(self) -> int:
+    def machines_affected(self) -> int:
         """The number of machines that have run a new version from the current or last rollout."""
         return len(self._hit)
 
@@ -299,11 +299,11 @@ class Database:
         """Apply a command. The result is empty, or the reason why it has no effect."""
         self.revision = index
         match command:
-            case BeginRollout():
+            case StartRollout():
                 return self._start(command)
-            case NoteInstalled():
+            case RecordInstalled():
                 return self._note_installed(command)
-            case NoteAway():
+            case RecordOffline():
                 if command.since_ns < 0:
                     self.away.pop(command.machine, None)
                 else:
@@ -311,7 +311,7 @@ class Database:
                 return ""
             case MoveMachines():
                 return self._move(command)
-            case NoteMoved():
+            case RecordMoved():
                 if self.moving.get(command.machine) != command.move:
                     return "another move was ordered since"
                 del self.moving[command.machine]
@@ -322,16 +322,16 @@ class Database:
                 return ""
             case PlaceRole():
                 return self._place(command)
-            case Steer() if command.order in self._orders:
+            case ControlRollout() if command.order in self._orders:
                 return self._orders[command.order]
         rollout = self.rollout
         if rollout is None or rollout.number != command.rollout:
             return "that rollout has ended"
-        if isinstance(command, Steer):
+        if isinstance(command, ControlRollout):
             return self._steer(rollout, command)
         if rollout.place != command.place or rollout.is_paused:
             return "the rollout is elsewhere"
-        if isinstance(command, OrderBatch):
+        if isinstance(command, StartBatch):
             if rollout.ordered:
                 return "the batch is ordered"
             rollout.ordered = command.machines
@@ -367,7 +367,7 @@ class Database:
             self._advance(rollout)
         return ""
 
-    def _start(self, command: BeginRollout) -> str:
+    def _start(self, command: StartRollout) -> str:
         known = self._orders.get(command.order)
         if known is not None:
             return known
@@ -409,7 +409,7 @@ class Database:
         self._want(command.joining, role.name, self.version(role.module))
         return ""
 
-    def _note_installed(self, command: NoteInstalled) -> str:
+    def _note_installed(self, command: RecordInstalled) -> str:
         key, rollout = (command.machine, command.role), self.rollout
         if self._wanted.get(key) != command.version:
             return "another version is wanted by now"
@@ -450,7 +450,7 @@ class Database:
         self.rollout = None
         self.ended = Ended(rollout.number, rollout.what, outcome, rollout.started_ns, reason)
 
-    def _steer(self, rollout: Rollout, command: Steer) -> str:
+    def _steer(self, rollout: Rollout, command: ControlRollout) -> str:
         if command.place >= 0 and command.place != rollout.place:
             return "the rollout is elsewhere"
         self.requested += command.requested

@@ -23,8 +23,8 @@ class BadRelease(Fact):
     role: str
 
 
-@fact("dayu.rollout_begun")
-class RolloutBegun(Fact):
+@fact("dayu.rollout_started")
+class RolloutStarted(Fact):
     """A rollout started. ``versions``: modules and new versions, comma-separated; ``batches``: their number."""
 
     rollout: int
@@ -33,19 +33,19 @@ class RolloutBegun(Fact):
     batches: int
 
 
-@fact("dayu.rollout_refused")
-class RolloutRefused(Fact):
+@fact("dayu.rollout_rejected")
+class RolloutRejected(Fact):
     """A rollout was rejected before anything was changed."""
 
     versions: str
     reason: str
 
 
-@fact("dayu.batch_ordered")
-class BatchOrdered(Fact):
+@fact("dayu.batch_started")
+class BatchStarted(Fact):
     """A batch started: a role gets a version on some machines. ``place``: the number of the batch, from 0.
 
-    ``machines`` are separated by spaces. ``is_back``: whether it is part of a rollback.
+    ``machines`` are separated by spaces. ``is_rollback``: whether it is part of a rollback.
     """
 
     rollout: int
@@ -54,7 +54,7 @@ class BatchOrdered(Fact):
     version: str
     machines: str
     is_canary: bool
-    is_back: bool
+    is_rollback: bool
 
 
 @fact("dayu.batch_waits")
@@ -83,8 +83,8 @@ class Installed(Fact):
     error: str
 
 
-@fact("dayu.gate_judged")
-class GateJudged(Fact):
+@fact("dayu.gate_evaluated")
+class GateEvaluated(Fact):
     """A batch's health gate was evaluated. ``verdict``: go, pause, rollback or stop; ``reason``: the alarms."""
 
     rollout: int
@@ -120,8 +120,8 @@ class PauseChanged(Fact):
     is_at_gate: bool
 
 
-@fact("dayu.node_away")
-class NodeAway(Fact):
+@fact("dayu.node_offline")
+class NodeOffline(Fact):
     """A machine timed out: rollouts continue without it. ``since_ns``: when its silence started."""
 
     machine: str
@@ -133,21 +133,21 @@ class NodeBack(Fact):
     """A machine that was offline is back and runs its desired versions."""
 
     machine: str
-    away_ns: int
+    offline_ns: int
 
 
 @fact("dayu.rollout_ended")
 class RolloutEnded(Fact):
     """A rollout has ended. ``outcome``: done, rolled-back or stopped; ``started_ns``: when it started.
 
-    ``machines_hit``: machines that ever ran one of its versions.
+    ``machines_affected``: machines that ever ran one of its versions.
     """
 
     rollout: int
     what: str
     outcome: str
     started_ns: int
-    machines_hit: int
+    machines_affected: int
     reason: str
 
 
@@ -156,12 +156,12 @@ class RolloutEnded(Fact):
 
 @fact("dayu.package_listed")
 class PackageListed(Fact):
-    """A package was registered. It is sent as ``pieces`` blocks, over NICs of speed ``card_bytes_per_s``."""
+    """A package was registered. It is sent as ``pieces`` blocks, over NICs of speed ``nic_bytes_per_s``."""
 
     package: str
     size_bytes: int
     pieces: int
-    card_bytes_per_s: float
+    nic_bytes_per_s: float
 
 
 @fact("dayu.package_fetched")
@@ -195,8 +195,8 @@ class PackageUnpacked(Fact):
     pieces: int
 
 
-@fact("dayu.piece_handed_on", canonical=False, detail=True)
-class PieceHandedOn(Fact):
+@fact("dayu.piece_forwarded", canonical=False, detail=True)
+class PieceForwarded(Fact):
     """A machine starts to send a package block to a peer."""
 
     machine: str
@@ -207,8 +207,8 @@ class PieceHandedOn(Fact):
 # Facts for checkers only
 
 
-@fact("dayu.care_taken", canonical=False, detail=True)
-class CareTaken(Fact):
+@fact("dayu.strategy_configured", canonical=False, detail=True)
+class StrategyConfigured(Fact):
     """Rollout settings. ``version``: initial version; ``batch``: max fraction of a role's machines per batch."""
 
     version: str
@@ -221,15 +221,15 @@ class CareTaken(Fact):
 class RoleKnown(Fact):
     """Announces a platform role and its machines (space-separated) to the invariants.
 
-    ``at_once`` is the role's own limit on concurrent restarts, or 0 if it has none. ``has_log`` is true if the role keeps
-    a replicated log and so needs a majority of its servers; otherwise one server is enough.
+    ``max_unavailable`` is the role's own limit on concurrent restarts, or 0 if it has none. ``has_log`` is true
+    if the role keeps a replicated log and so needs a majority of its servers; otherwise one server is enough.
     """
 
     role: str
     machines: str
     is_group: bool
     keeps_majority: bool
-    at_once: int
+    max_unavailable: int
     has_log: bool = True
 
 

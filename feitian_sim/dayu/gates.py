@@ -18,7 +18,7 @@ from feitian_sim.kernel import SECOND, Owner, record
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 from feitian_sim.shennong.alarms import Alarm
-from feitian_sim.shennong.messages import AlarmsFiring, AskAlarms
+from feitian_sim.shennong.messages import AlarmsFiring, ListAlarms
 
 _CALL_NS = 5 * SECOND
 #: A process that stops serving this many times during a soak has failed. Source: own assumption; one or two may be
@@ -65,7 +65,7 @@ class Gate:
         def call(on_reply: OnReply, on_error: OnError) -> None:
             nonlocal attempts
             attempts += 1
-            finder.call(AskAlarms(machines), _CALL_NS, on_reply, on_error)
+            finder.call(ListAlarms(machines), _CALL_NS, on_reply, on_error)
 
         def answered(reply: AlarmsFiring) -> None:
             done(reply if attempts == 1 else AlarmsFiring(reply.alarms, machines))
@@ -74,7 +74,7 @@ class Gate:
 
 
 @record
-class Evidence:
+class BatchHealth:
     """A batch's health according to the polls so far, with a reason unless it is ``healthy``.
 
     ``failed``: a process does not keep serving. ``lost``: no machine of the batch answers. ``pending``: poll again.
@@ -103,7 +103,7 @@ class Soak:
         self._down_ns: dict[str, int] = {}
         self._interruptions: Counter[str] = Counter()
 
-    def observe(self, now_ns: int, states: Mapping[str, ProcessState], unmonitored: Collection[str]) -> Evidence:
+    def observe(self, now_ns: int, states: Mapping[str, ProcessState], unmonitored: Collection[str]) -> BatchHealth:
         """Record a poll and return the batch's health. ``states`` covers only the machines that answered."""
         before, self._serving_ns = self._serving_ns, {}
         for machine, state in states.items():
@@ -121,21 +121,21 @@ class Soak:
             self._answered_ns = now_ns
             return self._evaluate(now_ns)
         is_lost = now_ns >= max(self.end_ns, self._answered_ns + self._timeout_ns)
-        return Evidence("lost" if is_lost else "pending", "no machine of the batch answers")
+        return BatchHealth("lost" if is_lost else "pending", "no machine of the batch answers")
 
-    def _evaluate(self, now_ns: int) -> Evidence:
+    def _evaluate(self, now_ns: int) -> BatchHealth:
         for machine, count in self._interruptions.items():
             if count >= _MAX_INTERRUPTIONS:
-                return Evidence("failed", f"{machine}: it stopped serving {count} times")
+                return BatchHealth("failed", f"{machine}: it stopped serving {count} times")
         if self._down_ns:
             machine = min(self._down_ns, key=self._down_ns.__getitem__)
             has_failed = now_ns - self._down_ns[machine] >= self._timeout_ns
-            return Evidence("failed" if has_failed else "pending", f"{machine}: it does not serve")
+            return BatchHealth("failed" if has_failed else "pending", f"{machine}: it does not serve")
         if not self._monitored_ns:
-            return Evidence("pending", "Shennong receives no samples from the batch")
+            return BatchHealth("pending", "Shennong receives no samples from the batch")
         ready_ns = self.ready_ns
         assert ready_ns is not None, "all that answer serve, and one is monitored"
-        return Evidence("healthy") if now_ns >= ready_ns else Evidence("pending", "the soak was interrupted")
+        return BatchHealth("healthy") if now_ns >= ready_ns else BatchHealth("pending", "the soak was interrupted")
 
     @property
     def ready_ns(self) -> int | None:

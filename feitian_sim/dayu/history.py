@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from feitian_sim.dayu.database import Database
-from feitian_sim.dayu.facts import BatchOrdered, NodeAway, NodeBack, PauseChanged, RolloutBegun, RolloutEnded
+from feitian_sim.dayu.facts import BatchStarted, NodeBack, NodeOffline, PauseChanged, RolloutEnded, RolloutStarted
 from feitian_sim.kernel import Simulation
 
 
@@ -37,13 +37,13 @@ class DatabaseHistory:
         if rollout is not None and rollout.number > self._started:
             self._started = rollout.number
             versions = format_text(dict(rollout.versions))
-            self._sim.emit(RolloutBegun(rollout.number, rollout.what, versions, len(rollout.batches)))
+            self._sim.emit(RolloutStarted(rollout.number, rollout.what, versions, len(rollout.batches)))
             self._open = self._sim.unfinished.start(rollout.started_ns, RolloutEnded.kind, rollout.what)
         if rollout is not None and rollout.ordered and (rollout.number, rollout.place) > self._ordered:
             self._ordered = rollout.number, rollout.place
-            batch, machines, is_back = rollout.batch, " ".join(rollout.ordered), bool(rollout.rollback_reason)
-            what = batch.role, batch.version, machines, batch.is_canary, is_back
-            self._sim.emit(BatchOrdered(rollout.number, rollout.place, *what))
+            batch, machines, is_rollback = rollout.batch, " ".join(rollout.ordered), bool(rollout.rollback_reason)
+            what = batch.role, batch.version, machines, batch.is_canary, is_rollback
+            self._sim.emit(BatchStarted(rollout.number, rollout.place, *what))
         is_paused = rollout is not None and rollout.is_paused
         if is_paused != self._is_paused:
             self._is_paused = is_paused
@@ -55,14 +55,14 @@ class DatabaseHistory:
             self._ended = ended.number
             if self._open is not None:
                 self._sim.unfinished.end(self._open)
-            hit, reason = database.machines_hit, ended.reason
+            hit, reason = database.machines_affected, ended.reason
             self._sim.emit(RolloutEnded(ended.number, ended.what, ended.outcome, ended.started_ns, hit, reason))
 
     def _emit_offline(self, away: Mapping[str, int]) -> None:
         before, self._away = self._away, dict(away)
         for machine, since_ns in away.items():
             if machine not in before:
-                self._sim.emit(NodeAway(machine, since_ns))
+                self._sim.emit(NodeOffline(machine, since_ns))
         for machine, since_ns in before.items():
             if machine not in away:
                 self._sim.emit(NodeBack(machine, self._sim.now - since_ns))

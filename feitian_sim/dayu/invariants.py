@@ -76,8 +76,8 @@ class VersionsAreInstalled(Invariant):
         #: Processes whose machine joined too late for their last batch to wait for it, each with that batch's version.
         self.skipped: dict[Process, str] = {}
         # The last batch of each process, and the last batch of all.
-        self._batches: dict[Process, facts.BatchOrdered] = {}
-        self._current: facts.BatchOrdered | None = None
+        self._batches: dict[Process, facts.BatchStarted] = {}
+        self._current: facts.BatchStarted | None = None
         self._epochs: dict[str, int] = {}
         #: Whether the rollout is paused, and when that last changed.
         self.is_paused, self.steered_ns = False, 0
@@ -98,8 +98,8 @@ class VersionsAreInstalled(Invariant):
         machines: list[str] = self.roles[role].machines.split()
         return machines
 
-    @on("dayu.care_taken")
-    def _on_strategy(self, now_ns: int, fact: facts.CareTaken) -> None:
+    @on("dayu.strategy_configured")
+    def _on_strategy(self, now_ns: int, fact: facts.StrategyConfigured) -> None:
         self.strategy = fact
 
     @on("dayu.pause_changed", "dayu.rollout_ended")
@@ -118,8 +118,8 @@ class VersionsAreInstalled(Invariant):
     def _restarted(self, now_ns: int, fact: hardware_facts.MachineRestarted) -> None:
         self.crashed.pop(fact.machine, None)
 
-    @on("dayu.batch_ordered")
-    def _on_batch(self, now_ns: int, fact: facts.BatchOrdered) -> None:
+    @on("dayu.batch_started")
+    def _on_batch(self, now_ns: int, fact: facts.BatchStarted) -> None:
         self._current = fact
         for machine in fact.machines.split():
             self._batches[machine, fact.role] = fact
@@ -132,7 +132,7 @@ class VersionsAreInstalled(Invariant):
             if batch is not None and not self._is_installing(batch, fact.machine):
                 self.skipped[fact.machine, role] = batch.version
 
-    def _is_installing(self, batch: facts.BatchOrdered, joining: str) -> bool:
+    def _is_installing(self, batch: facts.BatchStarted, joining: str) -> bool:
         """Whether a batch still waits for another machine, and must therefore also wait for one that joins now."""
         others = [(machine, batch.role) for machine in batch.machines.split() if machine not in (joining, *self.away)]
         return batch is self._current and any(
@@ -140,8 +140,8 @@ class VersionsAreInstalled(Invariant):
             for process in others
         )
 
-    @on("dayu.node_away")
-    def _lost(self, now_ns: int, fact: facts.NodeAway) -> None:
+    @on("dayu.node_offline")
+    def _lost(self, now_ns: int, fact: facts.NodeOffline) -> None:
         self.away[fact.machine] = now_ns
 
     @on("dayu.node_back")
@@ -224,7 +224,7 @@ class DisruptionBudgetIsKept(_RolloutInvariant):
             # A machine that timed out while its process was stopped is not waited for.
             and installed.away.get(machine, 0) <= stopped.notified_ns
         ]
-        maximum = role.at_once or (1 if role.is_group else max(1, int(len(machines) * installed.strategy.batch)))
+        maximum = role.max_unavailable or (1 if role.is_group else max(1, int(len(machines) * installed.strategy.batch)))
         racks = dict.fromkeys(machine.partition("/")[0] for machine in at_once)
         if len(at_once) > maximum or len(racks) > 1:
             self.violate(now_ns, f"{' '.join(at_once)} are without {fact.role} at once, of at most {maximum} in one rack")
@@ -260,7 +260,7 @@ class GatesAreKept(_RolloutInvariant):
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__(installed)
-        self._ordered: dict[tuple[int, int], facts.BatchOrdered] = {}
+        self._ordered: dict[tuple[int, int], facts.BatchStarted] = {}
         # The machines of each batch that were offline at or after its start: it does not wait for their soak.
         self._away: dict[tuple[int, int], list[str]] = {}
         # Whether the operator has opened the gate.
@@ -273,8 +273,8 @@ class GatesAreKept(_RolloutInvariant):
         if fact.role == _CHUNK_SERVER and now_ns:
             self._unregistered[fact.machine] = None
 
-    @on("pangu.master_heard")
-    def _on_received(self, now_ns: int, fact: pangu_trace_facts.MasterHeard) -> None:
+    @on("pangu.master_notified")
+    def _on_received(self, now_ns: int, fact: pangu_trace_facts.MasterNotified) -> None:
         self._unregistered.pop(fact.server, None)
 
     @on("dayu.installed")
@@ -284,30 +284,30 @@ class GatesAreKept(_RolloutInvariant):
                 now_ns, f"{fact.role} {fact.version} on {fact.machine} counts as serving, and no master knows it"
             )
 
-    @on("dayu.node_away")
-    def _left(self, now_ns: int, fact: facts.NodeAway) -> None:
+    @on("dayu.node_offline")
+    def _left(self, now_ns: int, fact: facts.NodeOffline) -> None:
         if self._away:
             self._away[next(reversed(self._away))].append(fact.machine)
 
-    @on("dayu.gate_judged")
-    def _on_evaluated(self, now_ns: int, fact: facts.GateJudged) -> None:
+    @on("dayu.gate_evaluated")
+    def _on_evaluated(self, now_ns: int, fact: facts.GateEvaluated) -> None:
         self._is_opened = fact.verdict == "pause"
 
-    @on("dayu.batch_ordered")
-    def _next(self, now_ns: int, fact: facts.BatchOrdered) -> None:
+    @on("dayu.batch_started")
+    def _next(self, now_ns: int, fact: facts.BatchStarted) -> None:
         self.evaluated += 1
         text = f"batch {fact.place} of rollout {fact.rollout} was ordered"
         key = (fact.rollout, fact.place)
-        if key in self._ordered or (self._installed.is_paused and not fact.is_back):
+        if key in self._ordered or (self._installed.is_paused and not fact.is_rollback):
             self.violate(now_ns, f"{text} {'twice' if key in self._ordered else 'during a pause'}")
         self._ordered[key] = fact
         self._away[key] = [machine for machine in fact.machines.split() if machine in self._installed.away]
         before = self._ordered.get((fact.rollout, fact.place - 1))
         is_opened, self._is_opened = self._is_opened, False
-        if before is None or is_opened or before.is_back != fact.is_back:
+        if before is None or is_opened or before.is_rollback != fact.is_rollback:
             return
         strategy = self._installed.strategy
-        soak_ns = 0 if fact.is_back else strategy.canary_ns if before.is_canary else strategy.soak_ns
+        soak_ns = 0 if fact.is_rollback else strategy.canary_ns if before.is_canary else strategy.soak_ns
         for machine in before.machines.split():
             process = (machine, before.role)
             if process not in self._installed.running or self.excuse("offline", machine in self._installed.away):
@@ -383,8 +383,8 @@ class RolloutsLeaveOneVersion(_RolloutInvariant):
         self._left: dict[str, str] = {}
         self._started: dict[int, dict[str, str]] = {}
 
-    @on("dayu.rollout_begun")
-    def _new(self, now_ns: int, fact: facts.RolloutBegun) -> None:
+    @on("dayu.rollout_started")
+    def _new(self, now_ns: int, fact: facts.RolloutStarted) -> None:
         self._started[fact.rollout] = dict(entry.split() for entry in fact.versions.split(", ") if entry)
 
     @on("dayu.rollout_ended")
@@ -431,8 +431,8 @@ class RolloutsEnd(_RolloutInvariant):
         self._stepped_ns = 0
         self._spreads_package = False
 
-    @on("dayu.batch_ordered")
-    def _next(self, now_ns: int, fact: facts.BatchOrdered) -> None:
+    @on("dayu.batch_started")
+    def _next(self, now_ns: int, fact: facts.BatchStarted) -> None:
         self._waits, self._stepped_ns = None, now_ns
         self._spreads_package = fact.role.endswith(".package")
         for machine in fact.machines.split():

@@ -11,20 +11,20 @@ from dataclasses import dataclass
 
 from feitian_sim.dayu.config import DayuConfig
 from feitian_sim.dayu.controller import Controller
-from feitian_sim.dayu.database import BeginRollout, Command, Database, MoveMachines, What
-from feitian_sim.dayu.facts import RolloutRefused
+from feitian_sim.dayu.database import Command, Database, MoveMachines, StartRollout, What
+from feitian_sim.dayu.facts import RolloutRejected
 from feitian_sim.dayu.gates import Gate
 from feitian_sim.dayu.history import DatabaseHistory, format_text
 from feitian_sim.dayu.messages import (
     OPERATE,
     READ_ROLES,
+    CommandResult,
     Elsewhere,
-    Ordered,
-    OrderMove,
-    OrderRollout,
     ReadRole,
+    RequestMove,
+    RequestRollout,
     RoleMachines,
-    SteerRollout,
+    RolloutControl,
 )
 from feitian_sim.dayu.moves import Operators
 from feitian_sim.dayu.plan import PlanRejected, deployment_plan, rollout_plan
@@ -71,9 +71,9 @@ class DayuMaster:
         self.controller: Controller | None = None
         self.process.on_start.append(self._open_log)
         self.process.on_death.append(self._follows)
-        self.process.serve(OrderRollout, self._by_leader(self._order), OPERATE)
-        self.process.serve(SteerRollout, self._by_leader(self._steer), OPERATE)
-        self.process.serve(OrderMove, self._by_leader(self._move), OPERATE)
+        self.process.serve(RequestRollout, self._by_leader(self._order), OPERATE)
+        self.process.serve(RolloutControl, self._by_leader(self._steer), OPERATE)
+        self.process.serve(RequestMove, self._by_leader(self._move), OPERATE)
         self.process.serve(ReadRole, self._read, READ_ROLES)
 
     def _open_log(self) -> None:
@@ -152,7 +152,7 @@ class DayuMaster:
 
     def _order(self, controller: Controller, call: IncomingCall) -> None:
         """Plan a rollout, and start it unless the plan is rejected as unsafe."""
-        order: OrderRollout = call.message
+        order: RequestRollout = call.message
         versions, database, config = dict(order.versions), self.database, self._parts.config
         installed = {role.module: database.version(role.module) for role in database.roles}
         try:
@@ -169,31 +169,31 @@ class DayuMaster:
             self._reject(versions, str(rejected), call)
             return
         what: What = "upgrade" if versions else "deploy"
-        command = BeginRollout(order.order, what, order.versions, batches, self.machine.sim.now)
+        command = StartRollout(order.order, what, order.versions, batches, self.machine.sim.now)
 
         def started(rejection: str) -> None:
             if rejection:
                 self._reject(versions, rejection, call)
                 return
-            call.reply(Ordered())
+            call.reply(CommandResult())
             controller.check()
 
         self.propose(command, started)
 
     def _reject(self, versions: Mapping[str, str], reason: str, call: IncomingCall) -> None:
-        self.machine.sim.emit(RolloutRefused(format_text(versions), reason))
-        call.reply(Ordered(reason))
+        self.machine.sim.emit(RolloutRejected(format_text(versions), reason))
+        call.reply(CommandResult(reason))
 
     def _steer(self, controller: Controller, call: IncomingCall) -> None:
-        message: SteerRollout = call.message
+        message: RolloutControl = call.message
         reason, order = "the operator's order", message.order
-        controller.steer(message.action, reason, order=order, then=lambda rejection: call.reply(Ordered(rejection)))
+        controller.steer(message.action, reason, order=order, then=lambda rejection: call.reply(CommandResult(rejection)))
 
     def _move(self, controller: Controller, call: IncomingCall) -> None:
-        message: OrderMove = call.message
+        message: RequestMove = call.message
 
         def ordered(rejection: str) -> None:
-            call.reply(Ordered(rejection))
+            call.reply(CommandResult(rejection))
             controller.check()
 
         self.propose(MoveMachines(message.order, message.move, message.machines), ordered)

@@ -39,7 +39,7 @@ class InstallEnded:
 
 
 @record
-class AskProcess:
+class GetProcessState:
     """Controller to node daemon: query the process state of a role. Older controllers are fenced from now on."""
 
     epoch: int
@@ -60,7 +60,7 @@ class ProcessState:
 
 
 @record
-class OrderRollout:
+class RequestRollout:
     """Operator to master: roll out these versions. ``order``: a unique id, so that the command is applied once."""
 
     order: str
@@ -68,7 +68,7 @@ class OrderRollout:
 
 
 @record
-class SteerRollout:
+class RolloutControl:
     """Operator to master: pause, resume, roll back or stop the rollout in progress."""
 
     order: str
@@ -76,7 +76,7 @@ class SteerRollout:
 
 
 @record
-class OrderMove:
+class RequestMove:
     """Operator to master: add, drain or decommission these machines."""
 
     order: str
@@ -90,10 +90,10 @@ class OrderMove:
 
 
 @record
-class Ordered:
-    """Master to operator: the command is in the database, or ``refusal`` is the reason for its rejection."""
+class CommandResult:
+    """Master to operator: the command is in the database, or ``rejection`` is the reason for its rejection."""
 
-    refusal: str = ""
+    rejection: str = ""
 
 
 @record

@@ -13,7 +13,7 @@ from feitian_sim.kernel.metric import AtLeast, Column, Durations, Kinds, Metric,
 from feitian_sim.runtime.packages.metrics import package_metrics
 
 _ENDED = "dayu.rollout_ended"
-_ORDERED = "dayu.batch_ordered"
+_ORDERED = "dayu.batch_started"
 _INSTALLED = "dayu.installed"
 
 
@@ -39,7 +39,7 @@ def _down_s(tables: Tables) -> Durations | None:
 
 def _away_s(tables: Tables) -> Durations | None:
     """Return how long machines were offline, counting those still offline up to the end of the run."""
-    left = tables.columns("dayu.node_away")
+    left = tables.columns("dayu.node_offline")
     if not left:
         return None
     back_s = tables.lookup("dayu.node_back", "machine", "time_s")
@@ -54,11 +54,13 @@ def _away_s(tables: Tables) -> Durations | None:
 
 def _hit(tables: Tables) -> float | None:
     """Count the machines that ran a rolled-back, stopped or defective release."""
-    started, ended = tables.columns("dayu.rollout_begun"), tables.columns(_ENDED)
+    started, ended = tables.columns("dayu.rollout_started"), tables.columns(_ENDED)
     if not started and not ended:
         return None
     aborted = {
-        number: hit for number, outcome, hit in _tuples(ended, "rollout", "outcome", "machines_hit") if outcome != "done"
+        number: hit
+        for number, outcome, hit in _tuples(ended, "rollout", "outcome", "machines_affected")
+        if outcome != "done"
     }
     bad = {f"{module} {version}" for module, version in _tuples(tables.columns("dayu.bad_release"), "module", "version")}
     kept = {
@@ -80,7 +82,7 @@ def _hit(tables: Tables) -> float | None:
 
 
 def _is_in_progress(tables: Tables) -> bool:
-    return tables.count("dayu.rollout_begun") > tables.count(_ENDED)
+    return tables.count("dayu.rollout_started") > tables.count(_ENDED)
 
 
 def _tuples(columns: Mapping[str, Column], *names: str) -> list[tuple[Any, ...]]:
@@ -93,7 +95,7 @@ def _by_module(tables: Tables) -> dict[str, Tables]:
     def of(module: str) -> Tables:
         def read(kind: str) -> Mapping[str, Column]:
             columns = tables.columns(kind)
-            if kind == "dayu.rollout_begun" and not roles[-1].startswith(f"{module}."):
+            if kind == "dayu.rollout_started" and not roles[-1].startswith(f"{module}."):
                 # Only the module of the last batch can be in progress.
                 return {}
             if "role" not in columns:
@@ -120,7 +122,7 @@ def _first_file_s(tables: Tables) -> float | None:
 
     The result is None without a deployment, and a lower bound if no file was written.
     """
-    ordered = rows(tables.columns("dayu.rollout_begun"), what="deploy")
+    ordered = rows(tables.columns("dayu.rollout_started"), what="deploy")
     if not ordered or not len(ordered["time_s"]):
         return None
     ordered_s = float(ordered["time_s"][0])
@@ -142,7 +144,7 @@ def _spread_ratio(tables: Tables) -> float | None:
         took_s = np.concatenate([took_s, open_s])
         if len(took_s) > 1:
             rounds = 1 + floor(log2(len(took_s))) / listed["pieces"][place]
-            best_s = rounds * listed["size_bytes"][place] / listed["card_bytes_per_s"][place]
+            best_s = rounds * listed["size_bytes"][place] / listed["nic_bytes_per_s"][place]
             found.append(float(np.max(took_s) / best_s))
             is_open = is_open or bool(len(open_s))
     return AtLeast(max(found)) if is_open else max(found, default=None)
@@ -165,7 +167,7 @@ METRICS: tuple[Metric, ...] = (
         "dayu.rolled_back_count",
         "",
         "Rollouts that were rolled back to the previous version (dayu.rollout_ended: rolled-back).",
-        count(_ENDED, if_any="dayu.rollout_begun", outcome="rolled-back"),
+        count(_ENDED, if_any="dayu.rollout_started", outcome="rolled-back"),
         label="rollouts rolled back",
         category="failure",
         better="lower",
@@ -175,7 +177,7 @@ METRICS: tuple[Metric, ...] = (
         "dayu.stopped_count",
         "",
         "Rollouts that were stopped without a rollback (dayu.rollout_ended: stopped).",
-        count(_ENDED, if_any="dayu.rollout_begun", outcome="stopped"),
+        count(_ENDED, if_any="dayu.rollout_started", outcome="stopped"),
         label="rollouts stopped",
         category="failure",
         better="lower",
@@ -196,7 +198,7 @@ METRICS: tuple[Metric, ...] = (
         "dayu.completed_count",
         "",
         "Rollouts that completed with the new version (dayu.rollout_ended: done).",
-        count(_ENDED, if_any="dayu.rollout_begun", outcome="done"),
+        count(_ENDED, if_any="dayu.rollout_started", outcome="done"),
         label="rollouts completed",
         category="total",
         better="higher",
@@ -226,7 +228,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.phase_s",
         "s",
-        "Time from the first batch (dayu.batch_ordered) until the last process had its version (dayu.installed). For one "
+        "Time from the first batch (dayu.batch_started) until the last process had its version (dayu.installed). For one "
         "module ([pangu] after the name): of its processes. A lower bound while the rollout is in progress.",
         _phase_s,
         kinds=Kinds("module", _by_module),
@@ -237,7 +239,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.first_file_s",
         "s",
-        "Time from the command to deploy the platform (dayu.rollout_begun) until the first file was written "
+        "Time from the command to deploy the platform (dayu.rollout_started) until the first file was written "
         "(pangu.operation).",
         _first_file_s,
         label="deployment until the first file",
@@ -258,8 +260,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.rejected_count",
         "",
-        "Rollouts that were rejected before anything was touched (dayu.rollout_refused).",
-        count("dayu.rollout_refused", if_any="dayu.rollout_begun"),
+        "Rollouts that were rejected before anything was touched (dayu.rollout_rejected).",
+        count("dayu.rollout_rejected", if_any="dayu.rollout_started"),
         label="rollouts rejected",
         category="total",
         better="lower",

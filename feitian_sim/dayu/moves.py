@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Iterable
 from functools import partial
 from typing import Protocol
 
-from feitian_sim.dayu.database import Command, Database, Move, NoteMoved, PlaceRole
+from feitian_sim.dayu.database import Command, Database, Move, PlaceRole, RecordMoved
 from feitian_sim.runtime.coordination import ROLE as NUWA_ROLE
 
 #: One step of a move: ``step(machine, done)`` calls ``done()`` at its end.
@@ -89,7 +89,7 @@ class MachineMoves:
         if steps:
             steps[0](machine, partial(self._advance, machine, move, steps[1:]))
         else:
-            self._propose(NoteMoved(machine, move), lambda _: self._started.pop(machine, None))
+            self._propose(RecordMoved(machine, move), lambda _: self._started.pop(machine, None))
 
     def _hand_over(self, machine: str, done: Callable[[], object]) -> None:
         """Move the Nuwa server on ``machine``, if there is one, to another machine; then call ``done()``."""

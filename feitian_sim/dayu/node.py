@@ -15,7 +15,7 @@ from functools import partial
 
 from feitian_sim.dayu.config import PackageConfig
 from feitian_sim.dayu.facts import Installed, ProcessStopped
-from feitian_sim.dayu.messages import BE_DAYU, AskProcess, Install, InstallEnded, ProcessState
+from feitian_sim.dayu.messages import BE_DAYU, GetProcessState, Install, InstallEnded, ProcessState
 from feitian_sim.dayu.plan import PACKAGE
 from feitian_sim.dayu.ports import NODE_PORT, NODE_ROLE
 from feitian_sim.hardware import Daemon, Machine
@@ -72,7 +72,7 @@ class NodeDaemon:
         self._stopped: dict[str, Release | None] = {}
         self.process.on_start.append(self._start)
         self.process.serve(Install, self._install, BE_DAYU)
-        self.process.serve(AskProcess, self._report_process, BE_DAYU)
+        self.process.serve(GetProcessState, self._report_process, BE_DAYU)
 
     def _start(self) -> None:
         self._works.clear()
@@ -86,7 +86,7 @@ class NodeDaemon:
         return next(daemon for daemon in self._machine.daemons if daemon.role == role)
 
     def _report_process(self, call: IncomingCall) -> None:
-        requested: AskProcess = call.message
+        requested: GetProcessState = call.message
         if not self._fence.admits(requested.epoch):
             call.fail(_OLD)
             return

@@ -241,7 +241,7 @@ def _check_rollbacks(
             text = f"{name} {version} has no rollback, which a gate may need: set dayu.strategy.on_alarm to pause or stop"
             raise PlanRejected(("releases", name), text)
         if old is not None and not old.can_roll_back and version_numbers(version) < version_numbers(old.version):
-            text = f"{name} {old.version} has no way back: {version} cannot be installed over it"
+            text = f"{name} {old.version} cannot be rolled back: {version} cannot be installed over it"
             raise PlanRejected(("versions", name), text)
 
 

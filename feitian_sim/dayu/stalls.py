@@ -14,6 +14,6 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
     if not blocked:
         return
     since_s = float(blocked["time_s"][-1])
-    steps = ("dayu.batch_ordered", "dayu.gate_judged", "dayu.gate_waits", "dayu.rollout_ended")
+    steps = ("dayu.batch_started", "dayu.gate_evaluated", "dayu.gate_waits", "dayu.rollout_ended")
     if since_s < silent_since_s(tables) and not any((tables.column(kind, "time_s") >= since_s).any() for kind in steps):
         yield Stalled("dayu", "rollout", 1, round(since_s * SECOND), f"its gate is closed: {blocked['reason'][-1]}")

@@ -10,25 +10,25 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 
 from feitian_sim.dayu.client import DayuClient
-from feitian_sim.dayu.config import DayuConfig, PackageConfig, UpgradeOrder
+from feitian_sim.dayu.config import DayuConfig, PackageConfig, UpgradeCommand
 from feitian_sim.dayu.database import Database, Move
 from feitian_sim.dayu.facts import (
     BadRelease,
-    CareTaken,
     PackageFetched,
     PackageListed,
     PackageUnpacked,
-    PieceHandedOn,
+    PieceForwarded,
     PieceStored,
     ReleaseNeeds,
     RoleKnown,
     RoleListed,
     RolloutEnded,
+    StrategyConfigured,
 )
 from feitian_sim.dayu.gates import Gate
 from feitian_sim.dayu.history import DatabaseHistory
 from feitian_sim.dayu.master import DayuMaster, MasterContext
-from feitian_sim.dayu.messages import BE_DAYU, OrderMove, OrderRollout, SteerRollout
+from feitian_sim.dayu.messages import BE_DAYU, RequestMove, RequestRollout, RolloutControl
 from feitian_sim.dayu.node import NodeContext, NodeDaemon
 from feitian_sim.dayu.operators import PlatformOperators
 from feitian_sim.dayu.plan import OF_USERS, OWN, Role, platform_roles
@@ -169,32 +169,40 @@ class DayuCell:
         if self._config.bare:
             self._order("deploy", ())
         for number, order in enumerate(self._config.commands):
-            if isinstance(order, UpgradeOrder):
+            if isinstance(order, UpgradeCommand):
                 self._sim.call_at(order.at, self._order, f"order {number}", tuple(order.versions.items()))
             else:
-                message = SteerRollout(f"order {number}", order.kind)
+                message = RolloutControl(f"order {number}", order.kind)
                 self._sim.call_at(order.at, self.operator.query_leader, message, noop)
 
     def _emit_for_checkers(self) -> None:
         sim, strategy = self._sim, self._config.strategy
-        sim.trace(CareTaken, self._config.version, strategy.canary_duration, strategy.soak, strategy.batch)
+        sim.trace(StrategyConfigured, self._config.version, strategy.canary_duration, strategy.soak, strategy.batch)
         for role in self.roles:
             keeps_majority = role.is_group and not strategy.allow_outage
-            at_once = strategy.max_unavailable.get(role.name, 0)
-            sim.trace(RoleKnown, role.name, " ".join(role.machines), role.is_group, keeps_majority, at_once, role.has_log)
+            max_unavailable = strategy.max_unavailable.get(role.name, 0)
+            sim.trace(
+                RoleKnown,
+                role.name,
+                " ".join(role.machines),
+                role.is_group,
+                keeps_majority,
+                max_unavailable,
+                role.has_log,
+            )
         for release in self._config.releases:
             for module, version in release.needs.items():
                 sim.trace(ReleaseNeeds, release.module, release.version, module, version)
 
     def _order(self, name: str, versions: tuple[tuple[str, str], ...]) -> None:
         open_number = self._sim.unfinished.start(self._sim.now, RolloutEnded.kind, "ordered")
-        self.operator.query_leader(OrderRollout(name, versions), lambda _: self._sim.unfinished.end(open_number))
+        self.operator.query_leader(RequestRollout(name, versions), lambda _: self._sim.unfinished.end(open_number))
 
     def order(self, machines: Sequence[Machine], move: Move) -> None:
         """Add machines to the cluster, drain them, or decommission them."""
         self._moves += 1
         names = tuple([machine.name for machine in machines])
-        self.operator.query_leader(OrderMove(f"move {self._moves}", move, names), noop)
+        self.operator.query_leader(RequestMove(f"move {self._moves}", move, names), noop)
 
     @cached_property
     def operator(self) -> DayuClient:
@@ -212,7 +220,7 @@ def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:
         unpack=config.unpack,
         address_of=node_at,
         need=BE_DAYU,
-        facts=PackageFacts(PackageFetched, PieceStored, PackageUnpacked, PieceHandedOn),
+        facts=PackageFacts(PackageFetched, PieceStored, PackageUnpacked, PieceForwarded),
         call_ns=_CALL_NS,
         retry_ns=SECOND,
         timeout_ns=config.node_timeout,

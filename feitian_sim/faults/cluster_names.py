@@ -125,6 +125,6 @@ class _PlannedMachine:
 def _network_names(cluster: ClusterConfig, machines: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """The names of switches and links, from the topology itself."""
     racks = {rack: index for index, rack in enumerate((*cluster.rack_names, CLIENT_RACK))}
-    stands = [_PlannedMachine(name, index, racks[rack_of(name)], rack_of(name)) for index, name in enumerate(machines)]
-    topology = Topology(cluster, stands, Links())
+    planned = [_PlannedMachine(name, index, racks[rack_of(name)], rack_of(name)) for index, name in enumerate(machines)]
+    topology = Topology(cluster, planned, Links())
     return tuple(topology.switches), tuple(topology.pairs)

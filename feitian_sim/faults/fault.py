@@ -88,7 +88,7 @@ class When(StrictModel):
         if self.caller is not None and self.fact is not None:
             raise ValueError("caller goes with message or reply, not with fact")
         if self.times is not None and self.every is None:
-            raise ValueError("times limits the repeats that every asks for: add every: 1, or leave times out")
+            raise ValueError("times limits the repeats that every specifies: add every: 1, or leave times out")
         return self
 
     @property

@@ -1,6 +1,6 @@
 """Injects faults into individual messages, chosen at random or listed in the scenario.
 
-The messages from one machine to another are numbered. The fate of the n-th message is the n-th draw of a random stream
+The messages from one machine to another are numbered. The outcome of the n-th message is the n-th draw of a random stream
 keyed by fault, machine pair and link, so it depends on no other message. Each effect can therefore be listed explicitly
 as a message and an effect, and a run with exactly that list reproduces the random run.
 """

@@ -167,7 +167,7 @@ def _bad_row_message(path: Path, bad: Sequence[BadRow]) -> str:
     lines = [f"{path}:{row.line}: {row.what}" for row in bad[:_SHOWN]]
     if len(bad) > _SHOWN:
         lines.append(f"and {len(bad) - _SHOWN} more rows like these")
-    return "\n".join([*lines, "mend the file, or leave such rows out with trace.on_bad_row: drop"])
+    return "\n".join([*lines, "correct the file, or leave such rows out with trace.on_bad_row: drop"])
 
 
 def _start_ns(config: TraceConfig, good: Sequence[Row]) -> int:

@@ -1,7 +1,7 @@
 """Random faults for ``feitian check`` that follow facts and messages instead of the clock.
 
 Many bugs need a fault between two steps of a protocol, a window that a random time hardly ever hits. So each fault here
-waits for something that a server does, and strikes right after it (Lu et al., "CrashTuner", SOSP 2019; Gunawi et al.,
+waits for something that a server does, and is injected right after it (Lu et al., "CrashTuner", SOSP 2019; Gunawi et al.,
 "FATE and DESTINI", NSDI 2011). Like all faults of the first phase they lose no disk, and are over when that phase ends.
 """
 
@@ -158,7 +158,7 @@ def _failing_calls(draw: FaultSampler, phase_us: int, among: Sequence[Occurrence
 
 
 def _crash_points(draw: FaultSampler, kinds: TriggerKinds, outgoing: Sequence[Occurrence]) -> list[Line]:
-    """Kill callers as their calls take effect, and sometimes strike again during the recovery.
+    """Kill callers as their calls take effect, and sometimes inject again during the recovery.
 
     An update of several steps that is left half done is the state that recovery code most often gets wrong (Pillai et
     al., "All File Systems Are Not Created Equal", OSDI 2014). A frequent call is a step of many different updates.

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.messages import NOT_SERVING, OVERLOADED, AskStatus, Kind, Status, Stop, Submit
+from feitian_sim.fuxi.messages import NOT_SERVING, OVERLOADED, GetAppStatus, Kind, Status, Stop, Submit
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
@@ -20,13 +20,13 @@ Done = Callable[[Any], object]
 _REJECTED = ("denied", "too-large")
 
 
-class Refused(str):
+class Rejected(str):
     """The reason why the FuxiMaster rejected a request."""
 
     __slots__ = ()
 
 
-class Denied(Refused):
+class Denied(Rejected):
     """The reason why a request was not let through. An earlier attempt of the same request may have been executed."""
 
     __slots__ = ()
@@ -53,25 +53,25 @@ class FuxiClient:
 
     def status(self, app: str, done: Done) -> None:
         """Fetch an application's current state, and pass it to ``done`` as a ``Status``."""
-        self._request(AskStatus(app), self._config.call, done)
+        self._request(GetAppStatus(app), self._config.call, done)
 
     def end_of(self, app: str, done: Done) -> None:
         """Call ``done(Status)`` once the application has ended, or if the FuxiMaster does not know it."""
 
-        def reported(status: Status | Refused) -> None:
+        def reported(status: Status | Rejected) -> None:
             if isinstance(status, Status) and status.state in ("waiting", "running"):
                 self.end_of(app, done)
             else:
                 done(status)
 
-        self._request(AskStatus(app, until_ended=True), self._config.watch, reported)
+        self._request(GetAppStatus(app, until_ended=True), self._config.watch, reported)
 
     def _request(self, message: object, deadline_ns: int, done: Done) -> None:
         def failed(error: CallError) -> None:
             if error.kind in _REJECTED:
                 done(Denied(error.text))
             elif error.kind == "remote" and error.text not in (NOT_SERVING, OVERLOADED):
-                done(Refused(error.text))
+                done(Rejected(error.text))
             else:
                 self._endpoint.owner.call_later(self._config.retry, self._request, message, deadline_ns, done)
 

@@ -186,8 +186,8 @@ class UsageSampled(Fact):
 class UnitsWanted(Fact):
     """At the end of a run, an application still waits for ``count`` resource units (unit 0 is its master).
 
-    ``reason`` describes the request and why it is pending. ``for_ever`` means that it would stay pending even if other
-    applications ended.
+    ``reason`` describes the request and why it is pending. ``is_permanent`` means that it would stay pending even if
+    other applications ended.
     """
 
     app: str
@@ -195,7 +195,7 @@ class UnitsWanted(Fact):
     count: int
     since_ns: int
     reason: str
-    for_ever: bool
+    is_permanent: bool
 
 
 @fact("fuxi.queue", canonical=False)
@@ -229,8 +229,8 @@ class QuotaRestored(Fact):
     start_ns: int
 
 
-@fact("fuxi.asked_back", canonical=False)
-class UnitsAskedBack(Fact):
+@fact("fuxi.units_recalled", canonical=False)
+class UnitsRecalled(Fact):
     """An application above its fair share was requested to return resource units as its task instances finish.
 
     A negative count withdraws the request, because those units may instead be preempted for a more urgent request.

@@ -6,6 +6,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Protocol, runtime_checkable
 
 from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.fuxi.config.jobs import BlacklistConfig
+from feitian_sim.fuxi.config.services import ServiceConfig
+from feitian_sim.fuxi.job.description import JobDescription, OutputConfig, TaskConfig
+from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
+from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.fuxi.resources import (
     CPU,
     GPU,
@@ -19,10 +24,13 @@ from feitian_sim.fuxi.resources import (
     format_gpus,
     gpu_of,
 )
+from feitian_sim.fuxi.scheduler.config import ScheduleConfig
+from feitian_sim.fuxi.service.description import HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, nearest
+from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 
 
 @runtime_checkable
@@ -198,9 +206,156 @@ def _too_much(resource: str, amount: int, maximum: int) -> str:
     return f"a worker needs {amount} of {resource}, and a machine offers {maximum}: see fuxi.resources.virtual"
 
 
+def fuxi_in_cluster(draft: LintContext) -> FuxiConfig | None:
+    """Fuxi's configuration with the resources of this cluster."""
+    fuxi = draft.config(FuxiConfig)
+    return fuxi.in_cluster(draft.cluster) if fuxi is not None and draft.is_valid(("cluster",)) else fuxi
+
+
+def job_workers(draft: LintContext, job: Any) -> list[Vector]:
+    """Return the resource vectors of a job's workers, as far as the scenario specifies them."""
+    amounts = [task.resources.amounts() for task in job.tasks.values()] if isinstance(job, JobDescription) else []
+    if shape := amounts_of_shape(job):
+        amounts = [shape]
+    fuxi = fuxi_in_cluster(draft)
+    assert fuxi is not None, "jobs are checked only in scenarios with Fuxi"
+    known = fuxi.resources.dimensions.names
+    return [fuxi.resources.dimensions.vector(demand) for demand in amounts if all(name in known for name in demand)]
+
+
+def has_valid_fuxi(draft: LintContext) -> bool:
+    """Whether the scenario has Fuxi, and no errors in it, in the cluster or in the list of loads."""
+    return draft.config(FuxiConfig) is not None and draft.is_valid(("fuxi",), ("cluster",), ("load",))
+
+
+def total_resources(offered: Sequence[tuple[Vector, int]]) -> list[int]:
+    """The resources of all machines together."""
+    return [
+        sum(column) for column in zip(*([amount * count for amount in there] for there, count in offered), strict=True)
+    ]
+
+
+def masters_leave_room(draft: LintContext) -> Iterator[Problem]:
+    """Warn if the application masters of concurrent jobs can fill all machines, leaving no room for workers."""
+    fuxi, cluster = fuxi_in_cluster(draft), draft.cluster
+    if fuxi is None or not has_valid_fuxi(draft):
+        return
+    offered, master = offers(fuxi, cluster), fuxi.master_unit
+    jobs = 0
+    for path, load in draft.items("load"):
+        if load.kind != "fuxi-jobs" or (clients := load.client_count(cluster.server_count)) is None:
+            continue
+        jobs += min(clients, load.limit or clients)
+        workers = [job_workers(draft, choice.job) for choice in load.jobs]
+        if not all(workers):
+            continue
+        enough = max(_masters_that_block(offered, master, worker) for found in workers for worker in found)
+        if enough and jobs >= enough:
+            message = (
+                f"{jobs} jobs at once have as many masters, and {enough} can fill all machines so "
+                "that no worker ever starts: fewer clients, a smaller fuxi.application_master, or more machines"
+            )
+            yield draft.problem((*path, "clients"), message)
+
+
+def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, worker: Vector) -> int:
+    """Return how many job masters it takes to leave no room for a worker on any machine; 0 if impossible."""
+    total = 0
+    for there, count in offered:
+        if fits(worker, there):
+            each = _masters_on_one(there, master, worker)
+            if not each:
+                return 0
+            total += each * count
+    return total
+
+
+def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
+    """Return how many job masters it takes to leave no room for a worker on one machine; 0 if impossible."""
+    free, count = there, 0
+    while fits(master, free):
+        free = tuple(left - needed for left, needed in zip(free, master, strict=True))
+        count += 1
+        if not fits(worker, free):
+            return count
+    return 0
+
+
+def services_fit(draft: LintContext) -> Iterator[Problem]:
+    """Warning: a service's workers do not all fit on the machines, even when nothing else runs."""
+    fuxi, cluster = fuxi_in_cluster(draft), draft.cluster
+    if fuxi is None or not has_valid_fuxi(draft):
+        return
+    offered, dimensions = offers(fuxi, cluster), fuxi.resources.dimensions
+    total = total_resources(offered)
+    for path, load in draft.items("load"):
+        wanted = list(fuxi.master_unit)
+        for name, role in getattr(getattr(load, "service", None), "roles", {}).items():
+            amounts: Mapping[str, int] = role.resources.amounts()
+            if any(resource not in dimensions.names for resource in amounts):
+                continue
+            vector = dimensions.vector(amounts)
+            if not any(fits(vector, there) for there, _ in offered):
+                # Such a role is rejected.
+                continue
+            wanted = [sum_ + needed * role.instances for sum_, needed in zip(wanted, vector, strict=True)]
+            room = sum(
+                count * min(maximum // needed for maximum, needed in zip(there, vector, strict=True) if needed)
+                for there, count in offered
+            )
+            short = [name for name, sum_, maximum in zip(dimensions.names, wanted, total, strict=True) if sum_ > maximum]
+            if room < role.instances or short:
+                reason = f"{cluster.server_count} machines have room for {room} of them"
+                if room >= role.instances:
+                    reason = f"with the service's master and the roles before it there is not enough {short[0]}"
+                message = f"not all {role.instances} workers can ever run: {reason}"
+                yield draft.problem((*path, "service", "roles", name, "instances"), message)
+
+
+def _duration_of(trace_format: str) -> str:
+    from feitian_sim.workloads.traces import FORMATS
+
+    return FORMATS[trace_format].duration_of
+
+
+# fmt: off
+OPTION_RULES: tuple[Rule[LintContext], ...] = (
+    Rule(ServiceConfig, "client",
+         lambda _, draft: not any(isinstance(load, FuxiServiceLoad) for _, load in draft.items("load")),
+         "without a load of kind fuxi-service: the clients of tables are configured in ots.client"),
+    Rule(FuxiJobsLoad, "jobs.*.weight", lambda load, _: load.order == "round-robin",
+         "with order: round-robin; use random"),
+    Rule(FuxiTraceLoad, "rate", lambda load, _: _duration_of(load.format) != "bytes",
+         "on this format, which has durations: use duration_scale"),
+    Rule(FuxiTraceLoad, "default_duration", lambda load, _: _duration_of(load.format) == "bytes",
+         "on this format, which has no durations: use rate"),
+    Rule(FuxiTraceLoad, "instances_per_worker", lambda load, _: _duration_of(load.format) != "task",
+         "on this format, which does not have the durations of whole tasks"),
+    Rule(FuxiServiceLoad, "popularity", lambda load, _: load.service.partitions.count == 1,
+         "with one initial partition, because it ranks partitions and not keys: raise service.partitions.count"),
+    Rule(ScheduleConfig, "preemption", lambda schedule, _: not schedule.preempts, "while preempts is false"),
+    Rule(ScheduleConfig, "reclaim_every", lambda schedule, _: not schedule.reclaims or schedule.fairness == "fifo",
+         "while reclaims is false or fairness is fifo: no workers are reclaimed"),
+    Rule(BlacklistConfig, "task_after job_after max_share", lambda blacklist, _: not blacklist.enabled,
+         "while enabled is false"),
+    Rule(TaskConfig, "time", lambda task, _: task.times, "when times is set: set only one of them"),
+    Rule(TaskConfig, "time times rate output.bytes output.ratio", lambda task, _: task.program is not None,
+         "when program is set, which gives the times and the output"),
+    Rule(TaskConfig, "normal_runtime", lambda task, _: task.backup is False, "while backup is false"),
+    Rule(OutputConfig, "path", lambda output, _: output.to != "pangu", "on local output: set to: pangu"),
+    Rule(HotspotConfig, "split_above move_above imbalance merge_below", lambda hot, _: hot.kind == "leave-alone",
+         "with kind: leave-alone"),
+)
+# fmt: on
+
 ERRORS: tuple[LintRule, ...] = (
     fuxi_is_possible,
     jobs_fit_a_machine,
     service_workers_fit_a_machine,
     packages_are_somewhere,
+)
+WARNINGS: tuple[LintRule, ...] = (
+    masters_leave_room,
+    services_fit,
+    lambda draft: ineffective_keys(draft, OPTION_RULES, draft),
 )

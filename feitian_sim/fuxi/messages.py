@@ -61,7 +61,7 @@ OVERLOADED = "the FuxiMaster is overloaded"
 
 
 @record
-class AskStatus:
+class GetAppStatus:
     """Client to FuxiMaster: request an application's status.
 
     With ``until_ended``, the reply comes when the application has ended, or shortly before the call expires.
@@ -172,8 +172,8 @@ class Hello:
     running: tuple[Running, ...]
     masters: tuple[MasterProcess, ...]
     health: int = 100
-    #: The last FuxiMaster that it knew, the last :class:`Allow` of that one, and the last :class:`News` that this
-    #: includes.
+    #: The last FuxiMaster that it knew, the last :class:`Allow` of that one, and the last :class:`MachineUpdates`
+    #: that this includes.
     epoch: int = 0
     received: int = 0
     seq: int = 0
@@ -220,7 +220,7 @@ class Freed:
 
 
 @record
-class News:
+class MachineUpdates:
     """Tubo to FuxiMaster: changes on its machine, in order; sent again until it is answered."""
 
     machine: str
@@ -240,7 +240,7 @@ class News:
 
 
 @record
-class Heard:
+class Ack:
     """Acknowledges heartbeats, Tubo updates and incremental messages of the right epoch and sequence number.
 
     ``resync`` requests the full state instead.
@@ -396,7 +396,7 @@ class Registered:
 
 @record
 class Demand:
-    """Application master to FuxiMaster: changes of its requests. Answered by :class:`Heard`."""
+    """Application master to FuxiMaster: changes of its requests. Answered by :class:`Ack`."""
 
     app: str
     attempt: int
@@ -420,7 +420,7 @@ class Granted:
     - ``requested``: units to return for fairness, each after its worker finishes its current instance; a negative count
       withdraws the request.
 
-    Sequence number 0 only announces a FuxiMaster of this epoch. Answered by :class:`Heard`.
+    Sequence number 0 only announces a FuxiMaster of this epoch. Answered by :class:`Ack`.
     """
 
     app: str

@@ -115,8 +115,8 @@ METRICS: tuple[Metric, ...] = (
         "fuxi.failover_s",
         "s",
         "Time from when the active FuxiMaster died, stepped down, was paused or was cut off from Nuwa "
-        "(fuxi.master_stopped, nuwa.office_vacant) until the next one grants resources (fuxi.master_ready), or until the "
-        "end of the run.",
+        "(fuxi.master_stopped, nuwa.service_leaderless) until the next one grants resources (fuxi.master_ready), "
+        "or until the end of the run.",
         partial(failovers, "fuxi.master_stopped", "fuxi.master_ready", service=MASTER_ROLE),
         label="FuxiMaster failover",
         category="failure",

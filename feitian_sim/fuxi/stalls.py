@@ -122,7 +122,7 @@ def _wanted(tables: Tables) -> dict[str, tuple[float, str, bool]]:
     columns = tables.columns("fuxi.units_wanted")
     if not columns:
         return {}
-    names = ("app", "since_s", "reason", "for_ever")
+    names = ("app", "since_s", "reason", "is_permanent")
     rows = zip(*(columns[name].tolist() for name in names), strict=True)
     return {app: (since_s, reason, is_for_ever) for app, since_s, reason, is_for_ever in rows}
 

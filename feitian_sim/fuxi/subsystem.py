@@ -26,6 +26,7 @@ FUXI = Subsystem(
     config="feitian_sim.fuxi.config:FuxiConfig",
     description="Resources, jobs and services.",
     lint="feitian_sim.fuxi.lint:ERRORS",
+    warnings="feitian_sim.fuxi.lint:WARNINGS",
     build="feitian_sim.fuxi.wiring:FuxiCell",
     invariants="feitian_sim.fuxi.invariants:invariants",
     needs=("nuwa",),

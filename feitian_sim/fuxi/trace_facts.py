@@ -37,8 +37,8 @@ class MemoryOverused(Fact):
     due_ns: int
 
 
-@fact("fuxi.worker_ordered", canonical=False, detail=True)
-class WorkerOrdered(Fact):
+@fact("fuxi.worker_command", canonical=False, detail=True)
+class WorkerCommand(Fact):
     """A Tubo has accepted a command to start a worker, or to stop it."""
 
     machine: str
@@ -47,8 +47,8 @@ class WorkerOrdered(Fact):
     to_stop: bool
 
 
-@fact("fuxi.end_unheard", canonical=False, detail=True)
-class EndUnheard(Fact):
+@fact("fuxi.exit_unreported", canonical=False, detail=True)
+class ExitUnreported(Fact):
     """The exit of a process could not be reported immediately.
 
     ``by`` is ``tubo`` if the Tubo was down, or ``application`` if the application did not answer.
@@ -59,8 +59,8 @@ class EndUnheard(Fact):
     by: str
 
 
-@fact("fuxi.work_begun", canonical=False, detail=True)
-class WorkBegun(Fact):
+@fact("fuxi.work_started", canonical=False, detail=True)
+class WorkStarted(Fact):
     """A worker has started a work item. For a job, ``piece`` is ``task/instance/attempt``."""
 
     machine: str
@@ -116,8 +116,8 @@ class PackageUsed(Fact):
     package: str
 
 
-@fact("fuxi.piece_handed_on", canonical=False, detail=True)
-class PieceHandedOn(Fact):
+@fact("fuxi.piece_forwarded", canonical=False, detail=True)
+class PieceForwarded(Fact):
     """A machine starts sending a package block to another machine."""
 
     machine: str
@@ -128,24 +128,24 @@ class PieceHandedOn(Fact):
 # The FuxiMaster's decisions
 
 
-@fact("fuxi.tubo_heard", canonical=False, detail=True)
-class TuboHeard(Fact):
+@fact("fuxi.tubo_registered", canonical=False, detail=True)
+class TuboRegistered(Fact):
     """The FuxiMaster of this epoch has registered a machine and what runs there."""
 
     machine: str
     epoch: int
 
 
-@fact("fuxi.machine_given_up", canonical=False, detail=True)
-class MachineGivenUp(Fact):
+@fact("fuxi.machine_evicted", canonical=False, detail=True)
+class MachineEvicted(Fact):
     """The FuxiMaster of this epoch has dropped all allocations on a machine, whether registered or not."""
 
     machine: str
     epoch: int
 
 
-@fact("fuxi.master_ordered", canonical=False, detail=True)
-class MasterOrdered(Fact):
+@fact("fuxi.master_requested", canonical=False, detail=True)
+class MasterRequested(Fact):
     """A new master of an application is to be started."""
 
     app: str
@@ -197,8 +197,8 @@ class Adjusted(Fact):
     preempts: bool
 
 
-@fact("fuxi.group_stands", canonical=False, detail=True)
-class GroupStands(Fact):
+@fact("fuxi.group_status", canonical=False, detail=True)
+class GroupStatus(Fact):
     """A quota group after a scheduling pass: its usage (minus pending releases), reservations and minimum."""
 
     group: str
@@ -257,11 +257,11 @@ class DisabledCounted(Fact):
 # Accounting
 
 
-@fact("fuxi.books_audited", canonical=False, detail=True)
-class BooksAudited(Fact):
+@fact("fuxi.accounting_audited", canonical=False, detail=True)
+class AccountingAudited(Fact):
     """A process has audited its resource accounting. ``problem``: the mismatches; empty if there are none."""
 
-    whose: str
+    process: str
     problem: str
 
 

@@ -68,7 +68,7 @@ class StopWorkers:
 class WorkersReady:
     """Worker runtime to application master: these workers are running and idle.
 
-    Resent until answered, by :class:`Assign` if work is available immediately, otherwise by ``Heard``.
+    Resent until answered, by :class:`Assign` if work is available immediately, otherwise by ``Ack``.
     """
 
     app: str
@@ -87,7 +87,7 @@ class WorkersGone:
     """Tubo to application master: workers have exited unexpectedly or never started, with the reason.
 
     ``unused``: the number of resource grants that timed out unused and that the Tubo has given back. Answered by
-    ``Heard``.
+    ``Ack``.
     """
 
     app: str
@@ -145,19 +145,19 @@ class Result:
 class Results:
     """Worker runtime to application master: the results of finished work.
 
-    Resent until answered, by :class:`Assign` if more work is available immediately, otherwise by ``Heard``. ``unbegun``:
+    Resent until answered, by :class:`Assign` if more work is available immediately, otherwise by ``Ack``. ``unstarted``:
     (worker, work item id) pairs that are handed back unstarted.
     """
 
     app: str
     machine: str
     results: tuple[Result, ...]
-    unbegun: tuple[tuple[int, Any], ...] = ()
+    unstarted: tuple[tuple[int, Any], ...] = ()
 
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, len(self.results), 96) + 20 * len(self.unbegun)
+        return per_item(128, len(self.results), 96) + 20 * len(self.unstarted)
 
 
 @record
@@ -189,7 +189,7 @@ class Recall:
 
 
 @record
-class AskWorkers:
+class ListWorkers:
     """A new application master to worker runtime: which workers of the application exist, and what do they run?"""
 
     app: str
@@ -208,7 +208,7 @@ class WorkerState:
 
 
 @record
-class WorkersAre:
+class WorkerList:
     """Worker runtime to application master: the application's workers here, and their retained results."""
 
     app: str

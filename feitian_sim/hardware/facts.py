@@ -156,7 +156,7 @@ class MachineInstalled(Fact):
     gpus: int
     disks: int
     disk_bytes: int
-    card_bytes_per_s: float
+    nic_bytes_per_s: float
 
 
 @fact("hardware.zone_installed", canonical=False)
@@ -191,8 +191,8 @@ class MachineUse(Fact):
     disk_bytes: int
     disk_read_bytes_per_s: float
     disk_write_bytes_per_s: float
-    card_sent_bytes_per_s: float
-    card_received_bytes_per_s: float
+    nic_sent_bytes_per_s: float
+    nic_received_bytes_per_s: float
     core_seconds: float
     memory_byte_seconds: float
     gpu_seconds: float
@@ -252,12 +252,12 @@ class ProcessEnded(Fact):
 
 @fact("hardware.message_left", canonical=False, detail=True)
 class MessageLeft(Fact):
-    """A message was sent; ``told``: whether the sender is notified if the message is lost."""
+    """A message was sent; ``notifies_loss``: whether the sender is notified if the message is lost."""
 
     number: int
     source: str
     target: str
-    told: bool
+    notifies_loss: bool
 
 
 @fact("hardware.message_arrived", canonical=False, detail=True)

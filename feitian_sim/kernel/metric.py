@@ -451,8 +451,8 @@ def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Du
         served_s = float(np.min(later)) if len(later) else math.inf
         if served_s > time_s:
             over.setdefault(served_s, time_s)
-    ended = rows(tables.columns("nuwa.office_vacant"), service=service, elected=True)
-    still = rows(tables.columns("run.unfinished"), ends_as="nuwa.office_vacant", what=service) if service else {}
+    ended = rows(tables.columns("nuwa.service_leaderless"), service=service, elected=True)
+    still = rows(tables.columns("run.unfinished"), ends_as="nuwa.service_leaderless", what=service) if service else {}
     vacancies = list(zip(ended["start_s"].tolist(), ended["time_s"].tolist(), strict=True)) if ended else []
     for start_s, elected_s in vacancies + [(float(start_s), math.inf) for start_s in still.get("start_s", ())]:
         later = starts["time_s"][starts["time_s"] >= elected_s] if starts else _none()

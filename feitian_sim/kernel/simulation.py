@@ -42,8 +42,8 @@ _BATCH = 512
 _MANY_AT_AN_INSTANT = 200_000
 
 
-@fact("kernel.time_stood_still", canonical=False, detail=True)
-class TimeStoodStill(Fact):
+@fact("kernel.time_stalled", canonical=False, detail=True)
+class TimeStalled(Fact):
     """Simulated time is not advancing: ``events`` events have run at this timestamp, and more are pending."""
 
     events: int
@@ -360,7 +360,7 @@ class Simulation(simpy.Environment):
 
     def _report_livelock(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
         """Report how many events ran without time advancing. Raises ScenarioError at the limit."""
-        self.trace(TimeStoodStill, events)
+        self.trace(TimeStalled, events)
         if events >= self.max_events_per_instant:
             # A timer or an event that has run no longer has its callbacks.
             last = f", the last in {event_name(callback, args).handler}" if args is not None else ""

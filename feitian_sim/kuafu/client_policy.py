@@ -79,7 +79,7 @@ class CircuitBreakerConfig(StrictModel):
     window: int = Field(
         default=20,
         ge=1,
-        description="The latest attempts that are judged; the circuit stays closed until there are this many (count); "
+        description="The latest attempts that are counted; the circuit stays closed until there are this many (count); "
         "default 20. Source: requestVolumeThreshold of Hystrix, in the count-based window of Resilience4j.",
     )
     open_for: Duration = Field(

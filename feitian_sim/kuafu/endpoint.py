@@ -452,7 +452,7 @@ class Endpoint:
         self._held_bytes += request.size_bytes
         handler = self._handlers.get(type(request.message))
         if handler is None:
-            call.fail("this message is only heard here")
+            call.fail("no call handler for the message")
         elif request.deadline_ns <= self._kuafu.sim.now:
             self.expire(call)
         elif request.once is None or self._is_new(call, request.once):

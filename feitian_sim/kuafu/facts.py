@@ -34,12 +34,12 @@ class Connections(Fact):
 class MethodTotals(Fact):
     """Totals of one message class (``pangu.Heartbeat``) over the whole run.
 
-    ``latency_ns`` is the sum over the calls that were answered.
+    ``one_way`` counts one-way messages. ``latency_ns`` is the sum over the calls that were answered.
     """
 
     method: str
     calls: int
-    told: int
+    one_way: int
     answered: int
     failed: int
     expired: int
@@ -126,7 +126,7 @@ class EnvelopeArrived(Fact):
     frees_bytes: int
 
 
-@fact("kuafu.account_told", canonical=False, detail=True)
+@fact("kuafu.account_reported", canonical=False, detail=True)
 class AccountReported(Fact):
     """The final state of a flow-control account: credits in use, and bytes that wait for credit.
 
@@ -140,7 +140,7 @@ class AccountReported(Fact):
     waiting_bytes: int
 
 
-@fact("kuafu.request_came", canonical=False, detail=True)
+@fact("kuafu.request_arrived", canonical=False, detail=True)
 class RequestArrived(Fact):
     """A message has reached a process that has a handler for it, and is about to be authorized."""
 
@@ -148,7 +148,7 @@ class RequestArrived(Fact):
     subject: str
 
 
-@fact("kuafu.request_judged", canonical=False, detail=True)
+@fact("kuafu.request_checked", canonical=False, detail=True)
 class RequestChecked(Fact):
     """A message has gone through ``checks`` authorization checks, one per required permission.
 
@@ -239,7 +239,7 @@ class MessageServed(Fact):
     message_class: type
 
 
-@fact("kuafu.message_came", canonical=False, detail=True)
+@fact("kuafu.message_received", canonical=False, detail=True)
 class MessageReceived(Fact):
     """A request or one-way message of ``message_class`` has arrived and passed authorization.
 
@@ -268,7 +268,7 @@ class MessageDenied(Fact):
     reason: str
 
 
-@fact("kuafu.result_came", canonical=False, detail=True)
+@fact("kuafu.result_received", canonical=False, detail=True)
 class ResultReceived(Fact):
     """A call has ended for its caller: with an ``answer``, or with this kind of ``error``."""
 

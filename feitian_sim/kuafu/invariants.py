@@ -36,8 +36,8 @@ class _RpcEnded(Protocol):
     late_ns: int
 
 
-class _RpcBegun(Protocol):
-    """The fields of the fact ``kuafu.rpc_begun``."""
+class _RpcStarted(Protocol):
+    """The fields of the fact ``kuafu.rpc_started``."""
 
     load: str
     number: int
@@ -127,8 +127,8 @@ class EndsByItsDeadline(Invariant):
         # The deadline of each call that has not ended.
         self._open: dict[tuple[str, int], int] = {}
 
-    @on("kuafu.rpc_begun")
-    def _on_started(self, now_ns: int, fact: _RpcBegun) -> None:
+    @on("kuafu.rpc_started")
+    def _on_started(self, now_ns: int, fact: _RpcStarted) -> None:
         self._open[fact.load, fact.number] = fact.until_ns
 
     @on("kuafu.rpc_ended")
@@ -157,20 +157,20 @@ class CreditsAreConserved(Invariant):
     def __init__(self) -> None:
         super().__init__()
         # By account: bytes and messages in flight.
-        self._books: dict[str, list[int]] = {}
+        self._balances: dict[str, list[int]] = {}
 
     @on("kuafu.envelope_left")
     def _left(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
         if not fact.size_bytes:
             return
         self.evaluated += 1
-        book = self._books.setdefault(fact.account, [0, 0])
-        book[0] += fact.size_bytes
-        book[1] += 1
-        if fact.used_bytes != book[0]:
-            self.violate(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {book[0]}")
-        if book[0] > fact.window_bytes and book[1] > 1:
-            self.violate(now_ns, f"{fact.account} has {book[0]} bytes in flight, its window is {fact.window_bytes}")
+        balance = self._balances.setdefault(fact.account, [0, 0])
+        balance[0] += fact.size_bytes
+        balance[1] += 1
+        if fact.used_bytes != balance[0]:
+            self.violate(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {balance[0]}")
+        if balance[0] > fact.window_bytes and balance[1] > 1:
+            self.violate(now_ns, f"{fact.account} has {balance[0]} bytes in flight, its window is {fact.window_bytes}")
 
     @on("kuafu.envelope_arrived")
     def _arrived(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
@@ -181,15 +181,15 @@ class CreditsAreConserved(Invariant):
             self._free(fact.frees, fact.frees_bytes)
 
     def _free(self, account: str, size_bytes: int) -> None:
-        book = self._books.get(account)
-        if book is not None and size_bytes:
-            book[0] -= size_bytes
-            book[1] -= 1
+        balance = self._balances.get(account)
+        if balance is not None and size_bytes:
+            balance[0] -= size_bytes
+            balance[1] -= 1
 
-    @on("kuafu.account_told")
+    @on("kuafu.account_reported")
     def _on_report(self, now_ns: int, fact: facts.AccountReported) -> None:
         self.evaluated += 1
-        known = self._books.get(fact.account, [0])[0]
+        known = self._balances.get(fact.account, [0])[0]
         if fact.used_bytes != known:
             self.violate(now_ns, f"{fact.account} says that {fact.used_bytes} bytes are in flight, not {known}")
 
@@ -245,7 +245,7 @@ class NoStarvation(Invariant):
         """Return False, so the run never ends early: a stuck message shows only at the liveness deadline."""
         return False
 
-    @on("kuafu.account_told")
+    @on("kuafu.account_reported")
     def _on_report(self, now_ns: int, fact: facts.AccountReported) -> None:
         """Check at the end of the run that no message between healthy machines has waited too long for credit."""
         liveness = self._config.liveness
@@ -362,7 +362,7 @@ class OneOutcome(Invariant):
         for number, (left_ns, fact) in self._in_flight.items():
             if left_ns >= since_ns:
                 break
-            if fact.told and fact.source in liveness.core and fact.target in liveness.core:
+            if fact.notifies_loss and fact.source in liveness.core and fact.target in liveness.core:
                 way = f"from {fact.source} to {fact.target}"
                 self.violate(
                     now_ns, f"message {number} {way} left at {left_ns / 1e9:.6f} s and neither arrived nor was lost"

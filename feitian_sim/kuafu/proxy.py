@@ -142,7 +142,7 @@ class Proxy:
             self.machine.account.resent += 1
         kuafu = self._kuafu
         peer = end.far
-        way_ns = kuafu.clean_way_ns(self.machine, end.peer)
+        way_ns = kuafu.clean_path_ns(self.machine, end.peer)
         if way_ns and peer.alive:
             # On a path without faults neither half can be lost: one event represents both.
             kuafu.wire.call_later(2 * way_ns, self._open_both_ends, end, tries)

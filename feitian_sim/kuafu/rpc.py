@@ -243,7 +243,7 @@ class Kuafu:
             on_fail=lambda _flow, _reason: end.lost(envelope),
         )
 
-    def clean_way_ns(self, machine: Machine, peer: Machine) -> int:
+    def clean_path_ns(self, machine: Machine, peer: Machine) -> int:
         """Return the latency of an empty TCP segment to the peer, or 0 if the path has a fault."""
         if not self.is_path_healthy(machine, peer):
             return 0

@@ -161,7 +161,7 @@ class ServiceCaller:
         name = ServiceName.parse(call.target)
         if self._resolver is None or name.cell != self._resolver.cell:
             call.over = True
-            error = CallError("unavailable", call.target, f"nobody here knows the cell {name.cell}")
+            error = CallError("unavailable", call.target, f"no resolver knows the cell {name.cell}")
             self._endpoint.owner.call_later(0, call.failed, error)
             return
         service = self._services.get(name.service)
@@ -194,7 +194,7 @@ class ServiceCaller:
             is_local = self._prefers_own_zone and not call.tried
             address = self.balancer.choose(self._endpoint.in_own_zone(addresses) if is_local else addresses, call.tried)
         else:
-            self._failed(call, "", CallError("unavailable", call.target, "nobody serves under this name"))
+            self._failed(call, "", CallError("unavailable", call.target, "no server found for this name"))
             return
         once = None
         if not call.repeatable:

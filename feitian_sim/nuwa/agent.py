@@ -46,7 +46,7 @@ class Agent:
         self._incarnation += 1
         client = self._client_of(owner, self.machine, f"agent@{self.machine.name}#{self._incarnation}")
         self.client = client
-        client.on_over.append(lambda: self._again(owner))
+        client.on_session_end.append(lambda: self._again(owner))
         if open_now:
             client.open(lambda: self.resolver.use(client))
 

@@ -114,7 +114,7 @@ class NuwaClient:
         self._expiry_timer: Timer | None = None
         self._on_open: list[Callable[[], object]] = []
         #: Callbacks: the session is over, is suspended, or is connected again.
-        self.on_over: list[Callable[[], object]] = []
+        self.on_session_end: list[Callable[[], object]] = []
         self.on_suspended: list[Callable[[], object]] = []
         self.on_connected: list[Callable[[], object]] = []
         # Servers given up in a row. The client pauses after each round of the cell.
@@ -380,7 +380,7 @@ class NuwaClient:
         unfinished = [*self._unanswered.values(), *self._parked]
         self._unanswered.clear()
         self._parked.clear()
-        for callback in list(self.on_over):
+        for callback in list(self.on_session_end):
             callback()
         for operation in unfinished:
             self._finish(operation, failed(self._seen_zxid, "session-expired"))

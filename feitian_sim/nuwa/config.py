@@ -12,7 +12,7 @@ from feitian_sim.kernel.knobs import Cost, Times
 from feitian_sim.replog import ReplogConfig
 
 
-class MemberOrder(StrictModel):
+class MemberCommand(StrictModel):
     """An operator's command to add, remove or replace a Nuwa server while the service is running."""
 
     kind: Literal["add", "remove", "replace"] = Field(
@@ -23,7 +23,7 @@ class MemberOrder(StrictModel):
     by: str = Field(default="", description="replace: the machine whose server joins; default none.")
 
     @model_validator(mode="after")
-    def _names_a_successor(self) -> MemberOrder:
+    def _names_a_successor(self) -> MemberCommand:
         if self.kind == "replace" and not self.by:
             raise ValueError("replace needs the machine of the new server: add by: r3/m0")
         if self.kind != "replace" and self.by:
@@ -96,7 +96,7 @@ class NuwaConfig(StrictModel):
         "in time units; default 10us. Source: as read_cpu.",
     )
     log: ReplogConfig = Field(default_factory=ReplogConfig, description="The servers' replicated log.")
-    commands: tuple[MemberOrder, ...] = Field(
+    commands: tuple[MemberCommand, ...] = Field(
         default=(), description="Changes of the servers during the run; default none."
     )
     replace_lost_every: Duration | None = Field(

@@ -49,7 +49,7 @@ class Candidate:
         # The session's lease is measured by the machine's clock.
         self._clock = client.machine.clock
         self._clock.on_change(owner, self._clock_changed)
-        client.on_over.append(self._session_over)
+        client.on_session_end.append(self._session_ended)
         client.on_suspended.append(self._suspended)
         client.on_connected.append(self._connected)
 
@@ -92,7 +92,7 @@ class Candidate:
     def leave(self) -> None:
         """Resign permanently and unregister the session callbacks."""
         self.resign()
-        self._client.on_over.remove(self._session_over)
+        self._client.on_session_end.remove(self._session_ended)
         self._client.on_suspended.remove(self._suspended)
         self._client.on_connected.remove(self._connected)
         if self._lease_timer is not None:
@@ -160,7 +160,7 @@ class Candidate:
         if self._path and not self.holds:
             self.check()
 
-    def _session_over(self) -> None:
+    def _session_ended(self) -> None:
         self._path = ""
         self._wants = False
         self._depose()

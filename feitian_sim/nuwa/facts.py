@@ -42,7 +42,7 @@ class ServerReplaced(Fact):
     start_ns: int
 
 
-@fact("nuwa.change_begun", canonical=False, detail=True)
+@fact("nuwa.change_started", canonical=False, detail=True)
 class MemberChangeStarted(Fact):
     """The operator has started a membership change. ``leaving`` and ``joining`` are machine names, or empty."""
 
@@ -97,7 +97,7 @@ class Deposed(Fact):
     token: int
 
 
-@fact("nuwa.office_vacant", canonical=False)
+@fact("nuwa.service_leaderless", canonical=False)
 class ServiceLeaderless(Fact):
     """A service has a working leader again, after having none since ``start_ns``.
 

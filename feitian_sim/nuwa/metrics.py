@@ -165,9 +165,9 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Each time that a service which elects its leader through Nuwa (the authority, Pangu's master, FuxiMaster) had "
         "no working one: from when the leader died, stepped down, was paused or was cut off from Nuwa until the next "
-        "election, or until the same leader continues (nuwa.office_vacant). The time until the first election is left "
-        "out. A service without a leader at the end of the run counts with the time until then.",
-        lasted("nuwa.office_vacant"),
+        "election, or until the same leader continues (nuwa.service_leaderless). The time until the first election is "
+        "left out. A service without a leader at the end of the run counts with the time until then.",
+        lasted("nuwa.service_leaderless"),
         label="service without a leader",
         category="failure",
         better="lower",

@@ -382,7 +382,7 @@ class NuwaServer:
         def handle(call: IncomingCall) -> None:
             session = self.state.sessions.get(call.message.session)
             if session is not None and session.subject and session.subject != call.subject:
-                call.reply(Reply(failed(self.state.zxid, "denied", "the session is somebody else's"), 0))
+                call.reply(Reply(failed(self.state.zxid, "denied", "this session has another owner"), 0))
             else:
                 handler(call)
 

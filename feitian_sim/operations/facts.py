@@ -5,8 +5,8 @@ from __future__ import annotations
 from feitian_sim.kernel import Fact, fact
 
 
-@fact("operations.ordered")
-class Ordered(Fact):
+@fact("operations.requested")
+class OperationRequested(Fact):
     """The operator requested an action on one machine; the subsystem that executes it reports the result."""
 
     operation: str
@@ -14,8 +14,8 @@ class Ordered(Fact):
     machine: str
 
 
-@fact("workloads.vacating_began", canonical=False, detail=True)
-class VacatingBegan(Fact):
+@fact("workloads.vacating_started", canonical=False, detail=True)
+class VacatingStarted(Fact):
     """An operator has requested a drain of tenant work from the ``role`` process on ``machine``."""
 
     role: str

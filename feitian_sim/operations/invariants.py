@@ -62,12 +62,12 @@ class OperationsEnd(EventualInvariant):
 
     # Operations and their steps
 
-    @on("operations.ordered")
-    def _ordered(self, now_ns: int, fact: facts.Ordered) -> None:
+    @on("operations.requested")
+    def _requested(self, now_ns: int, fact: facts.OperationRequested) -> None:
         self._operations[fact.machine] = _Operation(fact.action)
 
-    @on("pangu.operation_refused")
-    def _rejected(self, now_ns: int, fact: pangu_move_facts.OperationRefused) -> None:
+    @on("pangu.operation_rejected")
+    def _rejected(self, now_ns: int, fact: pangu_move_facts.OperationRejected) -> None:
         self._operations.pop(fact.server, None)
 
     def _of(self, machine: str) -> _Operation:
@@ -181,8 +181,8 @@ class OperationsEnd(EventualInvariant):
         staying = [machine for machine in self.core.running(_CHUNK_SERVER) if self._of(machine).action in ("", "add")]
         return len({machine.partition("/")[0] for machine in staying if not self._full.get(machine)}) >= self._width
 
-    @on("pangu.chunk_told")
-    def _on_report(self, now_ns: int, fact: pangu_facts.ChunkTold) -> None:
+    @on("pangu.chunk_status")
+    def _on_report(self, now_ns: int, fact: pangu_facts.ChunkStatus) -> None:
         for machine in fact.believed.split():
             operation = self._of(machine)
             if operation.action != "add" and operation.has_no_data and machine in fact.holders.split():

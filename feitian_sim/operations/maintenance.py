@@ -7,7 +7,7 @@ from functools import partial
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import MILLISECOND, Steps
 from feitian_sim.kuafu.client import CallEvent
-from feitian_sim.operations.facts import VacatingBegan, VacatingEnded
+from feitian_sim.operations.facts import VacatingEnded, VacatingStarted
 from feitian_sim.operations.maintenance_config import MaintenanceLoad
 from feitian_sim.workloads.context import LoadContext
 
@@ -54,7 +54,7 @@ class Maintenance:
         return next((daemon for daemon in self._daemons if daemon.machine.name == leader), any_one)
 
     def _maintain(self, daemon: Daemon) -> Steps:
-        self._sim.trace(VacatingBegan, daemon.role, daemon.machine.name)
+        self._sim.trace(VacatingStarted, daemon.role, daemon.machine.name)
         yield self._order(daemon, is_back=False)
         self._sim.trace(VacatingEnded, daemon.role, daemon.machine.name)
         yield self._sim.timeout(self.config.duration.sample(self._draws))

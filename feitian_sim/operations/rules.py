@@ -21,11 +21,11 @@ _ACTIONS: Mapping[str, str] = {
     "machine-drain": "drain",
     "machine-decommission": "decommission",
 }
-_MOST_LISTED = 9
+_MAX_LISTED = 9
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class PlannedOperation:
     """One planned operation, with its time and the machines that it selected."""
 
     id: str
@@ -34,18 +34,18 @@ class Order:
     machines: tuple[str, ...]
 
 
-def orders(operations: Sequence[Operation], where: Places, stream_of: Mapping[int, Stream]) -> list[Order]:
+def orders(operations: Sequence[Operation], where: Places, stream_of: Mapping[int, Stream]) -> list[PlannedOperation]:
     """Select each operation's machines, using its stream in ``stream_of``; return commands sorted by time."""
     found = []
     for position, operation in enumerate(operations):
         kind = str(getattr(operation, "kind", ""))
         names = select(operation.target, candidates(operation.target, operation.unit, where), stream_of[position])
         name = operation.name or f"o{position}-{kind}"
-        found.append(Order(name, operation.at, _ACTIONS[kind], names))
+        found.append(PlannedOperation(name, operation.at, _ACTIONS[kind], names))
     return sorted(found, key=lambda order: order.at_ns)
 
 
-def absent_at_start(found: Sequence[Order]) -> tuple[str, ...]:
+def absent_at_start(found: Sequence[PlannedOperation]) -> tuple[str, ...]:
     """Return the machines that are absent at the start because their first operation is ``machine-add``."""
     first: dict[str, str] = {}
     for order in found:
@@ -57,7 +57,7 @@ def absent_at_start(found: Sequence[Order]) -> tuple[str, ...]:
 def added_later(operations: Sequence[Operation], where: Places) -> tuple[str, ...]:
     """Machines that are or may be absent at the start: the candidates of a ``machine-add``."""
     found = [
-        Order(
+        PlannedOperation(
             "",
             operation.at,
             _ACTIONS[str(getattr(operation, "kind", ""))],
@@ -97,7 +97,7 @@ def check_operation(
 def removed_servers(operations: Sequence[Operation], where: Places, role: str, needed: int) -> Iterator[tuple[int, str]]:
     """Yield the position and the error of the first decommission that leaves fewer than ``needed`` machines of a role.
 
-    Operations accumulate in order of time. A target that draws its machines is judged by its worst draw, so that the
+    Operations accumulate in order of time. A target that draws its machines is checked by its worst draw, so that the
     result does not depend on the seed.
     """
     hosts = [name for name in where.servers if where.runs(name, role)]
@@ -118,7 +118,7 @@ def removed_servers(operations: Sequence[Operation], where: Places, role: str, n
         draws += 0 if is_certain else min(count, len(hit))
         left = len(hosts) - len(gone) - min(draws, len(drawn - gone))
         if left < needed:
-            listed = ", ".join(hosts) if len(hosts) <= _MOST_LISTED else f"{len(hosts)} in all"
+            listed = ", ".join(hosts) if len(hosts) <= _MAX_LISTED else f"{len(hosts)} in all"
             message = (
                 f"target {'matches' if is_certain else 'may select'} {hit[0]}, which runs {role}. No operation moves "
                 f"that role, and it needs {needed} of its machines ({listed}), but {f'only {left}' if left else 'none'} "

@@ -10,8 +10,8 @@ from feitian_sim.faults.cluster_names import places
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.kernel import Simulation
 from feitian_sim.operations.config import Operation
-from feitian_sim.operations.facts import Ordered
-from feitian_sim.operations.rules import Order, absent_at_start, orders
+from feitian_sim.operations.facts import OperationRequested
+from feitian_sim.operations.rules import PlannedOperation, absent_at_start, orders
 from feitian_sim.pangu.master.membership import Action
 
 
@@ -27,7 +27,7 @@ class Operator(Protocol):
 class Installed:
     """The planned operations of one run, and the machines that are absent at its start."""
 
-    orders: tuple[Order, ...]
+    orders: tuple[PlannedOperation, ...]
     #: Machines that are switched off until they are added.
     absent: tuple[str, ...]
 
@@ -53,13 +53,15 @@ def prepare(
 def schedule(sim: Simulation, datacenter: DataCenter, operator: Operator, installed: Installed) -> None:
     """Schedule each command for its time."""
     for order in installed.orders:
-        sim.call_at(order.at_ns, _giver(sim, datacenter, operator, order))
+        sim.call_at(order.at_ns, _command_callback(sim, datacenter, operator, order))
 
 
-def _giver(sim: Simulation, datacenter: DataCenter, operator: Operator, order: Order) -> Callable[[], None]:
-    def give() -> None:
+def _command_callback(
+    sim: Simulation, datacenter: DataCenter, operator: Operator, order: PlannedOperation
+) -> Callable[[], None]:
+    def issue() -> None:
         for name in order.machines:
-            sim.emit(Ordered(order.id, order.action, name))
+            sim.emit(OperationRequested(order.id, order.action, name))
         operator.order([datacenter.machine(name) for name in order.machines], cast(Action, order.action))
 
-    return give
+    return issue

@@ -184,7 +184,7 @@ class LayoutSurveyed(Fact):
     usable: float
     copysets: int
     scatter_width: float
-    least_scatter_width: int
+    min_scatter_width: int
     rack_loss: float
     rack_chunks: float
     two_rack_loss: float
@@ -278,8 +278,8 @@ class ReplicaExtended(Fact):
     crc: int
 
 
-@fact("pangu.chunk_told", canonical=False, detail=True)
-class ChunkTold(Fact):
+@fact("pangu.chunk_status", canonical=False, detail=True)
+class ChunkStatus(Fact):
     """Emitted at the end of a run: a sealed chunk's believed and actual replica locations.
 
     Servers are given as machine names, separated by spaces. ``believed`` are the servers that the active master lists.
@@ -292,7 +292,7 @@ class ChunkTold(Fact):
     version: int
     believed: str
     holders: str
-    living_servers: int
+    live_servers: int
     promised: bool
     alternatives: str = ""
 
@@ -369,8 +369,8 @@ class Survival(Fact):
     under_replicated: int
 
 
-@fact("pangu.promises", canonical=False)
-class Promises(Fact):
+@fact("pangu.acknowledged_files", canonical=False)
+class AcknowledgedFiles(Fact):
     """Emitted at the end of a run: the number of files with acknowledged data, and how many were lost.
 
     The counts are ground truth. ``lost_metadata`` counts files whose name or chunks are not in the master's durable log.

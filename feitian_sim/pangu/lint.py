@@ -1,15 +1,29 @@
-"""The size limits of Pangu's records, for the lint rules of the loads and services that write them."""
+"""Checks of the section ``pangu`` and its loads, and the size limits of records for the services that write them."""
 
 from __future__ import annotations
 
+import math
+from collections.abc import Iterator
 from dataclasses import replace
+
+import numpy as np
 
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.runtime.lint import KeyPath, LintContext
+from feitian_sim.pangu.config import PanguConfig, RepairConfig
+from feitian_sim.pangu.fill_lint import fill_is_reproduced
+from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.config import AppendLoad, FileHistoryLoad, MixLoad, ReadLoad
+from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
+from feitian_sim.pangu.rebalance import REBALANCERS, Rebalancer, rebalancer_from
+from feitian_sim.pangu.spread_lint import racks_are_to_spare, rule_survives_a_domain
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, shortened
+from feitian_sim.runtime.option_lint import Rule, ineffective_keys, models_in
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit
+
+#: Quantiles of the file sizes from which the number of chunks is estimated.
+_QUANTILES = 4096
 
 
 def has_size_limits(draft: LintContext, *sections: str) -> bool:
@@ -34,3 +48,163 @@ def log_record_limit(draft: LintContext, path: KeyPath, what: str, size: int | D
     reason = f"a log record may fill a quarter of a chunk, and pangu.chunk_size is {rounded_size(chunk.max_bytes)}"
     quarter = replace(chunk, max_bytes=chunk.max_bytes // 4, reason=reason)
     return min(quarter, message_limit(draft, path, what, size, SMALL_MESSAGE_BYTES), key=lambda limit: limit.max_bytes)
+
+
+def added_kind_exists(draft: LintContext) -> Iterator[Problem]:
+    """Check that ``pangu.survey.kind_added`` names an existing kind of machine that has disks."""
+    pangu, cluster = draft.config(PanguConfig), draft.cluster
+    requested = pangu.survey.kind_added if pangu is not None and pangu.survey is not None else None
+    if requested is None or not draft.is_valid(("pangu", "survey"), ("cluster",)):
+        return
+    kinds = [kind.name for kind in cluster.kinds if kind.name and kind.machine.disk_count]
+    if requested not in kinds:
+        known = f"those with disks are {shortened(kinds)}" if kinds else "cluster.machines has none with disks"
+        yield draft.problem(("pangu", "survey", "kind_added"), f"there is no kind of machine {requested!r}: {known}")
+
+
+def dataset_fits(draft: LintContext) -> Iterator[Problem]:
+    """Check that the preloaded dataset with all its replicas fits on the disks."""
+    pangu, cluster = draft.config(PanguConfig), draft.cluster
+    if (
+        pangu is None
+        or pangu.dataset is None
+        or not draft.is_valid(("pangu", "dataset"), ("pangu", "replicas"), ("cluster",))
+    ):
+        return
+    scheme = pangu.scheme
+    needed, there = pangu.dataset.bytes * scheme.width // scheme.data_count, cluster.capacity_bytes
+    kept_as = f"stripes of {scheme.name}" if scheme.is_code else f"{scheme.width} replicas"
+    if needed > there:
+        yield draft.problem(
+            ("pangu", "dataset", "bytes"),
+            f"the dataset is larger than the cluster: {rounded_size(pangu.dataset.bytes)} in "
+            f"{kept_as} need {rounded_size(needed)}, the disks hold {rounded_size(there)}",
+        )
+
+
+def recorded_files_fit_a_chunk(draft: LintContext) -> Iterator[Problem]:
+    """Check that the files of a file-history load fit in one chunk, since only such reads are atomic."""
+    pangu = draft.config(PanguConfig)
+    if pangu is None or not draft.is_valid(("pangu",)):
+        return
+    for path, load in draft.items("load"):
+        if isinstance(load, FileHistoryLoad) and load.ratios.write and load.file_size > pangu.chunk_size:
+            message = f"a recorded file is at most a chunk, which is {rounded_size(pangu.chunk_size)} (pangu.chunk_size)"
+            yield draft.problem((*path, "file_size"), message)
+
+
+def blocks_divide_chunks(draft: LintContext) -> Iterator[Problem]:
+    """Check that the block size divides the chunk size, so that no block spans two chunks."""
+    pangu = draft.config(PanguConfig)
+    if pangu is None or not draft.is_valid(("pangu",)):
+        return
+    for path, load in draft.items("load"):
+        if isinstance(load, OnlineLoad | BlockHistoryLoad) and pangu.chunk_size % load.block_size:
+            message = f"blocks must divide a chunk, which has {pangu.chunk_size} bytes (pangu.chunk_size): write 4KiB"
+            yield draft.problem((*path, "block_size"), message)
+
+
+def move_slots_can_be_filled(draft: LintContext) -> Iterator[Problem]:
+    """Warn if a server's limit on concurrent chunk moves exceeds its chunk count, which wastes bandwidth."""
+    pangu = draft.config(PanguConfig)
+    if pangu is None or pangu.dataset is None:
+        return
+    held = chunk_count(pangu) * pangu.scheme.width / pangu.scheme.data_count / draft.cluster.server_count
+    for key, limits in (("drain", pangu.drain), ("rebalance", builtin_rebalancer(pangu))):
+        if limits is not None and (limits.per_server or 0) > max(
+            held, type(limits).model_fields["per_server"].default or 2
+        ):
+            yield draft.problem(
+                ("pangu", key, "per_server"),
+                f"each move gets 1/{limits.per_server} of pangu.{key}.bandwidth, and a server holds only about "
+                f"{held:.0f} chunks, so part of the bandwidth stays unused: lower pangu.{key}.per_server",
+            )
+
+
+def chunk_count(config: PanguConfig) -> int:
+    """The expected number of chunks of data in the dataset."""
+    if config.dataset is None:
+        return 0
+    sizes = np.maximum(config.dataset.file_size.quantiles((np.arange(_QUANTILES) + 0.5) / _QUANTILES), 1.0)
+    sizes = np.minimum(sizes, config.dataset.bytes)
+    return math.ceil(config.dataset.bytes * float(np.ceil(sizes / config.chunk_size).sum() / sizes.sum()))
+
+
+def replicas_are_not_overridden(draft: LintContext) -> Iterator[Problem]:
+    """Warn if ``pangu.redundancy: replicas-N`` overrides a different value of ``pangu.replicas``."""
+    pangu, path = draft.config(PanguConfig), ("pangu", "replicas")
+    if pangu is None or path not in draft.source.values:
+        return
+    # The model keeps only the effective value, so the written one comes from the source.
+    if draft.source.data["pangu"]["replicas"] not in (pangu.replicas, PanguConfig.model_fields["replicas"].default):
+        message = f"pangu.replicas has no effect when pangu.redundancy is {pangu.redundancy}: set only one of them"
+        yield draft.problem(path, message)
+
+
+def builtin_rebalancer(pangu: PanguConfig) -> Rebalancer | None:
+    """The rebalancer with its options; None if it is a user's own class."""
+    kind = pangu.rebalance if isinstance(pangu.rebalance, str) else pangu.rebalance.get("kind")
+    return rebalancer_from(pangu.rebalance) if kind in REBALANCERS else None
+
+
+def _reads_a_single_file(load: ReadLoad, draft: LintContext) -> bool:
+    pangu = draft.config(PanguConfig)
+    dataset = pangu.dataset if pangu is not None and load.over == "dataset" else None
+    return dataset is not None and dataset.file_size.quantile(0.001) >= dataset.bytes
+
+
+def options_have_an_effect(draft: LintContext) -> Iterator[Problem]:
+    """Warning: a key differs from its default, but the rest of Pangu's settings makes it ineffective."""
+    pangu = draft.config(PanguConfig)
+    rebalancer = builtin_rebalancer(pangu) if pangu is not None else None
+    return ineffective_keys(draft, OPTION_RULES, draft, models_in(rebalancer, ("pangu", "rebalance")))
+
+
+# fmt: off
+OPTION_RULES: tuple[Rule[LintContext], ...] = (
+    Rule(PanguConfig, "client.hedge client.tie", lambda pangu, _: pangu.replicas == 1 and pangu.code is None,
+         "with one replica: there is no second one to read from"),
+    Rule(PanguConfig, "coding", lambda pangu, _: pangu.code is None,
+         "without an erasure code: set pangu.redundancy, for example to rs-6-3"),
+    Rule(RepairConfig, "per_cluster_share", lambda repair, _: repair.per_cluster is not None,
+         "when per_cluster is set: set only one of them"),
+    Rule(PanguConfig, "survey", lambda pangu, _: pangu.dataset is None, "without pangu.dataset: add one"),
+    Rule(PanguConfig, "share_layout request_budget", lambda pangu, _: pangu.model != "batched",
+         "in the explicit model: set pangu.model: batched"),
+    Rule(Rebalancer, "interval bandwidth per_server per_cluster", lambda rebalancer, _: not rebalancer.active,
+         "with a rebalancer that moves no replicas: use kind: threshold, two-choices or greedy"),
+    Rule(ReadLoad, "popularity", _reads_a_single_file,
+         "because the dataset is a single file: lower pangu.dataset.file_size"),
+    Rule(AppendLoad, "popularity", lambda load, _: load.files == 1, "with one file: raise files"),
+    Rule(MixLoad, "read_size over", lambda load, _: not load.ratios.read, "while ratios.read is 0"),
+    Rule(MixLoad, "file_size", lambda load, _: not load.ratios.write, "while ratios.write is 0"),
+    Rule(MixLoad, "record_size files", lambda load, _: not load.ratios.append, "while ratios.append is 0"),
+    Rule(MixLoad, "popularity",
+         lambda load, _: not load.ratios.read + load.ratios.rename + load.ratios.delete
+         and (load.files == 1 or not load.ratios.append),
+         "because no operation of the mix chooses among several files"),
+    Rule(OnlineMix, "append_size", lambda mix, _: not mix.append, "while append is 0"),
+    Rule(OnlineMix, "read_size", lambda mix, _: not mix.read, "while read is 0"),
+    Rule(OnlineMix, "write_size", lambda mix, _: not mix.write, "while write is 0"),
+    Rule(OnlineLoad, "appends_to", lambda load, _: isinstance(load.mix, OnlineMix) and not load.mix.append,
+         "because the mix has no appends"),
+    Rule(OnlineLoad, "file_size block_size",
+         lambda load, _: isinstance(load.mix, OnlineMix) and not load.mix.read + load.mix.write + load.mix.flush,
+         "because the mix has only appends: it describes the random access files"),
+)
+# fmt: on
+
+ERRORS: tuple[LintRule, ...] = (
+    added_kind_exists,
+    dataset_fits,
+    recorded_files_fit_a_chunk,
+    blocks_divide_chunks,
+)
+WARNINGS: tuple[LintRule, ...] = (
+    racks_are_to_spare,
+    rule_survives_a_domain,
+    fill_is_reproduced,
+    options_have_an_effect,
+    replicas_are_not_overridden,
+    move_slots_can_be_filled,
+)

@@ -35,7 +35,7 @@ class CreateFile:
 
 
 @record
-class BeginFile:
+class CreateFileWithChunk:
     """Client to master: create a file and its first chunk, avoiding ``exclude``. Answered by :class:`Leased`.
 
     ``token`` is an idempotency token; ``writer`` is the client's machine, as in :class:`AddChunk`.

@@ -255,7 +255,7 @@ def replicas_unaccounted(tables: Tables) -> Measured:
 
 def acknowledged_lost(tables: Tables) -> Measured:
     """Return the number of files that have lost acknowledged data or metadata, as of the last sample."""
-    names, contents = (tables.last("pangu.promises", column) for column in ("lost_metadata", "lost_bytes"))
+    names, contents = (tables.last("pangu.acknowledged_files", column) for column in ("lost_metadata", "lost_bytes"))
     return None if names is None or contents is None else names + contents
 
 
@@ -584,7 +584,7 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Files with acknowledged writes or appends whose name or chunks are not in the master's durable log, plus files "
         "with an acknowledged extent that no working disk holds undamaged, at the end of the run (counted on the disks "
-        "themselves: the last pangu.promises, lost_metadata + lost_bytes).",
+        "themselves: the last pangu.acknowledged_files, lost_metadata + lost_bytes).",
         acknowledged_lost,
         label="files with lost writes",
         category="loss",

@@ -89,8 +89,8 @@ class ServerDrained(Fact):
     started_ns: int
 
 
-@fact("pangu.operation_refused")
-class OperationRefused(Fact):
+@fact("pangu.operation_rejected")
+class OperationRejected(Fact):
     """The master rejected an operator command as unauthorized, or as invalid in the server's current mode."""
 
     server: str

@@ -37,9 +37,9 @@ def balancing_s(tables: Tables) -> Measured:
 
 def servers_joining(tables: Tables) -> Measured:
     """Return the number of machines that were off when added and whose chunk server has not registered yet."""
-    if not tables.count("operations.ordered", action="add"):
+    if not tables.count("operations.requested", action="add"):
         return None
-    added = _latest(tables, "operations.ordered", "machine", action="add")
+    added = _latest(tables, "operations.requested", "machine", action="add")
     off = _latest(tables, "hardware.machine_switched_off", "machine")
     joined, returned = (_latest(tables, kind, "server") for kind in ("pangu.joined", "pangu.server_returned"))
     there = {machine: max(joined.get(machine, -1.0), returned.get(machine, -1.0)) for machine in added}
@@ -188,7 +188,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.servers_joining_count",
         "",
-        "Servers whose addition was requested (operations.ordered) and had not registered when the run ended: neither "
+        "Servers whose addition was requested (operations.requested) and had not registered when the run ended: neither "
         "pangu.joined nor pangu.server_returned since their machine was off.",
         servers_joining,
         label="chunk servers still joining",

@@ -17,7 +17,7 @@ from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.messages import AwaitRetirement, ChangeMembership, Done, MembershipChanged
-from feitian_sim.pangu.move_facts import OperationRefused, ServerDrained
+from feitian_sim.pangu.move_facts import OperationRejected, ServerDrained
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.order_queue import CommandQueue
 from feitian_sim.runtime.retry import send_until_answered
@@ -81,7 +81,7 @@ class Operator:
         for server in order.servers:
             machine = self._machines[server]
             if server in rejected:
-                self._sim.emit(OperationRefused(machine.name, order.action, rejected[server]))
+                self._sim.emit(OperationRejected(machine.name, order.action, rejected[server]))
             elif order.action == "add":
                 self._leaving.pop(server, None)
                 machine.switch_on()

@@ -88,8 +88,8 @@ class PieceDropped(Fact):
     missing: int
 
 
-@fact("pangu.stripe_told", canonical=False, detail=True)
-class StripeTold(Fact):
+@fact("pangu.stripe_status", canonical=False, detail=True)
+class StripeStatus(Fact):
     """Emitted at the end of a run: the state of a stripe on the disks of the machines that are up.
 
     Lists of chunks are separated by spaces. ``missing``: fragments without a good copy. ``mislisted``: fragments that are
@@ -105,7 +105,7 @@ class StripeTold(Fact):
     wrong: str
     servers: str
     readable: bool
-    living_servers: int
+    live_servers: int
     per_machine: int
     places: int
     #: All its fragments, and the machines that are up and hold a good copy of one.

@@ -84,7 +84,7 @@ class EncodeStripe:
     stripe: StripePlace
     targets: tuple[int, ...]
     epoch: int
-    #: Whether pieces may share a machine. Every target is then told of its pieces, to keep them on distinct disks.
+    #: Whether pieces may share a machine. Every target then gets a list of its pieces, to keep them on distinct disks.
     shares_machines: bool = False
 
     def chunks_for(self, server: int) -> list[int]:

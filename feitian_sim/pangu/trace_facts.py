@@ -33,8 +33,8 @@ class LeaseTaken(Fact):
     until_ns: int
 
 
-@fact("pangu.turn_given", canonical=False, detail=True)
-class TurnGiven(Fact):
+@fact("pangu.write_session_started", canonical=False, detail=True)
+class WriteSessionStarted(Fact):
     """A chunk's primary replica has started a write session."""
 
     server: str
@@ -92,8 +92,8 @@ class RecordChosen(Fact):
     number: int
 
 
-@fact("pangu.tree_told", canonical=False, detail=True)
-class TreeTold(Fact):
+@fact("pangu.tree_status", canonical=False, detail=True)
+class TreeStatus(Fact):
     """A hash of a master's state after ``records`` records.
 
     ``sum`` is the XOR of the 64-bit BLAKE2b hashes of these lines: ``d PATH`` for each directory; ``f PATH CHUNK
@@ -122,8 +122,8 @@ class ReplicaDropped(Fact):
     others: int
 
 
-@fact("pangu.drop_ordered", canonical=False, detail=True)
-class DropOrdered(Fact):
+@fact("pangu.drop_requested", canonical=False, detail=True)
+class DropRequested(Fact):
     """The master of ``epoch`` has commanded ``server`` to drop its replica of a sealed chunk.
 
     ``version`` and ``length_bytes`` describe the chunk. ``wanted``: the number of copies that the chunk should have.
@@ -144,8 +144,8 @@ class DropOrdered(Fact):
     named: str
 
 
-@fact("pangu.master_heard", canonical=False, detail=True)
-class MasterHeard(Fact):
+@fact("pangu.master_notified", canonical=False, detail=True)
+class MasterNotified(Fact):
     """The master of ``epoch`` received a server's report: it has replicas of these chunks, or has lost them."""
 
     epoch: int
@@ -177,7 +177,7 @@ class ReplicaHeld(Fact):
 
 @fact("pangu.drop_surveyed", canonical=False, detail=True)
 class DropSurveyed(Fact):
-    """The actual state of a chunk's replicas at the time of a :class:`DropOrdered`.
+    """The actual state of a chunk's replicas at the time of a :class:`DropRequested`.
 
     ``good`` and ``damaged`` list the servers whose replica has the right version and length; ``stale`` lists the other
     holders.
@@ -237,8 +237,8 @@ class BlocksHeld(Fact):
     contents: str
 
 
-@fact("pangu.replicas_told", canonical=False, detail=True)
-class ReplicasTold(Fact):
+@fact("pangu.replicas_status", canonical=False, detail=True)
+class ReplicasStatus(Fact):
     """Emitted at the end of a run: a registered server's replica count, and its orphaned replicas."""
 
     server: str
@@ -246,8 +246,8 @@ class ReplicasTold(Fact):
     orphans: str
 
 
-@fact("pangu.space_told", canonical=False, detail=True)
-class SpaceTold(Fact):
+@fact("pangu.space_status", canonical=False, detail=True)
+class SpaceStatus(Fact):
     """Emitted at the end of a run: a server's used space, and the total size of its replicas.
 
     Emitted only if the copying of hot chunks is disabled.
@@ -258,8 +258,8 @@ class SpaceTold(Fact):
     replica_bytes: int
 
 
-@fact("pangu.clone_ordered", canonical=False, detail=True)
-class CloneOrdered(Fact):
+@fact("pangu.clone_requested", canonical=False, detail=True)
+class CloneRequested(Fact):
     """The master has sent the command to repair a replica.
 
     The counts include this clone; the ``max_...`` fields are their limits. ``instead`` is a chunk with fewer copies that
@@ -294,8 +294,8 @@ class CloneStored(Fact):
     max_bps: int
 
 
-@fact("pangu.scrub_begun", canonical=False, detail=True)
-class ScrubBegun(Fact):
+@fact("pangu.scrub_started", canonical=False, detail=True)
+class ScrubStarted(Fact):
     """A chunk server's process has started to scrub its replicas, each once in a period."""
 
     server: str
@@ -467,9 +467,9 @@ class PiecesOnDisks(Fact):
     disks: str
 
 
-@fact("pangu.promise_broken", canonical=False, detail=True)
-class PromiseBroken(Fact):
-    """Emitted at the end of a run, for each loss that ``pangu.promises`` counts.
+@fact("pangu.acknowledged_loss", canonical=False, detail=True)
+class AcknowledgedLoss(Fact):
+    """Emitted at the end of a run, for each loss that ``pangu.acknowledged_files`` counts.
 
     ``lost``: ``bytes`` (no disk holds them) or ``metadata`` (the masters' durable log lacks the name or the chunk).
     ``chunks``: the lost chunk or, if it is coded, all chunks of its stripe; empty if the name is lost. ``has_blocks``:

@@ -13,7 +13,7 @@ from feitian_sim.paxos.messages import (
     PreVote,
     PreVoted,
     Promise,
-    Refused,
+    Rejected,
     Resigned,
     TooFarBehind,
 )
@@ -57,7 +57,7 @@ class Follower:
         if message.first <= log.base:
             context.send(sender, TooFarBehind(message.ballot, log.base))
         elif not context.acceptor.promise(message.ballot):
-            context.send_durable(sender, Refused(message.ballot, context.acceptor.promised))
+            context.send_durable(sender, Rejected(message.ballot, context.acceptor.promised))
         else:
             self._role.adopt_ballot(message.ballot, now_ns)
             context.send_durable(sender, Promise(message.ballot, log.accepted_from(message.first)))
@@ -72,7 +72,7 @@ class Follower:
         """Handle the leader's request to accept values (phase 2)."""
         context, log, learner = self._context, self._context.acceptor.log, self._learner
         if not self._role.follow(sender, message.ballot, now_ns):
-            context.send_durable(sender, Refused(message.ballot, context.acceptor.promised))
+            context.send_durable(sender, Rejected(message.ballot, context.acceptor.promised))
             return
         if context.acceptor.voter and not learner.installing:
             accepted = context.acceptor.accept(message.ballot, message.first, message.values)
@@ -87,7 +87,7 @@ class Follower:
         """Handle a leader's heartbeat: apply the newly chosen slots, reply, and fetch missing entries."""
         context, log, learner = self._context, self._context.acceptor.log, self._learner
         if not self._role.follow(sender, message.ballot, now_ns):
-            context.send_durable(sender, Refused(message.ballot, context.acceptor.promised))
+            context.send_durable(sender, Rejected(message.ballot, context.acceptor.promised))
             return
         if not learner.installing:
             learner.advance(log.known_under(message.ballot, message.chosen))

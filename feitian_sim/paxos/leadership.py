@@ -101,7 +101,7 @@ class Leadership:
         if not self.established:
             return "no entry of the leader's own ballot is chosen yet"
         if self._barrier or any(isinstance(value, Members) for value, _, _ in self._queue):
-            return "another change of members is under way"
+            return "another change of members is in flight"
         if len(set(members) ^ set(context.members)) != 1 or not members:
             return "members change one at a time"
         change = Members(tuple(sorted(members)))

@@ -62,7 +62,7 @@ class Promise:
 
 
 @record
-class Refused(_Small):
+class Rejected(_Small):
     """Rejects the candidate or leader of ``ballot``: the sender has promised the higher ballot ``promised``."""
 
     ballot: Ballot
@@ -197,7 +197,7 @@ Message = (
     | PreVoted
     | Prepare
     | Promise
-    | Refused
+    | Rejected
     | TooFarBehind
     | Accept
     | Accepted
@@ -214,7 +214,7 @@ MESSAGES: tuple[type, ...] = (
     PreVoted,
     Prepare,
     Promise,
-    Refused,
+    Rejected,
     TooFarBehind,
     Accept,
     Accepted,

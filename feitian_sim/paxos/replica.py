@@ -31,7 +31,7 @@ from feitian_sim.paxos.messages import (
     PreVote,
     PreVoted,
     Promise,
-    Refused,
+    Rejected,
     Resigned,
     Snapshot,
     TooFarBehind,
@@ -86,7 +86,7 @@ class Replica:
             PreVoted: self._pre_voted,
             Prepare: self._follower.prepare,
             Promise: self._promise,
-            Refused: self._rejected,
+            Rejected: self._rejected,
             TooFarBehind: self._too_far_behind,
             Fetch: self._fetch,
             Learn: self._learn,
@@ -314,7 +314,7 @@ class Replica:
             role.campaign.promise_from(sender, message.entries)
             role.lead_if_won(now_ns)
 
-    def _rejected(self, sender: int, message: Refused, now_ns: int) -> None:
+    def _rejected(self, sender: int, message: Rejected, now_ns: int) -> None:
         role = self._role
         self._context.note_ballot(message.promised)
         if role.leadership is not None and role.leadership.ballot == message.ballot:

@@ -198,8 +198,8 @@ def page(folder: Path, drawn: Sequence[Drawing]) -> str:
                 *(format_cell(metric, found["figures"], found["left_out"]) for metric in of_losses),
                 format_samples(found),
             ],
-            "remark": f"refused: {found['refused']}"
-            if found["refused"]
+            "remark": f"rejected: {found['rejection_reason']}"
+            if found["rejection_reason"]
             else found["left_out"] and f"leaves out {found['left_out']}",
         }
         for variant in document["variants"]

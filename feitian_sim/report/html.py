@@ -162,9 +162,9 @@ def _rollout_rows(data: RunData) -> list[dict[str, Any]]:
             "started": format_seconds(rollout.started_s),
             "outcome": _outcome(rollout),
             "reason": rollout.reason,
-            "hit": rollout.machines_hit,
+            "hit": rollout.machines_affected,
             "steps": [
-                _step(list(same)) for _, same in groupby(rollout.batches, attrgetter("role", "version", "is_back"))
+                _step(list(same)) for _, same in groupby(rollout.batches, attrgetter("role", "version", "is_rollback"))
             ],
         }
         for rollout in (rollouts_of(data.runs[0]) if data.runs else ())
@@ -181,7 +181,7 @@ def _outcome(rollout: RolloutHistory) -> str:
 
 def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
     """The table row for the batches that roll out one version to a role."""
-    first, got_s = batches[0], [batch.got_s for batch in batches if batch.got_s is not None]
+    first, installed_s = batches[0], [batch.installed_s for batch in batches if batch.installed_s is not None]
     passed = sum(batch.verdict == "go" for batch in batches)
     against = [f"{batch.verdict}: {batch.found}" for batch in batches if batch.verdict not in ("", "go")]
     return {
@@ -190,8 +190,8 @@ def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
         "processes": reached(batches),
         "batches": len(batches),
         "started": format_seconds(first.ordered_s),
-        "took": format_seconds(max(got_s) - first.ordered_s) if got_s else "",
-        "gates": "rollback" if first.is_back else "".join(against[-1:]) or (f"{passed} passed" if passed else "none"),
+        "took": format_seconds(max(installed_s) - first.ordered_s) if installed_s else "",
+        "gates": "rollback" if first.is_rollback else "".join(against[-1:]) or (f"{passed} passed" if passed else "none"),
     }
 
 

@@ -38,7 +38,7 @@ class Category(NamedTuple):
 
 #: Of several states that hold at once, a machine shows the last.
 STATES = (
-    Category("up", "calm"),
+    Category("up", "neutral"),
     Category("under a fault", "yellow", "!"),
     Category("disk failed", "sky", "◆"),
     Category("cut off", "purple", "≠"),
@@ -198,7 +198,7 @@ def _version(run: StoredRun, view: View) -> View:
     installed = list(run.rows("dayu.installed", "time_s", "machine", "role", "version", "error"))
     old = [version for version in dict.fromkeys(first.values()) if version]
     new = sorted({row[3] for row in installed}.difference(old), key=natural_order)
-    categories = [Category(version, "calm") for version in old]
+    categories = [Category(version, "neutral") for version in old]
     categories += [Category(version, *_VERSION_TONES[place % len(_VERSION_TONES)]) for place, version in enumerate(new)]
     codes = {category.label: code for code, category in enumerate(categories)}
     mixed, broken, codes[""] = range(len(categories), len(categories) + 3)
@@ -242,7 +242,7 @@ def _alarms(run: StoredRun, view: View) -> View:
         for place in run.places_named(subject):
             firing[place] += step
             rows.append((place, time_s, min(max(firing[place], 0), 2)))
-    categories = (Category("no alarm", "calm"), Category("1 alarm", "yellow", "!"), Category("2 or more", "red", "‼"))
+    categories = (Category("no alarm", "neutral"), Category("1 alarm", "yellow", "!"), Category("2 or more", "red", "‼"))
     return replace(view, choices={"": listed_changes(rows)}, categories=categories)
 
 

@@ -31,8 +31,8 @@ _ROUTINE = re.compile(
     r"|pangu\.(redundancy|repair_queue|shortage|balance|health|short_chunks|exposure|space)|kuafu\.(connections|method)"
     r"|pangu\.(operation_bin|request_window)"
     r"|fuxi\.(usage|queue|quota|decisions|units_wanted|job_decisions|task_phases|instance_ended)"
-    r"|shennong\.(cost|figure_seen)|\w+\.(sampled|operation)|odps\.projects|ots\.partition_use|oss\.space"
-    r"|rds\.(lag|commit_answered)|nuwa\.(watch_fired|lock_acquired|resource_touched)|zhongkui\.(issued|news_heard)"
+    r"|shennong\.(cost|metric_sampled)|\w+\.(sampled|operation)|odps\.projects|ots\.partition_use|oss\.space"
+    r"|rds\.(lag|commit_answered)|nuwa\.(watch_fired|lock_acquired|resource_touched)|zhongkui\.(issued|key_updates_received)"
 )
 
 

@@ -38,7 +38,7 @@ class TrackedVacate:
 
     @property
     def machines(self) -> list[str]:
-        """The machines that an operator has begun to drain and has not yet returned to service."""
+        """The machines that an operator has started to drain and has not yet returned to service."""
         return [machine for _, machine in self._ordered]
 
 

@@ -54,7 +54,7 @@ class Candidacy:
         self.client: NuwaClient = self._cell.client(self._owner, machine, name, timeout_ns=election.session_ns)
         self.candidate = Candidate(self._sim, self._owner, self.client, election.directory, self._elected, self._deposed)
         self._registration = Registration(self.client, election.service, _entry_of(machine), self._endpoint.address)
-        self.client.on_over.append(self._session_expired)
+        self.client.on_session_end.append(self._session_expired)
 
     def _elected(self, _: int) -> None:
         self._election.vacancy.taken(self)

@@ -37,7 +37,9 @@ class NamedServers:
         machine, owner = process.machine, process.owner
         entry = machine.name.replace("/", ".")
         client = self._nuwa.client(owner, machine, f"{self._service}@{machine.name}", timeout_ns=self.session_ns)
-        client.on_over.append(lambda: self._register(process) if owner.alive and process in self._sessions else None)
+        client.on_session_end.append(
+            lambda: self._register(process) if owner.alive and process in self._sessions else None
+        )
         self._sessions[process] = client
         if self._nuwa.started:
             client.open(Registration(client, self._service, entry, process.address).register)

@@ -197,7 +197,8 @@ class Subsystem:
     error_codes_in: Reference = lambda answer: ()
     #: The kinds of load in its ``loads/``.
     loads: tuple[LoadKind, ...] = ()
-    #: Its :class:`~feitian_sim.workloads.wrong_requests.tenant.Tenant`, which lets the load ``invalid-requests`` name it.
+    #: Its :class:`~feitian_sim.workloads.invalid_requests.tenant.Tenant`, so that the load ``invalid-requests``
+    #: can name it.
     invalid_requests: Reference | None = None
     #: Roles that the load ``maintenance`` can name. The cell registers each in ``CellContext.vacating``.
     drainable: tuple[str, ...] = ()

@@ -90,8 +90,8 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         rejection = error
     if name in fact_kinds():
         found.append(_explain_facts(fact_kinds()[name]))
-    if figure := METRICS.get(name) or GAUGES.get(name):
-        found.append(Explanation(name, f"a figure of each {subject_of(name)}", figure.unit, "", "", figure.definition))
+    if metric := METRICS.get(name) or GAUGES.get(name):
+        found.append(Explanation(name, f"a metric of each {subject_of(name)}", metric.unit, "", "", metric.definition))
     if name in ROLES:
         found.append(Explanation(name, f"a role, as in target: {{role: {name}}}", "", "", "", ROLES[name]))
     for invariant in known_invariants():

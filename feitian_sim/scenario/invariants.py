@@ -19,7 +19,7 @@ from feitian_sim.replog.invariants import invariants as replog_invariants
 from feitian_sim.runtime.invariants import invariants as runtime_invariants
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.workloads.wrong_requests.invariants import invariants as request_invariants
+from feitian_sim.workloads.invalid_requests.invariants import invariants as request_invariants
 
 #: The subsystems whose invariants come first. The others follow in the order of the table of subsystems.
 _FIRST = ("nuwa", "zhongkui", "pangu", "fuxi", "shennong", "dayu")

@@ -328,18 +328,18 @@ def _with_listed_machines(
         # The list is not read and the zones are not checked, so other rules cannot know the racks of such a cluster.
         cluster = draft.scenario.cluster
         is_unknown = cluster.machine_list or cluster.zones or not draft.is_valid(("cluster", "machine_list"))
-        return replace(draft, unsound=draft.unsound | {("cluster",)}) if is_unknown else draft, []
+        return replace(draft, invalid=draft.invalid | {("cluster",)}) if is_unknown else draft, []
     try:
         install_listed(draft.scenario.cluster, base_dir, folders)
     except ScenarioError as error:
         key = ("cluster", "machine_list")
-        return replace(draft, unsound=draft.unsound | {key[:1]}), [draft.problem(key, str(error))]
+        return replace(draft, invalid=draft.invalid | {key[:1]}), [draft.problem(key, str(error))]
     if problem := problem_of_zones(draft.scenario.cluster):
-        return replace(draft, unsound=draft.unsound | {("cluster",)}), [draft.problem(("cluster", "zones"), problem)]
+        return replace(draft, invalid=draft.invalid | {("cluster",)}), [draft.problem(("cluster", "zones"), problem)]
     try:
         install_added(draft.scenario.cluster)
     except ScenarioError as error:
-        return replace(draft, unsound=draft.unsound | {("cluster",)}), [draft.problem(("cluster", "added"), str(error))]
+        return replace(draft, invalid=draft.invalid | {("cluster",)}), [draft.problem(("cluster", "added"), str(error))]
     return draft, []
 
 
@@ -358,4 +358,4 @@ def _with_dataset_size(draft: PartialScenario) -> tuple[PartialScenario, list[Pr
     is_unread = not draft.is_valid(("cluster",)) and isinstance(cluster, dict) and "machine_list" in cluster
     message = "'bytes' is missing in pangu.dataset: write it, or add the column fill to cluster.machine_list"
     problems = [] if is_unread or not draft.is_valid((*key, "bytes")) else [draft.problem(key, message, at_key=True)]
-    return replace(draft, scenario=scenario, unsound=draft.unsound | {key}), problems
+    return replace(draft, scenario=scenario, invalid=draft.invalid | {key}), problems

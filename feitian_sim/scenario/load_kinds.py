@@ -21,6 +21,7 @@ from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.hardware.config import FlowsLoad, RequestsLoad
 from feitian_sim.workloads.hardware.metrics import REQUEST_METRICS
+from feitian_sim.workloads.invalid_requests import config as invalid_requests_config
 from feitian_sim.workloads.metrics import METRICS
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad, NuwaLoad
 from feitian_sim.workloads.nuwa.lock_config import LockLoad
@@ -28,7 +29,6 @@ from feitian_sim.workloads.nuwa.metrics import LOCK_METRICS, NUWA_METRICS
 from feitian_sim.workloads.paced_config import Load
 from feitian_sim.workloads.rpc.config import RpcLoad
 from feitian_sim.workloads.rpc.metrics import RPC_METRICS
-from feitian_sim.workloads.wrong_requests import config as wrong_requests_config
 
 #: Kinds that no subsystem can declare; :func:`load_kinds` adds two whose choices depend on the subsystems.
 _GENERAL = (
@@ -58,12 +58,12 @@ def load_kinds(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[LoadKind
     """Every kind of load, in the order in which messages and ``explain`` list them."""
     services = tuple(subsystem.name for subsystem in subsystems if subsystem.invalid_requests is not None)
     roles = tuple(role for subsystem in subsystems for role in subsystem.drainable)
-    wrong_requests = _with_choices(wrong_requests_config.WrongRequestsLoad, "service", services)
+    invalid_requests = _with_choices(invalid_requests_config.InvalidRequestsLoad, "service", services)
     maintenance = _with_choices(maintenance_config.MaintenanceLoad, "role", roles)
     return (
         *(kind for subsystem in subsystems for kind in subsystem.loads),
         *_GENERAL,
-        LoadKind(wrong_requests, "feitian_sim.workloads.wrong_requests.load:WrongRequests", disruptive=True),
+        LoadKind(invalid_requests, "feitian_sim.workloads.invalid_requests.load:InvalidRequests", disruptive=True),
         LoadKind(maintenance, "feitian_sim.operations.maintenance:Maintenance", disruptive=True),
     )
 
@@ -89,7 +89,7 @@ def any_of(kinds: Iterable[LoadKind]) -> Any:
 #: The kinds of load of the built-in subsystems.
 KINDS = load_kinds(SUBSYSTEMS)
 # Pickle looks the generated models up by name in this module.
-WrongRequestsLoad, MaintenanceLoad = (kind.config for kind in KINDS[-2:])
+InvalidRequestsLoad, MaintenanceLoad = (kind.config for kind in KINDS[-2:])
 
 if TYPE_CHECKING:
     LoadConfig = Load

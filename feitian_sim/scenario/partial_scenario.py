@@ -48,7 +48,7 @@ class PartialScenario:
 
     scenario: Scenario
     source: Source
-    unsound: frozenset[KeyPath] = frozenset()
+    invalid: frozenset[KeyPath] = frozenset()
     #: For each list section the indices of the source that its items have.
     indices: Mapping[str, Sequence[int]] = field(default_factory=dict)
     #: The folders in which its data files are searched for.
@@ -88,7 +88,7 @@ class PartialScenario:
 
     def is_valid(self, *paths: KeyPath) -> bool:
         """Return whether no key at, above or below any of ``paths`` was dropped because of an error."""
-        return not any(bad[: len(path)] == path or path[: len(bad)] == bad for path in paths for bad in self.unsound)
+        return not any(bad[: len(path)] == path or path[: len(bad)] == bad for path in paths for bad in self.invalid)
 
     def items(self, section: str) -> list[tuple[KeyPath, Any]]:
         """The items of a list section, each with its key path in the source."""
@@ -124,7 +124,7 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
     If dropping a key makes its enclosing section invalid, that section is dropped too, up to a whole top-level section.
     """
     data = copy.deepcopy(source.data)
-    unsound: set[KeyPath] = set()
+    invalid: set[KeyPath] = set()
     indices = {name: list(range(len(data[name]))) for name in _LISTS if isinstance(data.get(name), list)}
     while all(error["loc"] for error in errors):
         before = copy.deepcopy(data)
@@ -135,7 +135,7 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
                 dropped[section].add(path[1])
                 continue
             if kind != "extra_forbidden":
-                unsound.add(path)
+                invalid.add(path)
             _cut(data, path)
         for section, gone in dropped.items():
             if section in data:
@@ -145,7 +145,7 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
         for key, value in _SUBSTITUTES.items():
             data.setdefault(key, value)
         try:
-            return PartialScenario(model.model_validate(data), source, frozenset(unsound), indices)
+            return PartialScenario(model.model_validate(data), source, frozenset(invalid), indices)
         except ValidationError as error:
             errors = error.errors()
         if data == before:

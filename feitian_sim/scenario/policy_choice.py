@@ -13,22 +13,12 @@ from feitian_sim.runtime.subsystem import Choice
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins import fields_of, is_reference
 
-#: Placements that never put two replicas of a chunk on one rack.
-_ONE_REPLICA_PER_RACK = (
-    "pangu", "rack-spread", "two-choices", "available-space", "tiered", "node-group", "crush", "rendezvous", "cell",
-)  # fmt: skip
-
 
 def kind_and_options(value: str | dict[str, Any]) -> tuple[Any, dict[str, Any]]:
     """Split a value such as ``{kind: copyset, scatter_width: 4}`` into its kind and its options."""
     if isinstance(value, str):
         return value, {}
     return value.get("kind"), {name: option for name, option in value.items() if name != "kind"}
-
-
-def wants_racks(placement: str | dict[str, Any]) -> bool:
-    """Whether the placement needs as many racks as replicas."""
-    return kind_and_options(placement)[0] in _ONE_REPLICA_PER_RACK
 
 
 def policies_are_known(draft: PartialScenario) -> Iterator[Problem]:

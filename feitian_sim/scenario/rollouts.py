@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from feitian_sim.dayu.config import DayuConfig, PackageConfig, SteerOrder, UpgradeOrder
+from feitian_sim.dayu.config import ControlCommand, DayuConfig, PackageConfig, UpgradeCommand
 from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRejected, Role, deployment_plan, platform_roles, rollout_plan
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.kernel.units import format_duration
@@ -87,7 +87,7 @@ def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
     for number, order in sorted(enumerate(config.commands), key=lambda item: item[1].at):
         runs = last is not None and order.at < last.at_ns + last.min_ns
         try:
-            if isinstance(order, SteerOrder):
+            if isinstance(order, ControlCommand):
                 if order.kind in ("rollback", "stop") and last is not None and runs:
                     installed = before
                     if order.kind == "rollback":
@@ -110,7 +110,7 @@ def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
 
 def _planned(
     number: int,
-    order: UpgradeOrder,
+    order: UpgradeCommand,
     config: DayuConfig,
     installed: Mapping[str, str],
     platform: tuple[Role, ...],

@@ -20,7 +20,17 @@ from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.shennong.facts import Followed, SamplesSent
 from feitian_sim.shennong.feeds import Feed
 from feitian_sim.shennong.inspector import Inspector, Reader
-from feitian_sim.shennong.messages import MAY_NOTIFY, Beat, Event, Heard, Hello, Orders, Samples, Subscription, Taken
+from feitian_sim.shennong.messages import (
+    MAY_NOTIFY,
+    Ack,
+    Beat,
+    Event,
+    Hello,
+    Samples,
+    Subscription,
+    SubscriptionList,
+    Taken,
+)
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.ports import AGENT_PORT, AGENT_ROLE
@@ -53,7 +63,7 @@ class AgentServer:
         self.hearts: Heartbeats | None = None
         self.process = parts.process(machine, AGENT_ROLE, AGENT_PORT)
         self.process.on_start.append(self._start)
-        self.process.serve(Orders, self._ordered, MAY_NOTIFY)
+        self.process.serve(SubscriptionList, self._ordered, MAY_NOTIFY)
         self.process.serve(Event, self._event, MAY_NOTIFY)
         self.daemon = self.process.daemon
         #: Made when all processes of the machine are hosted there.
@@ -85,7 +95,7 @@ class AgentServer:
         """Return the registration message for the master."""
         return Hello(self.machine.name, self.incarnation)
 
-    def registered(self, reply: Orders) -> int:
+    def registered(self, reply: SubscriptionList) -> int:
         """Apply the subscriptions in the master's registration reply. Return its epoch, or 0 if it is stale."""
         return reply.epoch if self.take(reply) else 0
 
@@ -93,7 +103,7 @@ class AgentServer:
         """Return the heartbeat message for the master."""
         return Beat(self.machine.name, self.incarnation)
 
-    def epoch_in(self, reply: Heard) -> int:
+    def epoch_in(self, reply: Ack) -> int:
         """The master's epoch, or 0 if the agent must re-register."""
         return reply.epoch
 
@@ -103,7 +113,7 @@ class AgentServer:
         self.take(call.message)
         call.reply(Taken())
 
-    def take(self, orders: Orders) -> bool:
+    def take(self, orders: SubscriptionList) -> bool:
         """Replace the agent's subscriptions with ``orders``. Return False, changing nothing, if they are stale."""
         if (orders.epoch, orders.version) < (self._epoch, self._version):
             return False
@@ -116,7 +126,7 @@ class AgentServer:
         for name, subscription in wanted.items():
             if name not in self._feeds:
                 self._feeds[name] = self._feed(subscription)
-        metrics = dict.fromkeys(wanted.figure for feed in self._feeds.values() for wanted in feed.subscription.wanted)
+        metrics = dict.fromkeys(wanted.metric for feed in self._feeds.values() for wanted in feed.subscription.wanted)
         self._readers = {metric: self._readers.get(metric) or self.inspector.reader(metric) for metric in metrics}
         if self.sim.facts.wants(Followed):
             names = ",".join(feed.subscription.name for feed in self._feeds.values())
@@ -126,7 +136,7 @@ class AgentServer:
     def _feed(self, subscription: Subscription) -> Feed:
         places = []
         for wanted in subscription.wanted:
-            names = self.inspector.subjects(wanted.figure)
+            names = self.inspector.subjects(wanted.metric)
             chosen = [place for place, name in enumerate(names) if selects(wanted.where, name)]
             places.append(None if len(chosen) == len(names) else chosen)
         return Feed(subscription, places, max(1, subscription.period_ns // self._config.inspect))

@@ -21,8 +21,8 @@ from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.shennong.alarms import Alarm
 from feitian_sim.shennong.config import AnalysisConfig
 from feitian_sim.shennong.diagnosis import Dependencies, diagnose
-from feitian_sim.shennong.facts import Diagnosed, FigureSeen
-from feitian_sim.shennong.messages import MAY_QUERY, AskFigure, Event, FigureOverTime, Subscription, Wanted
+from feitian_sim.shennong.facts import Diagnosed, MetricSampled
+from feitian_sim.shennong.messages import MAY_QUERY, Event, MetricOverTime, QueryMetric, Subscription, Wanted
 from feitian_sim.shennong.monitor import FIRED, PATH, from_bytes
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import ANALYSIS_PORT, ANALYSIS_ROLE
@@ -75,15 +75,15 @@ class Analysis:
             self.alarms.pop((event.text, event.subject), None)
         self._changed()
 
-    def answer(self, requested: AskFigure) -> FigureOverTime:
+    def answer(self, requested: QueryMetric) -> MetricOverTime:
         """Answer a query for a metric's time series. Raises ValueError for an unknown metric or statistic."""
-        if requested.figure not in self.history:
-            raise ValueError(f"{requested.figure!r} is not kept ({', '.join(self.history)})")
-        kept = [entry for entry in self.history[requested.figure] if requested.since_ns <= entry[0] < requested.until_ns]
+        if requested.metric not in self.history:
+            raise ValueError(f"{requested.metric!r} is not kept ({', '.join(self.history)})")
+        kept = [entry for entry in self.history[requested.metric] if requested.since_ns <= entry[0] < requested.until_ns]
         values = tuple(statistic_of(sample.astype(np.float64), requested.statistic) for _, sample in kept)
-        return FigureOverTime(tuple(time_ns for time_ns, _ in kept), values, self._top(requested, kept))
+        return MetricOverTime(tuple(time_ns for time_ns, _ in kept), values, self._top(requested, kept))
 
-    def _top(self, requested: AskFigure, kept: Sequence[Sample]) -> tuple[tuple[str, float], ...]:
+    def _top(self, requested: QueryMetric, kept: Sequence[Sample]) -> tuple[tuple[str, float], ...]:
         """Return the monitored entities with the highest mean values, as (name, mean) pairs."""
         if not requested.top or not kept:
             return ()
@@ -91,7 +91,7 @@ class Analysis:
         counts = np.count_nonzero(~np.isnan(table), axis=0)
         means = np.where(counts > 0, np.nansum(table, axis=0) / np.maximum(counts, 1), -np.inf)
         order = np.argsort(-means, kind="stable")[: min(requested.top, int(np.count_nonzero(counts)))]
-        names = self.subjects[requested.figure].names
+        names = self.subjects[requested.metric].names
         return tuple((names[place], float(means[place])) for place in order.tolist())
 
 
@@ -113,7 +113,7 @@ class AnalysisServer(Subscriber[Analysis]):
         wanted = tuple(Wanted(metric) for metric in config.metrics)
         #: What it subscribes to.
         self.subscriptions = (Subscription(SERVICE, process.address, config.period, wanted, ("alarm.*",)),)
-        self.serve(AskFigure, self._request, MAY_QUERY)
+        self.serve(QueryMetric, self._request, MAY_QUERY)
 
     def elected(self) -> None:
         """Load the firing alarms from Nuwa, then subscribe. The leader at time 0 skips this (see :meth:`start`)."""
@@ -154,7 +154,7 @@ class AnalysisServer(Subscriber[Analysis]):
             seen = table.seen((Wanted(metric),), self.sim.now)
             term.subjects[metric] = seen.subjects
             history.append((self.sim.now, seen.values[0].astype(np.float32)))
-            if self.sim.facts.wants(FigureSeen):
+            if self.sim.facts.wants(MetricSampled):
                 self._emit(metric, seen.subjects, seen.values[0])
         table.forget()
 
@@ -165,7 +165,7 @@ class AnalysisServer(Subscriber[Analysis]):
         total, mean, p50, p99 = (statistic_of(values, name) for name in ("total", "mean", "p50", "p99"))
         place = int(known[np.argmax(values[known])])
         largest = float(values[place])
-        self.sim.emit(FigureSeen(metric, len(known), total, mean, p50, p99, largest, subjects.names[place]))
+        self.sim.emit(MetricSampled(metric, len(known), total, mean, p50, p99, largest, subjects.names[place]))
 
     def _request(self, term: Analysis, call: IncomingCall) -> None:
         try:

@@ -9,13 +9,13 @@ from feitian_sim.kernel import Fact, fact
 class Watched(Fact):
     """An alarm rule is active from the start of the run.
 
-    ``means`` lists the fault kinds that it should detect, comma-separated. ``rule_kind`` and ``limit`` are as in the
+    ``detects`` lists the fault kinds that it should detect, comma-separated. ``rule_kind`` and ``limit`` are as in the
     scenario. ``scope`` is the level (machine, rack or role) at which it groups monitored entities, or empty.
     """
 
     rule: str
-    figure: str
-    means: str
+    metric: str
+    detects: str
     rule_kind: str
     scope: str
     limit: float
@@ -87,11 +87,11 @@ class Registered(Fact):
 
 @fact("shennong.subscribed")
 class Subscribed(Fact):
-    """A subscription was stored, replacing any with the same name. ``figures``: its metrics, comma-separated."""
+    """A subscription was stored, replacing any with the same name. ``metrics``: its metrics, comma-separated."""
 
     name: str
     address: str
-    figures: str
+    metrics: str
     period_ns: int
 
 
@@ -122,11 +122,11 @@ class Cost(Fact):
     lag_ns: int
 
 
-@fact("shennong.figure_seen", canonical=False)
-class FigureSeen(Fact):
+@fact("shennong.metric_sampled", canonical=False)
+class MetricSampled(Fact):
     """A metric over the whole cluster, as the analysis service knows it: totals, percentiles and the maximum."""
 
-    figure: str
+    metric: str
     subjects: int
     total: float
     mean: float

@@ -28,7 +28,7 @@ class Feed:
         #: Whether the subscription still holds.
         self.is_followed = True
         self._wanted = [
-            (wanted.figure, of, wanted.aggregate) for wanted, of in zip(subscription.wanted, places, strict=True)
+            (wanted.metric, of, wanted.aggregate) for wanted, of in zip(subscription.wanted, places, strict=True)
         ]
         self._intervals = intervals
         self._readings: list[list[list[float]]] = []

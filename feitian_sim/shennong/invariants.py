@@ -87,8 +87,8 @@ class AlarmsMatchSamples(Invariant):
         # Machines that the operator has ever taken out of service: their missing samples no longer raise an alarm.
         self._excused: dict[str, None] = {}
 
-    @on("operations.ordered")
-    def _taken_out(self, now_ns: int, fact: protocols.Ordered) -> None:
+    @on("operations.requested")
+    def _taken_out(self, now_ns: int, fact: protocols.OperationRequested) -> None:
         if fact.action != "add":
             self._excused[fact.machine] = None
 
@@ -209,11 +209,11 @@ class DownMachinesAreDetected(Invariant):
 
     @on("shennong.watched")
     def _watched(self, now_ns: int, fact: facts.Watched) -> None:
-        if fact.rule_kind in _OF_SILENCE and fact.figure.startswith("machine."):
+        if fact.rule_kind in _OF_SILENCE and fact.metric.startswith("machine."):
             self._silences[fact.rule] = fact
 
-    @on("operations.ordered")
-    def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
+    @on("operations.requested")
+    def _operated(self, now_ns: int, fact: protocols.OperationRequested) -> None:
         self._out[fact.machine] = fact.action != "add"
 
     @on("hardware.machine_crashed")
@@ -279,7 +279,7 @@ class DashboardsAreFresh(AnsweredAgain):
             return
         if not fact.result or now_ns - int(fact.result) > self._bound_ns:
             since = f"since {int(fact.result) / 1e9:.1f} s" if fact.result else "at all"
-            self.violate(now_ns, f"the figure {requested.argument} has had no sample {since}")
+            self.violate(now_ns, f"the metric {requested.argument} has had no sample {since}")
 
     def settled(self, now_ns: int) -> bool:
         """Return whether the check is already satisfied; always False before the liveness period starts."""
@@ -381,7 +381,7 @@ class AlarmsFollowTheTruth(Invariant):
             return is_silent if loaded.is_above and (is_silent or (is_heard and machine in rule.arrived_ns)) else None
         if machine not in rule.new:
             return False if now_ns - rule.scored_ns.get(machine, rule.first_ns) >= watched.forget_ns else None
-        if watched.figure != "process.up" or loaded.is_above or not 0 < watched.limit <= loaded.clear <= 1:
+        if watched.metric != "process.up" or loaded.is_above or not 0 < watched.limit <= loaded.clear <= 1:
             return None
         is_up, changed_ns = self._processes.get(subject, (True, now_ns))
         # A sample aggregates the readings since the one before it.

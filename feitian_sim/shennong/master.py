@@ -18,7 +18,17 @@ from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.shennong.facts import MasterServing, MasterStopped, Registered, Subscribed
-from feitian_sim.shennong.messages import MAY_NOTIFY, Beat, Heard, Hello, Kept, Orders, Subscribe, Subscription, Wanted
+from feitian_sim.shennong.messages import (
+    MAY_NOTIFY,
+    Ack,
+    Beat,
+    Hello,
+    Kept,
+    Subscribe,
+    Subscription,
+    SubscriptionList,
+    Wanted,
+)
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import MASTER_PORT, MASTER_ROLE, agent_at
 from feitian_sim.zhongkui.encoding import decode, encode
@@ -48,7 +58,7 @@ def to_bytes(subscriptions: dict[str, Subscription]) -> bytes:
 
 
 def _columns(wanted: Wanted) -> tuple[str, str, str]:
-    return wanted.figure, wanted.where, wanted.aggregate
+    return wanted.metric, wanted.where, wanted.aggregate
 
 
 def from_bytes(content: bytes) -> dict[str, Subscription]:
@@ -64,7 +74,7 @@ def subscribed(subscription: Subscription) -> Subscribed:
     return Subscribed(
         subscription.name,
         subscription.address,
-        ",".join(wanted.figure for wanted in subscription.wanted),
+        ",".join(wanted.metric for wanted in subscription.wanted),
         subscription.period_ns,
     )
 
@@ -82,9 +92,9 @@ class MasterTerm:
         self.waiting: list[IncomingCall] = []
         self.is_writing = False
 
-    def orders(self) -> Orders:
+    def orders(self) -> SubscriptionList:
         """Return the message that gives an agent all current subscriptions."""
-        return Orders(self.epoch, self.version, tuple(self.subscriptions.values()))
+        return SubscriptionList(self.epoch, self.version, tuple(self.subscriptions.values()))
 
 
 class MasterServer(ElectedServer[MasterTerm]):
@@ -131,7 +141,7 @@ class MasterServer(ElectedServer[MasterTerm]):
 
     def _beat(self, term: MasterTerm, call: IncomingCall) -> None:
         beat: Beat = call.message
-        call.reply(Heard(term.epoch if term.agents.get(beat.machine) == beat.incarnation else 0))
+        call.reply(Ack(term.epoch if term.agents.get(beat.machine) == beat.incarnation else 0))
 
     # Subscriptions
 

@@ -27,7 +27,7 @@ class Wanted:
     ``aggregate`` says how a period's samples are combined: ``mean``, ``max``, ``min``, ``sum`` or ``last``.
     """
 
-    figure: str
+    metric: str
     where: str = "*"
     aggregate: str = "mean"
 
@@ -85,14 +85,14 @@ class Beat:
 
 
 @record
-class Heard:
+class Ack:
     """Master to agent: the epoch of the master, or 0 if it does not know the agent."""
 
     epoch: int
 
 
 @record
-class Orders:
+class SubscriptionList:
     """Master to agent: the full list of subscriptions. The highest (``epoch``, ``version``) wins."""
 
     epoch: int
@@ -149,18 +149,18 @@ class Event:
 
 @record
 class Taken:
-    """Acknowledgement of a subscription list (:class:`Orders`) or of an event."""
+    """Acknowledgement of a subscription list (:class:`SubscriptionList`) or of an event."""
 
 
 @record
-class AskFigure:
+class QueryMetric:
     """User to analysis service: query a metric over time.
 
     ``statistic`` is total, mean, largest, p50, p99 or another percentile. ``top`` is how many of the machines, disks or
     processes with the highest means to list in the reply.
     """
 
-    figure: str
+    metric: str
     statistic: str = "mean"
     since_ns: int = 0
     until_ns: int = 1 << 62
@@ -168,7 +168,7 @@ class AskFigure:
 
 
 @record
-class FigureOverTime:
+class MetricOverTime:
     """Analysis service to user: a metric's time series, and the top monitored entities with their means."""
 
     times_ns: tuple[int, ...]
@@ -182,7 +182,7 @@ class FigureOverTime:
 
 
 @record
-class AskAlarms:
+class ListAlarms:
     """Request to the monitor: list the firing alarms, and which of ``machines`` have no recent samples."""
 
     machines: tuple[str, ...] = ()

@@ -34,7 +34,7 @@ def _by_fault_kind(tables: Tables) -> dict[str, Tables]:
     """Return a view of the results for each fault kind that occurred or that a rule is meant to detect."""
     if not tables.count("shennong.watched"):
         return {}
-    meant = ",".join(tables.column("shennong.watched", "means").tolist()).split(",")
+    meant = ",".join(tables.column("shennong.watched", "detects").tolist()).split(",")
     happened = [fault.kind for fault in faults_of(tables)]
     return {kind: tables.about_faults(kind) for kind in sorted({*meant, *happened} - {""})}
 
@@ -51,7 +51,7 @@ def _alarms(tables: Tables) -> list[AlarmSeen]:
     """Return the alarms fired after the warm-up by rules meant to detect the selected fault kind."""
     kind = tables.fault_kind
     return [
-        alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s and (not kind or kind in alarm.means)
+        alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s and (not kind or kind in alarm.detects)
     ]
 
 
@@ -100,7 +100,7 @@ def _true_and_false(tables: Tables) -> tuple[int, int]:
         for alarm in alarms_of(tables)
         if alarm.fired_s < tables.warmup_s
         and alarm.resolved_s > tables.warmup_s + GRACE_S
-        and (not kind or kind in alarm.means)
+        and (not kind or kind in alarm.detects)
     ]
     alarms = stuck + _alarms(tables)
     # An alarm that belongs to several faults is attributed to the one that started last.

@@ -20,7 +20,7 @@ from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.shennong.alarms import Alarm, AlarmEvaluator, State, silencers
 from feitian_sim.shennong.client import notify
 from feitian_sim.shennong.facts import AlarmFired, AlarmResolved, RuleLoaded, RulesEvaluated
-from feitian_sim.shennong.messages import MAY_QUERY, AlarmsFiring, AskAlarms, Event, Subscription, Wanted
+from feitian_sim.shennong.messages import MAY_QUERY, AlarmsFiring, Event, ListAlarms, Subscription, Wanted
 from feitian_sim.shennong.metric_catalogue import subject_of
 from feitian_sim.shennong.parts import MonitoringContext
 from feitian_sim.shennong.ports import AGENT_ROLE, MONITOR_PORT, MONITOR_ROLE
@@ -79,7 +79,7 @@ def wanted_by(rule: Rule) -> tuple[Wanted, ...]:
     """The metrics that a rule needs from the agents."""
     of = subject_of(rule.metric)
     return tuple(
-        Wanted(metric, rule.where if subject_of(metric) == of else "*", rule.aggregate) for metric in rule.figures
+        Wanted(metric, rule.where if subject_of(metric) == of else "*", rule.aggregate) for metric in rule.metrics
     )
 
 
@@ -134,7 +134,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
             name = f"{SERVICE}/{format_duration(period_ns)}"
             self._by_period.setdefault(name, []).append(rule)
             periods[name] = period_ns
-        self.serve(AskAlarms, self._report_alarms, MAY_QUERY)
+        self.serve(ListAlarms, self._report_alarms, MAY_QUERY)
         #: What it subscribes to: one subscription for all rules of a period.
         self.subscriptions = tuple(
             Subscription(name, process.address, periods[name], tuple(dict.fromkeys(chain(*map(wanted_by, of_period)))))
@@ -243,7 +243,7 @@ class MonitorServer(Subscriber[MonitorTerm]):
         notify(self.process.endpoint, event, lambda: watch.unreported.pop(alarm, None))
 
     def _report_alarms(self, watch: MonitorTerm, call: IncomingCall) -> None:
-        request: AskAlarms = call.message
+        request: ListAlarms = call.message
         unmonitored = [machine for machine in request.machines if self._is_stale(watch, machine)]
         call.reply(AlarmsFiring(tuple(watch.firing.values()), tuple(unmonitored)))
 

@@ -152,7 +152,7 @@ class Rounds:
             way_ns = self._ways_ns.get((machine.rack, address), 0) if is_sound else 0
             if not way_ns:
                 receiver = open_to.get(address)
-                way_ns = self._kuafu.clean_way_ns(machine, receiver.machine) if receiver is not None else 0
+                way_ns = self._kuafu.clean_path_ns(machine, receiver.machine) if receiver is not None else 0
                 if not way_ns:
                     return -1
                 self._ways_ns[machine.rack, address] = way_ns

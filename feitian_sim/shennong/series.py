@@ -45,7 +45,7 @@ class Reporting:
 
     def column(self, wanted: Wanted) -> Column:
         """Return the monitored entities that a subscribed metric selects, grouped by machine."""
-        key = (wanted.figure, wanted.where)
+        key = (wanted.metric, wanted.where)
         if key not in self._columns:
             named = [self.subjects(number, *key) for number in range(len(self.machines))]
             self._columns[key] = Column(self.machines, named, self._kinds)
@@ -99,11 +99,11 @@ class SeriesTable:
         self._pairs: dict[tuple[Wanted, Wanted], Ints] = {}
         # The incarnation and the number of the last message of each machine.
         self._last: dict[int, tuple[int, int]] = {}
-        clocks = next((rows for wanted, rows in self._rows.items() if wanted.figure == CLOCK), None)
+        clocks = next((rows for wanted, rows in self._rows.items() if wanted.metric == CLOCK), None)
         self._clock_row = dict(zip(self._machines_of(CLOCK), clocks.tolist(), strict=True)) if clocks is not None else {}
 
     def _machines_of(self, metric: str) -> list[int]:
-        return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.figure == metric)
+        return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.metric == metric)
 
     def _rows_of(self, starts: Ints) -> Mapping[Wanted, Ints]:
         """Map each metric to the table rows of its monitored entities, given each machine's first row."""

@@ -9,6 +9,7 @@ SHENNONG = Subsystem(
     name="shennong",
     config="feitian_sim.shennong.config:ShennongConfig",
     description="The monitoring system.",
+    lint="feitian_sim.shennong.lint:ERRORS",
     build="feitian_sim.shennong.wiring:ShennongCell",
     invariants="feitian_sim.shennong.invariants:invariants",
     needs=("nuwa",),

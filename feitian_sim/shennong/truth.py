@@ -63,14 +63,14 @@ class FaultSeen:
 
 @dataclass(frozen=True, slots=True)
 class AlarmSeen:
-    """An alarm that was raised. ``resolved_s``: infinity while it fires; ``means``: the kinds of faults that its rule is
-    meant to notice."""
+    """An alarm that was raised. ``resolved_s``: infinity while it fires; ``detects``: the kinds of faults that its rule
+    is meant to notice."""
 
     rule: str
     subject: str
     fired_s: float
     resolved_s: float
-    means: frozenset[str]
+    detects: frozenset[str]
 
 
 def faults_of(tables: Tables) -> list[FaultSeen]:
@@ -105,13 +105,13 @@ def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
 
 def alarms_of(tables: Tables) -> list[AlarmSeen]:
     """The alarms of a run, in the order in which they were raised."""
-    means = {
+    detects = {
         rule: frozenset(filter(None, kinds.split(",")))
-        for rule, kinds in _rows(tables, "shennong.watched", "rule", "means")
+        for rule, kinds in _rows(tables, "shennong.watched", "rule", "detects")
     }
     ends = _ends(tables, "shennong.alarm_resolved", "rule", "subject")
     return [
-        AlarmSeen(rule, subject, time_s, _end(ends, rule, subject), means.get(rule, frozenset()))
+        AlarmSeen(rule, subject, time_s, _end(ends, rule, subject), detects.get(rule, frozenset()))
         for rule, subject, time_s in _rows(tables, "shennong.alarm_fired", "rule", "subject", "time_s")
     ]
 

@@ -128,8 +128,8 @@ class ShennongCell:
         sim = self._context.sim
         for rule in self._rules:
             kind, period_ns = str(getattr(rule, "kind", "")), rule.period or self.config.period
-            means, limit = ",".join(rule.detects), rule.limits()[0]
-            sim.emit(Watched(rule.name, rule.metric, means, kind, rule.group or "", limit, period_ns, rule.stale_after))
+            detects, limit = ",".join(rule.detects), rule.limits()[0]
+            sim.emit(Watched(rule.name, rule.metric, detects, kind, rule.group or "", limit, period_ns, rule.stale_after))
         for subscriber in self._subscribers:
             if subscriber.process.alive and subscriber.is_elected:
                 subscriber.start_with_cell()

@@ -25,8 +25,8 @@ _ROUNDING = 1e-6
 
 def check_alarm_rule(rule: Rule) -> None:
     """Check a rule on ten minutes of synthetic samples with gaps. Raises AssertionError on a violation."""
-    assert rule.figures, "it names no metric: figures is empty"
-    seen = _ten_minutes(Simulation(seed=1).stream("testing.alarm_rules"), len(rule.figures))
+    assert rule.metrics, "it names no metric: metrics is empty"
+    seen = _ten_minutes(Simulation(seed=1).stream("testing.alarm_rules"), len(rule.metrics))
     order = Simulation(seed=2).stream("testing.alarm_rules").uniforms(_FEW).argsort(kind="stable")
     evaluator, mixed = rule.evaluator(), rule.evaluator()
     scores = []

@@ -27,10 +27,10 @@ def check_host_policy(policy: HostPolicy) -> None:
     for filled in range(0, 60, 6):
         hosts = _hosts(filled)
         for need in _NEEDS:
-            bearing = hosts.can_bear(need)
+            fitting = hosts.can_fit(need)
             only_last = np.zeros(len(hosts), dtype=np.bool_)
-            only_last[np.flatnonzero(bearing)[-1:]] = True
-            for allowed in (bearing, only_last, np.zeros(len(hosts), dtype=np.bool_)):
+            only_last[np.flatnonzero(fitting)[-1:]] = True
+            for allowed in (fitting, only_last, np.zeros(len(hosts), dtype=np.bool_)):
                 for uniform in _DRAWS:
                     _check_choice(policy, hosts, need, allowed, uniform)
     _check_in_placer(policy)
@@ -66,7 +66,7 @@ def _check_in_placer(policy: HostPolicy) -> None:
     placed = []
     for number in range(120):
         need = _NEEDS[number % len(_NEEDS)]
-        has_room = bool(hosts.can_bear(need).any())
+        has_room = bool(hosts.can_fit(need).any())
         found = placer.place(need)
         assert (found is not None) == has_room, f"{policy!r}: rejected {need}, for which a host has room"
         if found is not None:
@@ -87,7 +87,7 @@ def _hosts(filled: int) -> HostTable:
     hosts.expect({need: number + 1 for number, need in enumerate(_NEEDS)})
     for number in range(filled):
         need = _NEEDS[number % len(_NEEDS)]
-        candidates = np.flatnonzero(hosts.can_bear(need))
+        candidates = np.flatnonzero(hosts.can_fit(need))
         if len(candidates):
             hosts.take(int(candidates[number % len(candidates)]), need)
     return hosts

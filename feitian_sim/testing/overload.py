@@ -78,7 +78,7 @@ def _served(policy: AdmissionPolicy) -> list[int]:
     waiting: list[Waiting[Any]] = []
     served: list[int] = []
 
-    def ask(method: str, *arguments: Any) -> Any:
+    def call_policy(method: str, *arguments: Any) -> Any:
         before = _state(waiting)
         answer = getattr(policy, method)(*arguments)
         assert _state(waiting) == before, f"{method} changes the queue: it must only read its arguments"
@@ -89,15 +89,15 @@ def _served(policy: AdmissionPolicy) -> list[int]:
         is_overloaded = number < _OPERATIONS
         now_ns = number * 10 * MILLISECOND + (0 if is_overloaded else (number - _OPERATIONS) * SECOND)
         request = Waiting(number, now_ns, now_ns + SECOND)
-        if ask("admit", request, waiting, now_ns):
+        if call_policy("admit", request, waiting, now_ns):
             waiting.append(request)
         for _ in range(number % 3 == 0 if is_overloaded else 2):
             if waiting:
-                index = ask("select", waiting, now_ns)
+                index = call_policy("select", waiting, now_ns)
                 is_valid = index is None or (type(index) is int and 0 <= index < len(waiting))
                 assert is_valid, f"select must return None or an index from 0 to {len(waiting) - 1}; found {index!r}"
                 request = waiting.pop(index or 0)
-                if ask("keep", request, now_ns):
+                if call_policy("keep", request, now_ns):
                     served.append(request.item)
     assert max(served, default=0) >= _OPERATIONS, "no request was served in the 300 s after an overload"
     return served

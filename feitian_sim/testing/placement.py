@@ -183,7 +183,7 @@ def _check_impossible(policy: PlacementPolicy, stream: Callable[[str], Stream]) 
 def _check_usable(
     view: ClusterView, chosen: Sequence[int], count: int, barred: Sequence[int], where: str, size_bytes: int = _CHUNK
 ) -> None:
-    assert len(chosen) == count, f"{where}: {count} servers were requested, {len(chosen)} came"
+    assert len(chosen) == count, f"{where}: {count} servers were requested, {len(chosen)} were chosen"
     assert len(dict.fromkeys(chosen)) == count, f"{where}: {tuple(chosen)} names a server twice"
     for server in chosen:
         assert 0 <= server < view.count, f"{where}: there is no server {server}"

@@ -14,9 +14,9 @@ from typing import Any
 from feitian_sim.fuxi.job.description import JobDescription
 from feitian_sim.fuxi.job.job_file import job_of
 from feitian_sim.fuxi.job.program import (
-    InstanceSight,
+    InstanceView,
     JobProgram,
-    JobSight,
+    JobView,
     MayFail,
     ReadsPart,
     TaskProgram,
@@ -29,10 +29,10 @@ from feitian_sim.fuxi.service.hotspot import (
     HotspotPolicy,
     Merge,
     Move,
-    PartitionSight,
+    PartitionView,
     Split,
     Step,
-    WorkerSight,
+    WorkerView,
 )
 from feitian_sim.fuxi.service.messages import Request
 from feitian_sim.fuxi.service.plain_program import PlainProgram
@@ -59,7 +59,7 @@ def check_task_program(program: TaskProgram) -> None:
         )
 
 
-def _reported(program: TaskProgram, sight: InstanceSight) -> tuple[Any, ...]:
+def _reported(program: TaskProgram, sight: InstanceView) -> tuple[Any, ...]:
     """Return the validated results of each of the program's methods for one task instance."""
     offered = sum(part.length_bytes for part in sight.files)
     try:
@@ -75,14 +75,14 @@ def _reported(program: TaskProgram, sight: InstanceSight) -> tuple[Any, ...]:
     return tuple(reported)
 
 
-def _instances() -> Iterator[InstanceSight]:
+def _instances() -> Iterator[InstanceView]:
     for instances in (1, 3, 1000):
         for number in dict.fromkeys((0, instances // 2, instances - 1)):
             for size in _SIZES:
                 first = FilePart("/data/a", 0, size // 2, (1, 2))
                 files = (first, FilePart("/data/b", 7, size - size // 2)) if size else ()
                 taken = {"before": size // 3}
-                yield InstanceSight("job", "task", number, instances, size + size // 3, files, taken)
+                yield InstanceView("job", "task", number, instances, size + size // 3, files, taken)
 
 
 def check_job_program(program: JobProgram) -> None:
@@ -96,7 +96,7 @@ def check_job_program(program: JobProgram) -> None:
 
 def _described(program: JobProgram, number: int) -> JobDescription:
     draws = Simulation(seed=1).stream("testing.programs", f"job-{number}")
-    reported = program.describe(JobSight(number, draws))
+    reported = program.describe(JobView(number, draws))
     if isinstance(reported, JobDescription):
         return reported
     assert isinstance(reported, Mapping), f"{program!r} gives {reported!r} for job {number}, not a mapping"
@@ -137,7 +137,7 @@ def check_hotspot_policy(policy: HotspotPolicy) -> None:
     limits = HotLimits(500.0, 800.0, 2.0, 12)
     for rates in ((0.0,) * 8, (100.0,) * 8, (5000.0,) + (10.0,) * 7, tuple(float(100 * place) for place in range(8))):
         partitions = [
-            PartitionSight(place + 1, 1 + place % 4, rate, 1000, next=(place + 2) % 9) for place, rate in enumerate(rates)
+            PartitionView(place + 1, 1 + place % 4, rate, 1000, next=(place + 2) % 9) for place, rate in enumerate(rates)
         ]
         # The last partition cannot be split, and one worker has no partition.
         partitions[-1] = replace(partitions[-1], can_split=False)
@@ -145,11 +145,11 @@ def check_hotspot_policy(policy: HotspotPolicy) -> None:
     assert not policy.relieve([], [], limits), f"{policy!r} returns steps without any partitions"
 
 
-def _check_steps(policy: HotspotPolicy, partitions: list[PartitionSight], limits: HotLimits) -> None:
+def _check_steps(policy: HotspotPolicy, partitions: list[PartitionView], limits: HotLimits) -> None:
     loads = {
         number: [partition.per_s for partition in partitions if partition.worker == number] for number in range(1, 6)
     }
-    workers = [WorkerSight(number, sum(per_s), len(per_s)) for number, per_s in loads.items()]
+    workers = [WorkerView(number, sum(per_s), len(per_s)) for number, per_s in loads.items()]
     steps = policy.relieve(list(partitions), list(workers), limits)
     again = policy.relieve(list(partitions), list(workers), limits)
     where = f"{policy!r} for {[partition.per_s for partition in partitions]} requests/s"

@@ -6,7 +6,7 @@ A client executes each operation and reports it as a fact. Each load is a config
 
 :mod:`.arrival` generates open-loop arrival times, :mod:`.load_driver` drives open-loop and closed-loop loads, and
 :mod:`.popularity` picks their keys. :mod:`.history_recorder` records operations for the checker, :mod:`.traces` reads
-published traces, and :mod:`.wrong_requests` sends invalid requests to any service.
+published traces, and :mod:`.invalid_requests` sends invalid requests to any service.
 
 A system keeps its loads in its own ``loads/`` and declares them in ``Subsystem.loads``. Nuwa, Kuafu and the hardware are
 in lower layers than this package, so their loads are here: :mod:`.nuwa`, :mod:`.rpc` and :mod:`.hardware`.

@@ -3,7 +3,7 @@ name: offline-nodes
 question: What becomes of machines that are down or cut off while an upgrade passes them?
 description: >-
   One machine is down from before the upgrade, one crashes while it passes, and the switch of a whole rack fails, so that
-  its machines keep running but are unreachable. The rollout continues without them (dayu.node_away). They get the new
+  its machines keep running but are unreachable. The rollout continues without them (dayu.node_offline). They get the new
   version when they return (dayu.node_back), without a new command. The machines behind the switch never reboot.
 seed: 42
 duration: 15m

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from feitian_sim.fuxi.job.program import InstanceSight, JobSight
+from feitian_sim.fuxi.job.program import InstanceView, JobView
 
 _SECOND = 1_000_000_000
 
@@ -23,19 +23,19 @@ class Scan:
     columns: float = 0.25
     broken: int = 7
 
-    def read_bytes(self, instance: InstanceSight) -> int:
+    def read_bytes(self, instance: InstanceView) -> int:
         """A table that is stored by columns: their share of each split."""
         return int(instance.input_bytes * self.columns)
 
-    def compute_ns(self, instance: InstanceSight) -> int:
+    def compute_ns(self, instance: InstanceView) -> int:
         """100 MB a second of what it reads."""
         return int(self.read_bytes(instance) * 10)
 
-    def output_bytes(self, instance: InstanceSight) -> int:
+    def output_bytes(self, instance: InstanceView) -> int:
         """Half of what it reads passes the filter."""
         return self.read_bytes(instance) // 2
 
-    def failure(self, instance: InstanceSight, attempt: int) -> str:
+    def failure(self, instance: InstanceView, attempt: int) -> str:
         """The first attempt of one instance finds the broken block; the next skips it."""
         return "a block of the table is broken" if instance.number == self.broken and attempt <= 1 else ""
 
@@ -46,13 +46,13 @@ class SkewedJoin:
 
     skew: float = 1.0
 
-    def compute_ns(self, instance: InstanceSight) -> int:
+    def compute_ns(self, instance: InstanceView) -> int:
         """At 50 MB a second, what all reduces take together is dealt out by the power law."""
         total_ns = sum(instance.taken.values()) * instance.instances * 20
         weights = [1 / (number + 1) ** self.skew for number in range(instance.instances)]
         return int(total_ns * weights[instance.number] / sum(weights))
 
-    def output_bytes(self, instance: InstanceSight) -> int:
+    def output_bytes(self, instance: InstanceView) -> int:
         """A tenth of what it takes."""
         return instance.input_bytes // 10
 
@@ -64,7 +64,7 @@ class Join:
     reduces: int = 4
     skew: float = 1.0
 
-    def describe(self, job: JobSight) -> Mapping[str, Any]:
+    def describe(self, job: JobView) -> Mapping[str, Any]:
         """As a YAML file would have it."""
         worker = {"resources": {"cpu": 1, "memory": "2GiB"}}
         return {

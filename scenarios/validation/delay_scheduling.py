@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from feitian_sim.fuxi.job.program import JobSight
+from feitian_sim.fuxi.job.program import JobView
 
 #: Each machine has one slot.
 _SLOT = {"cpu": 0.1, "memory": "100MB", "virtual": {"slot": 1}}
@@ -19,7 +19,7 @@ class Background:
     tasks: int = 200
     mean: str = "4s"
 
-    def describe(self, job: JobSight) -> Mapping[str, Any]:
+    def describe(self, job: JobView) -> Mapping[str, Any]:
         """All tasks are alike, and wait for nothing."""
         task = {"instances": 1, "time": {"kind": "exponential", "mean": self.mean}, "resources": _SLOT}
         return {"tasks": {f"t{number}": task for number in range(self.tasks)}}
@@ -31,7 +31,7 @@ class Scan:
 
     mean: str = "4s"
 
-    def describe(self, job: JobSight) -> Mapping[str, Any]:
+    def describe(self, job: JobView) -> Mapping[str, Any]:
         """One instance for each chunk."""
         time = {"kind": "exponential", "mean": self.mean}
         files = f"/dataset/{job.number:09d}"

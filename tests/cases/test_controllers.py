@@ -116,9 +116,11 @@ def test_a_rule_that_cannot_stop_the_release_is_reported(rule: str, expected: st
 
 
 def canaries(result: RunResult) -> list[str]:
-    batches = facts(result, "dayu.batch_ordered", role="pangu.chunkserver", is_back=False)
+    batches = facts(result, "dayu.batch_started", role="pangu.chunkserver", is_rollback=False)
     assert all(batch["is_canary"] for batch in batches), "the bad version got past its canaries"
-    assert not [gate for gate in facts(result, "dayu.gate_judged", verdict="go") if gate["place"] >= batches[0]["place"]]
+    assert not [
+        gate for gate in facts(result, "dayu.gate_evaluated", verdict="go") if gate["place"] >= batches[0]["place"]
+    ]
     return [batch["machines"] for batch in batches]
 
 
@@ -128,9 +130,9 @@ def test_a_dead_machine_is_not_the_canary() -> None:
     result = run("dayu-dead-canary")
     (canary,) = canaries(result)
     assert canary != "r3/m0"
-    masters = {batch["machines"] for batch in facts(result, "dayu.batch_ordered", role="pangu.master")}
+    masters = {batch["machines"] for batch in facts(result, "dayu.batch_started", role="pangu.master")}
     (end,) = facts(result, "dayu.rollout_ended")
-    assert (end["outcome"], end["machines_hit"]) == ("rolled-back", len({*masters, canary}))
+    assert (end["outcome"], end["machines_affected"]) == ("rolled-back", len({*masters, canary}))
 
 
 SHORT = (

@@ -173,7 +173,7 @@ def test_instances_of_applications_are_averaged_over_time() -> None:
     found = measured(
         ACE,
         {
-            "ace.instance_ordered": ("time_s application instance", [(0.0, "a", "1"), (50.0, "a", "2")]),
+            "ace.instance_requested": ("time_s application instance", [(0.0, "a", "1"), (50.0, "a", "2")]),
             "ace.instance_leaving": ("time_s application instance", [(75.0, "a", "2")]),
         },
     )
@@ -191,8 +191,11 @@ def test_a_process_with_a_broken_version_is_down_until_the_rollback() -> None:
         DAYU,
         {
             "dayu.installed": ("time_s machine role version down_s error", installs),
-            "dayu.rollout_begun": ("time_s rollout what versions", [(5.0, 1, "upgrade", "x 2")]),
-            "dayu.rollout_ended": ("time_s started_s rollout outcome machines_hit", [(51.0, 5.0, 1, "rolled-back", 1)]),
+            "dayu.rollout_started": ("time_s rollout what versions", [(5.0, 1, "upgrade", "x 2")]),
+            "dayu.rollout_ended": (
+                "time_s started_s rollout outcome machines_affected",
+                [(51.0, 5.0, 1, "rolled-back", 1)],
+            ),
         },
     )
     assert (found["dayu.down_s.count"], found["dayu.down_s.max"]) == (1, 40)
@@ -206,7 +209,7 @@ def monitored(faults: Sequence[tuple[float, str]], alarms: Sequence[tuple[float,
     """An hour with faults of 100 s and alarms that never resolve, each as its time and place."""
     names = "time_s fault kind target"
     facts: dict[str, Facts] = {
-        "shennong.watched": ("time_s rule means", [(0.0, "rule", "")]),
+        "shennong.watched": ("time_s rule detects", [(0.0, "rule", "")]),
         "faults.started": (names, [(time_s, "f", "machine-slow", target) for time_s, target in faults]),
         "faults.ended": (names, [(time_s + 100, "f", "machine-slow", target) for time_s, target in faults]),
         "shennong.alarm_fired": ("time_s subject rule", [(*alarm, "rule") for alarm in alarms]),

@@ -14,6 +14,8 @@ from pydantic import BaseModel
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.fuxi import lint as fuxi_lint
+from feitian_sim.pangu import lint as pangu_lint
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, left_out
@@ -25,7 +27,10 @@ from feitian_sim.services.ots import lint as ots_lint
 from feitian_sim.services.rds import lint as rds_lint
 from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
 
-RULES = (*GENERAL_RULES, *ots_lint.OPTION_RULES, *ecs_lint.OPTION_RULES, *rds_lint.OPTION_RULES)
+RULES = (
+    *GENERAL_RULES,
+    *(rule for lint in (pangu_lint, fuxi_lint, ots_lint, ecs_lint, rds_lint) for rule in lint.OPTION_RULES),
+)
 PACKAGE = Path(feitian_sim.__file__).parent
 BASE = """
 name: options
@@ -67,7 +72,6 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("cluster.network.oversubscription", "cluster.network={kind: tree, uplink: 1Gbit/s, oversubscription: 4}"),
     ("cluster.clients.machines", "cluster.clients={machines: 3, per_server: 1}"),
     ("kuafu.retry.attempts", "kuafu.retry.attempts=9", READ),
-    ("fuxi.services.client.backoff", "fuxi={services: {client: {backoff: 5ms}}}"),
     ("pangu.client.retry_reserve", "pangu.client.retry_reserve=3", READ),
     ("pangu.client.backoff_multiplier", "pangu.client={backoff_multiplier: 3, jitter: decorrelated}", READ),
     ("pangu.client.attempt_timeout", "pangu.client={deadline: 100ms, attempt_timeout: 5s}", READ),
@@ -75,22 +79,32 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("oss.client.backoff", "fuxi={}", "ots={}", "oss={client: {deadline: 100ms, backoff: 900ms, jitter: none}}"),
     ("pangu.client.retry_budget", "pangu.client={attempts: 1, retry_budget: 10%}", READ),
     ("pangu.client.hedge", "pangu.client.hedge=95%", "load=[{kind: write, clients: 1, file_size: 1MB}]"),
-    ("pangu.client.tie", "pangu.client.tie=true", "pangu.replicas=1", READ),
     ("pangu.hot", "pangu.hot={}", f"load=[{{{ONLINE}, mix: {{read: 1}}}}]"),
     ("pangu.log_file.acknowledged_by", "pangu.log_file.acknowledged_by=majority",
      "load=[{kind: append, clients: 1, record_size: 4KiB}]"),
     ("pangu.block_file.slow_after", "pangu.block_file.slow_after=5s", READ),
     ("pangu.request.write_cost", "pangu.request.write_cost=1ms", f"load=[{{{ONLINE}, mix: oltp}}]"),
-    ("pangu.coding.delay", "pangu.coding.delay=1s"),
-    ("pangu.repair.per_cluster_share", "pangu.repair={per_cluster: 5, per_cluster_share: 10%}"),
     ("pangu.repair.rate", "pangu.repair.rate=1MB/s", "durability={repair: {time: 1h}}"),
-    ("pangu.survey", "pangu={survey: {}}"),
-    ("pangu.share_layout", "pangu.share_layout=true"),
     # 30 GB in 10 s are 3 GB/s, 8 % of 240 disks of 150 MB/s.
     ("pangu.scrub", "pangu.scrub={every: 10s}", READ),
-    ("pangu.rebalance.bandwidth", "pangu.rebalance={kind: lazy, bandwidth: 1MB/s}"),
     ("load[0].max_in_flight", "load=[{kind: read, clients: 1, max_in_flight: 5}]"),
     ("load[0].class", "cluster.sharing.classes=false", "load=[{kind: read, clients: 1, class: background}]"),
+    ("load[0].outstanding", f"load=[{{kind: nuwa, ratios: {{get: 1}}, {OPEN}, outstanding: 4}}]"),
+    ("load[0].sessions", "load=[{kind: nuwa, ratios: {get: 1}, clients: 1, sessions: 4}]"),
+    ("load[0].pause_every", "load=[{kind: lock, clients: 2, hold: 1s, pause_every: 5s}]"),
+    ("load[0].think", f"load=[{{kind: rpc, {OPEN}, think: 1s}}]"),
+    ("load[0].fanout", "load=[{kind: rpc, outstanding: 1, discovery: {}, fanout: 3}]"),
+    ("load[0].think", "load=[{kind: nuwa-history, ratios: {get: 1}, script: [], think: 1s}]"),
+    ("fuxi.spread.seeds", "fuxi={spread: {peers: false, seeds: 9}}"),
+    ("faults[0].replace_after", "faults=[{kind: rack-power-loss, at: 1s, target: {rack: r1}, replace_after: 1d}]"),
+    ("faults[0].power_loss_duration", "faults=[{kind: cluster-brownout, at: 1s, power_loss_duration: 5s}]"),
+    ("faults[0].delay", "faults=[{kind: rpc-failure, at: 1s, message: nuwa.Write, delay: 2s, target: {machine: r1/m0}}]"),
+    ("pangu.client.tie", "pangu.client.tie=true", "pangu.replicas=1", READ),
+    ("pangu.coding.delay", "pangu.coding.delay=1s"),
+    ("pangu.repair.per_cluster_share", "pangu.repair={per_cluster: 5, per_cluster_share: 10%}"),
+    ("pangu.survey", "pangu={survey: {}}"),
+    ("pangu.share_layout", "pangu.share_layout=true"),
+    ("pangu.rebalance.bandwidth", "pangu.rebalance={kind: lazy, bandwidth: 1MB/s}"),
     ("load[0].popularity", "pangu.dataset.bytes=1GB", "load=[{kind: read, clients: 1, popularity: zipf}]"),
     ("load[0].popularity", "load=[{kind: append, clients: 1, record_size: 1kB, popularity: zipf}]"),
     ("load[0].read_size", f"load=[{{{MIX}, ratios: {{write: 1}}, file_size: 1MB, read_size: 1kB}}]"),
@@ -102,12 +116,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].mix.write_size", f"load=[{{{ONLINE}, mix: {{read: 1, write_size: 1MB}}}}]"),
     ("load[0].appends_to", f"load=[{{{ONLINE}, mix: tpcc, appends_to: file}}]"),
     ("load[0].file_size", f"load=[{{{ONLINE}, mix: {{append: 1}}, file_size: 1GiB}}]"),
-    ("load[0].outstanding", f"load=[{{kind: nuwa, ratios: {{get: 1}}, {OPEN}, outstanding: 4}}]"),
-    ("load[0].sessions", "load=[{kind: nuwa, ratios: {get: 1}, clients: 1, sessions: 4}]"),
-    ("load[0].pause_every", "load=[{kind: lock, clients: 2, hold: 1s, pause_every: 5s}]"),
-    ("load[0].think", f"load=[{{kind: rpc, {OPEN}, think: 1s}}]"),
-    ("load[0].fanout", "load=[{kind: rpc, outstanding: 1, discovery: {}, fanout: 3}]"),
-    ("load[0].think", "load=[{kind: nuwa-history, ratios: {get: 1}, script: [], think: 1s}]"),
+    ("fuxi.services.client.backoff", "fuxi={services: {client: {backoff: 5ms}}}"),
     ("load[0].jobs[0].weight", "fuxi={}",
      f"load=[{{kind: fuxi-jobs, clients: 1, order: round-robin, jobs: [{{weight: 2, job: {JOB}}}]}}]"),
     ("load[0].rate", *_trace("task", "rate: 1MB/s")),
@@ -122,10 +131,6 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].jobs[0].job.tasks.t.normal_runtime", *_task("backup: false, normal_runtime: 1s")),
     ("load[0].jobs[0].job.tasks.t.output.path", *_task("output: {path: /out}")),
     ("ots.hot.split_above", "fuxi={}", "ots={hot: {kind: leave-alone, split_above: 7/s}}"),
-    ("fuxi.spread.seeds", "fuxi={spread: {peers: false, seeds: 9}}"),
-    ("faults[0].replace_after", "faults=[{kind: rack-power-loss, at: 1s, target: {rack: r1}, replace_after: 1d}]"),
-    ("faults[0].power_loss_duration", "faults=[{kind: cluster-brownout, at: 1s, power_loss_duration: 5s}]"),
-    ("faults[0].delay", "faults=[{kind: rpc-failure, at: 1s, message: nuwa.Write, delay: 2s, target: {machine: r1/m0}}]"),
     ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),
     ("load[0].workload", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: c, readproportion: 0.5, "
      "updateproportion: 0.5}]"),

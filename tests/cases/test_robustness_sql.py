@@ -78,7 +78,7 @@ def test_insert_whose_table_is_dropped_while_it_waits() -> None:
     bench.run("create table p (a bigint)")
     bench.start("select 1")
     waiting = bench.start("insert into p values (1)")
-    bench.until(lambda: bool(bench.table("odps.query_begun")))
+    bench.until(lambda: bool(bench.table("odps.query_started")))
     bench.run("drop table p")
     bench.until(lambda: bool(waiting))
     assert getattr(waiting[0], "code", None) == errors.DDL

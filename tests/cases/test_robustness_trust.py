@@ -201,7 +201,7 @@ def test_the_orders_of_a_rollout_folder_cannot_name_code(tmp_path: Path, capsys:
     _, marker = with_code(tmp_path)
     arguments = ["dayu", "apply", str(tiny_rollout(tmp_path)), "-o", str(tmp_path), "-q", "--no-figures", "--step"]
     assert invoke(arguments) == ExitCode.DONE
-    edit_json(tmp_path / "tiny.rollout" / "rollout.json", orders=["pangu={placement: 'mine.py:Mine'}"])
+    edit_json(tmp_path / "tiny.rollout" / "rollout.json", overrides=["pangu={placement: 'mine.py:Mine'}"])
     assert invoke([*arguments, "--answer", "go"]) == ExitCode.REJECTED
     assert "rollout.json is damaged" in capsys.readouterr().err
     assert not marker.exists()

@@ -15,7 +15,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel.facts import FactBus
-from feitian_sim.operations.facts import VacatingBegan, VacatingEnded
+from feitian_sim.operations.facts import VacatingEnded, VacatingStarted
 from feitian_sim.scenario import RunResult, build, load_text
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.workloads.facts import Invoked, Returned
@@ -208,7 +208,7 @@ def result_of(row: Row, settings: list[str], folder: Path) -> float:
         def key(fact: Any) -> object:
             return (fact.client, fact.number) if isinstance(fact, Invoked | Returned) else fact.machine
 
-        for start, end in ((Invoked, Returned), (VacatingBegan, VacatingEnded)):
+        for start, end in ((Invoked, Returned), (VacatingStarted, VacatingEnded)):
             bus.subscribe(start, lambda now_ns, fact: started_ns.__setitem__(key(fact), now_ns))
             bus.subscribe(end, lambda now_ns, fact: durations_s.append((now_ns - started_ns[key(fact)]) / 1e9))
 

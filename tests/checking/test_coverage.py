@@ -12,7 +12,7 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.run_trial import evaluate_trial
-from feitian_sim.experiments.check.seed_search import hunt
+from feitian_sim.experiments.check.seed_search import search_seeds
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu.facts import MethodTotals
@@ -48,14 +48,14 @@ def test_the_counts_are_those_that_clients_and_servers_report():
     ).exercised
     assert counts["faults", "machine-slow"] == 3
     assert counts["messages", "nuwa.Write"] == calls["nuwa.Write"] > 0
-    assert counts["refusals", "nuwa.no-node"] == errors["no-node"] > 0
-    assert counts["messages", "authority.Revoke"] == counts["refusals", "zhongkui.forged"] == 0
+    assert counts["rejections", "nuwa.no-node"] == errors["no-node"] > 0
+    assert counts["messages", "authority.Revoke"] == counts["rejections", "zhongkui.forged"] == 0
 
 
 def test_times_and_seeds_are_summed():
     generator = TrialGenerator(load(_NUWA))
     each = [evaluate_trial(generator, generator.trial(seed), coverage=True).exercised for seed in range(5)]
-    found = hunt(generator, 0, 5, coverage=True).coverage
+    found = search_seeds(generator, 0, 5, coverage=True).coverage
     for item, times in found.times.items():
         assert times == sum(one.get(item, 0) for one in each)
         assert found.seeds[item] == sum(one.get(item, 0) > 0 for one in each)
@@ -72,9 +72,9 @@ def test_several_checks_have_one_coverage(capsys: pytest.CaptureFixture[str]):
     assert reported["coverage"]["invariants"]["G4"]["seeds"] <= 4
     assert reported["coverage"]["messages"]["paxos.Heartbeat"]["seeds"] == 4
     assert reported["coverage"]["messages"]["workloads.RpcRequest"]["seeds"] == 2
-    assert "zhongkui.forged" in reported["never_exercised"]["refusals"]
+    assert "zhongkui.forged" in reported["never_exercised"]["rejections"]
     assert invoke(["check", str(_NUWA), *options]) == ExitCode.DONE
-    (line,) = (one for one in capsys.readouterr().out.splitlines() if one.startswith("refusals: "))
+    (line,) = (one for one in capsys.readouterr().out.splitlines() if one.startswith("rejections: "))
     assert "zhongkui.forged" in line.partition("never:")[2]
 
 

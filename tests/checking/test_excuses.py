@@ -13,7 +13,7 @@ from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, InvariantViolated
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.check.seed_search import Hunt, remedies
+from feitian_sim.experiments.check.seed_search import SearchResult, remedies
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.fuxi.invariants.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
 from feitian_sim.fuxi.loads.facts import ServicePlaces, ServiceRequest
@@ -24,12 +24,12 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.facts import ChunkUnavailable, CorruptionFound
 from feitian_sim.pangu.invariants.files import NothingAcknowledgedIsLost
 from feitian_sim.pangu.invariants.repairs import LostCopiesAreReplaced
-from feitian_sim.pangu.stripe_facts import StripeTold
-from feitian_sim.pangu.trace_facts import DamageSurveyed, PromiseBroken, ReplicasVanished
+from feitian_sim.pangu.stripe_facts import StripeStatus
+from feitian_sim.pangu.trace_facts import AcknowledgedLoss, DamageSurveyed, ReplicasVanished
 from feitian_sim.replog.facts import GroupFounded, MemberBlank
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus
 from feitian_sim.scenario import load
-from feitian_sim.services.ace.facts import PageAsked, RequestEnded, RequestSent
+from feitian_sim.services.ace.facts import PageRequested, RequestEnded, RequestSent
 from feitian_sim.services.ace.invariants import PagesAreServedAgain
 from feitian_sim.services.rds.facts import CommitAnswered, DataLossAllowed, PrimaryElected, PrimaryReady
 from feitian_sim.services.rds.invariants import CommitsAreKept, NoIsolationAnomalies, SerializableBank
@@ -59,8 +59,8 @@ def _role(role: str, machines: str) -> RoleStatus:
     return RoleStatus(role, machines, machines, machines, machines, False, "", False)
 
 
-def _lost(what: str, chunks: str) -> PromiseBroken:
-    return PromiseBroken("/f", what, chunks, False, "r0/m0/d0 r1/m0/d0 r2/m0/d0", True)
+def _lost(what: str, chunks: str) -> AcknowledgedLoss:
+    return AcknowledgedLoss("/f", what, chunks, False, "r0/m0/d0 r1/m0/d0 r2/m0/d0", True)
 
 
 def _failed(machine: str) -> DiskFailed:
@@ -152,7 +152,7 @@ def test_a_writing_page_is_lost_only_outside_the_core(error: str, via: str, rout
     context = InvariantContext(_CONFIG)
     assert context.core is not None
     facts = [
-        PageAsked("u~1", "app", "buy", True, 20 * SECOND),
+        PageRequested("u~1", "app", "buy", True, 20 * SECOND),
         RequestSent(f"tcp://{router}:80", f"tcp://{instance}:9000", "u~1", 1),
         RequestEnded("u~1", error, via),
     ]
@@ -165,14 +165,14 @@ def test_a_writing_page_is_lost_only_outside_the_core(error: str, via: str, rout
 def test_an_unavailable_chunk_excuses_only_its_own_stripe(chunk: int, holder: str, expected: Any):
     core = InvariantContext(_CONFIG).core
     assert core is not None
-    told = StripeTold(0, 3, "", "", "", "r0/m0 r1/m0", True, 4, 1, 4, "1 2 3", f"r0/m0 r1/m0 {holder}")
+    told = StripeStatus(0, 3, "", "", "", "r0/m0 r1/m0", True, 4, 1, 4, "1 2 3", f"r0/m0 r1/m0 {holder}")
     facts = [_role("pangu.chunkserver", _CORE), ChunkUnavailable(chunk), told]
     assert _excuses(LostCopiesAreReplaced(core), facts, core) == expected
 
 
 @pytest.mark.parametrize("is_allowed", [False, True])
 def test_a_primary_cannot_allow_itself_to_lose_commits(is_allowed: bool):
-    answered = CommitAnswered(database="db", member="a", epoch=1, lsn=5, written_ns=0, is_alone=False)
+    answered = CommitAnswered(database="db", member="a", epoch=1, lsn=5, written_ns=0, is_unreplicated=False)
     facts = [DataLossAllowed("db" if is_allowed else "other"), answered, PrimaryReady("db", "b", 2, 4, True)]
     assert _excuses(CommitsAreKept(), facts) == ({"data-loss-allowed": 1} if is_allowed else None)
 
@@ -207,7 +207,7 @@ def test_a_lost_write_is_excused_only_after_a_promotion_that_may_lose_it(
 
 
 def test_the_remedy_for_an_invariant_that_was_always_excused_names_the_excuse():
-    found = Hunt()
+    found = SearchResult()
     found.evaluated.update({"NW1": 0, "NW9L": 0})
     found.excused.update({"NW1/some-excuse": 2})
     advice = remedies(TrialGenerator(load(Path(__file__).parents[2] / "scenarios/check/nuwa.yaml"), "none"), found)

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.coverage import Behaviours
 from feitian_sim.experiments.check.run_trial import evaluate_trial
-from feitian_sim.experiments.check.seed_search import hunt
+from feitian_sim.experiments.check.seed_search import search_seeds
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import Fact, FactBus, fact
 from feitian_sim.scenario import load
@@ -50,9 +50,9 @@ def test_the_search_ends_with_the_seed_that_exhausts_the_budget(capsys: pytest.C
     generator = TrialGenerator(load(_NUWA))
     unobserved = [evaluate_trial(generator, generator.trial(seed)) for seed in range(3)]
     two = unobserved[0].events + unobserved[1].events
-    assert hunt(generator, 0, None, budget=two).seeds == 2
-    assert hunt(generator, 0, 1, budget=two).seeds == 1
-    found = hunt(generator, 0, None, budget=two + 1, coverage=True)
+    assert search_seeds(generator, 0, None, budget=two).seeds == 2
+    assert search_seeds(generator, 0, 1, budget=two).seeds == 1
+    found = search_seeds(generator, 0, None, budget=two + 1, coverage=True)
     assert list(found.digests.values()) == [finding.digest for finding in unobserved]
     each = [evaluate_trial(generator, generator.trial(seed), behaviours=True).behaviours for seed in range(3)]
     assert [found.behaviours_after(seeds) for seeds in range(4)] == [len(set().union(*each[:n])) for n in range(4)]
@@ -65,5 +65,5 @@ def test_the_search_ends_with_the_seed_that_exhausts_the_budget(capsys: pytest.C
 @pytest.mark.slow
 def test_a_budget_ends_the_search_at_the_same_seed_with_any_number_of_jobs():
     generator = TrialGenerator(load(_NUWA))
-    alone, together = (hunt(generator, 0, None, jobs, budget=12_000) for jobs in (1, 2))
+    alone, together = (search_seeds(generator, 0, None, jobs, budget=12_000) for jobs in (1, 2))
     assert (list(alone.digests.items()), alone.growth) == (list(together.digests.items()), together.growth)

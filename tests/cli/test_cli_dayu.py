@@ -39,7 +39,7 @@ def test_a_plan_has_the_batches_in_their_order(tiny: Path, capsys: pytest.Captur
     tiny.write_text(TEXT.replace("'1.1'}]", "'1.1', start: 2s, convert: 1s}]", 1), encoding="utf-8")
     assert invoke(["dayu", "plan", str(tiny)]) == ExitCode.DONE
     shown = capsys.readouterr().out
-    assert "order 0 at 5 s: kuafu 1.1; 2 batches, 13 s at least" in shown
+    assert "command 0 at 5 s: kuafu 1.1; 2 batches, 13 s at least" in shown
     assert "1 machine, 5 s   2 machines, 2 s" in shown
     assert invoke(["dayu", "plan", str(tiny), "--json"]) == ExitCode.DONE
     package, canary, rest = document(capsys)["rollouts"][0]["batches"]
@@ -69,7 +69,7 @@ def test_a_pause_says_whose_it_is_and_since_when(tiny: Path, capsys: pytest.Capt
     assert applied(tiny) == ExitCode.DONE
     shown = capsys.readouterr().out
     # The order is given at 7 s, and takes a sync or two of the log.
-    assert re.search(r"paused since 7\.0[0-4]\d* s: the operator's order", shown)
+    assert re.search(r"paused since 7\.0[0-4]\d* s: the operator's command", shown)
     assert "--answer go" in shown
 
 

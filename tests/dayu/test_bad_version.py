@@ -34,7 +34,7 @@ def test_an_alarm_turns_a_rollout_back_before_the_time_of_the_canary_is_over() -
     """Clients soon use the server less, and then the alarm may be over before that."""
     platform = build(load_text(TEXT))
     reported: list[tuple[float, Any]] = []
-    for kind in ("dayu.rollout_ended", "dayu.batch_ordered", "shennong.alarm_fired"):
+    for kind in ("dayu.rollout_ended", "dayu.batch_started", "shennong.alarm_fired"):
         platform.sim.facts.subscribe(kind, lambda now, fact: reported.append((now / SECOND, fact)))
     platform.run()
     ended_s, ended = next((time_s, fact) for time_s, fact in reported if fact.kind == "dayu.rollout_ended")
@@ -42,5 +42,5 @@ def test_an_alarm_turns_a_rollout_back_before_the_time_of_the_canary_is_over() -
     assert ended.outcome == "rolled-back"
     canary = ended.reason.removeprefix("errors at pangu.chunkserver@")
     assert ended_s < fired_s + 15
-    servers = [fact for _, fact in reported if fact.kind == "dayu.batch_ordered" and fact.role == "pangu.chunkserver"]
+    servers = [fact for _, fact in reported if fact.kind == "dayu.batch_started" and fact.role == "pangu.chunkserver"]
     assert [(batch.machines, batch.version) for batch in servers] == [(canary, "1.1"), (canary, "1.0")]

@@ -7,15 +7,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from feitian_sim.dayu.database import (
-    BeginRollout,
     Command,
+    ControlRollout,
     Database,
-    NoteAway,
-    NoteInstalled,
-    OrderBatch,
     PassGate,
     PlaceRole,
-    Steer,
+    RecordInstalled,
+    RecordOffline,
+    StartBatch,
+    StartRollout,
 )
 from feitian_sim.dayu.plan import Batch, Role
 
@@ -27,7 +27,7 @@ BATCHES = (
     Batch("nuwa.server", "1.1", MACHINES[1:], 2, 0),
     Batch("pangu.chunkserver", "1.1", MACHINES, 3, 0),
 )
-START = BeginRollout("order 0", "upgrade", VERSIONS, BATCHES, 7)
+START = StartRollout("order 0", "upgrade", VERSIONS, BATCHES, 7)
 
 
 def _database(*commands: Command) -> Database:
@@ -40,39 +40,39 @@ def _database(*commands: Command) -> Database:
 def _ran(place: int, *, but: str = "") -> list[Command]:
     """The commands of a batch that all its machines carry out."""
     batch = BATCHES[place]
-    done = [NoteInstalled(one, batch.role, "1.1", "") for one in batch.machines if one != but]
-    return [OrderBatch(1, place, batch.machines), *done]
+    done = [RecordInstalled(one, batch.role, "1.1", "") for one in batch.machines if one != but]
+    return [StartBatch(1, place, batch.machines), *done]
 
 
 def test_a_rollout_that_is_done_leaves_its_versions():
     steps = [command for place in range(3) for command in (*_ran(place), PassGate(1, place, requested=False))]
     database = _database(START, *steps)
     assert database.rollout is None
-    assert (database.version("nuwa"), database.version("pangu"), database.machines_hit) == ("1.1", "1.1", 3)
+    assert (database.version("nuwa"), database.version("pangu"), database.machines_affected) == ("1.1", "1.1", 3)
     assert not database.waiting
 
 
 def test_a_machine_that_hands_a_server_over_still_gets_its_other_versions():
     steps = [command for place in range(2) for command in (*_ran(place), PassGate(1, place, requested=False))]
-    database = _database(START, *steps, OrderBatch(1, 2, MACHINES), PlaceRole("nuwa.server", "r0/m1", "r1/m1"))
+    database = _database(START, *steps, StartBatch(1, 2, MACHINES), PlaceRole("nuwa.server", "r0/m1", "r1/m1"))
     assert database.missing("r0/m1") == ("pangu.chunkserver",)
     assert database.missing("r1/m1") == ("nuwa.server",)
 
 
 def test_one_rollout_at_a_time_and_each_order_once():
     database = _database(START)
-    rejection = database.apply(2, BeginRollout("order 1", "upgrade", VERSIONS, BATCHES, 8))
+    rejection = database.apply(2, StartRollout("order 1", "upgrade", VERSIONS, BATCHES, 8))
     assert rejection == "rollout 1 is in progress: wait for its end, or stop it"
     assert database.apply(3, START) == ""
     assert database.rollouts == 1
     # The answer to an order stays the same when the order comes again.
-    database.apply(4, Steer(1, "stop", "enough"))
-    assert database.apply(5, BeginRollout("order 1", "upgrade", VERSIONS, BATCHES, 8)) == rejection
+    database.apply(4, ControlRollout(1, "stop", "enough"))
+    assert database.apply(5, StartRollout("order 1", "upgrade", VERSIONS, BATCHES, 8)) == rejection
 
 
 def test_a_rollback_takes_back_the_last_batch_first_and_none_that_was_not_ordered():
     database = _database(
-        START, *_ran(0), PassGate(1, 0, requested=False), *_ran(1, but="r1/m0"), Steer(1, "rollback", "bad")
+        START, *_ran(0), PassGate(1, 0, requested=False), *_ran(1, but="r1/m0"), ControlRollout(1, "rollback", "bad")
     )
     rollout = database.rollout
     assert rollout is not None
@@ -83,24 +83,24 @@ def test_a_rollback_takes_back_the_last_batch_first_and_none_that_was_not_ordere
 def test_a_machine_whose_order_is_taken_back_must_say_so():
     """It may have carried out the order meanwhile, though nobody has heard of it."""
     database = _database(
-        START, OrderBatch(1, 0, MACHINES[:1]), Steer(1, "rollback", "bad"), OrderBatch(1, 1, MACHINES[:1])
+        START, StartBatch(1, 0, MACHINES[:1]), ControlRollout(1, "rollback", "bad"), StartBatch(1, 1, MACHINES[:1])
     )
     assert database.wanted("r0/m0", "nuwa.server") == database.installed("r0/m0", "nuwa.server") == "1.0"
     assert database.missing("r0/m0") == ("nuwa.server",)
     assert not database.is_batch_done()
-    assert database.apply(9, NoteInstalled("r0/m0", "nuwa.server", "1.1", "")) == "another version is wanted by now"
-    assert database.apply(10, NoteInstalled("r0/m0", "nuwa.server", "1.0", "")) == ""
+    assert database.apply(9, RecordInstalled("r0/m0", "nuwa.server", "1.1", "")) == "another version is wanted by now"
+    assert database.apply(10, RecordInstalled("r0/m0", "nuwa.server", "1.0", "")) == ""
     assert database.is_batch_done()
 
 
 def test_a_gate_that_waited_before_the_rollback_opens_nothing_behind_it():
-    database = _database(START, *_ran(0), Steer(1, "rollback", "bad"), OrderBatch(1, 1, MACHINES[:1]))
+    database = _database(START, *_ran(0), ControlRollout(1, "rollback", "bad"), StartBatch(1, 1, MACHINES[:1]))
     assert database.apply(9, PassGate(1, 0, requested=False)) == "the rollout is elsewhere"
     assert not database.is_batch_done()
 
 
 def test_who_is_away_is_not_waited_for_and_gets_its_version_later():
-    database = _database(START, OrderBatch(1, 0, MACHINES[:1]), NoteAway("r0/m0", 3))
+    database = _database(START, StartBatch(1, 0, MACHINES[:1]), RecordOffline("r0/m0", 3))
     assert database.is_batch_done()
     assert database.waiting == ("r0/m0",)
 
@@ -112,14 +112,14 @@ _rollouts = st.integers(1, 2)
 _actions = st.sampled_from(["pause", "resume", "rollback", "stop"])
 _errors = st.sampled_from(["", "", "it is broken"])
 _commands = st.one_of(
-    st.builds(BeginRollout, st.sampled_from("abc"), st.just("upgrade"), st.just(VERSIONS), st.just(BATCHES), st.just(7)),
-    st.builds(OrderBatch, _rollouts, _places, st.lists(_machines, unique=True).map(tuple)),
+    st.builds(StartRollout, st.sampled_from("abc"), st.just("upgrade"), st.just(VERSIONS), st.just(BATCHES), st.just(7)),
+    st.builds(StartBatch, _rollouts, _places, st.lists(_machines, unique=True).map(tuple)),
     st.builds(
-        NoteInstalled, _machines, _roles, st.sampled_from(["1.0", "1.1"]), st.sampled_from(["", "", "it is broken"])
+        RecordInstalled, _machines, _roles, st.sampled_from(["1.0", "1.1"]), st.sampled_from(["", "", "it is broken"])
     ),
-    st.builds(NoteAway, _machines, st.sampled_from([-1, 5])),
+    st.builds(RecordOffline, _machines, st.sampled_from([-1, 5])),
     st.builds(PassGate, _rollouts, _places, st.booleans()),
-    st.builds(Steer, _rollouts, _actions, st.just("reason"), st.integers(-1, 4)),
+    st.builds(ControlRollout, _rollouts, _actions, st.just("reason"), st.integers(-1, 4)),
 )
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.dayu.facts import BatchOrdered, Installed, NodeAway, NodeBack, PackageFetched, RolloutEnded
+from feitian_sim.dayu.facts import BatchStarted, Installed, NodeBack, NodeOffline, PackageFetched, RolloutEnded
 from feitian_sim.dayu.roster import DatabaseRoster
 from feitian_sim.dayu.wiring import DayuCell
 from feitian_sim.hardware.facts import MachineSwitchedOff
@@ -49,14 +49,14 @@ class Run:
     ) -> None:
         text = TEXT.replace("MORE", more).replace("DATASET", dataset).replace("ON_ALARM", on_alarm)
         self.platform: Platform = build(load_text(text))
-        self.told: list[tuple[float, Any]] = []
+        self.recorded: list[tuple[float, Any]] = []
         for kind in kinds:
-            self.platform.sim.facts.subscribe(kind.kind, lambda now, fact: self.told.append((now / SECOND, fact)))
+            self.platform.sim.facts.subscribe(kind.kind, lambda now, fact: self.recorded.append((now / SECOND, fact)))
         self.platform.simulate()
 
     def facts(self, kind: type[Fact], **values: object) -> list[Any]:
         """The facts of a kind that have these values."""
-        found = [fact for _, fact in self.told if isinstance(fact, kind)]
+        found = [fact for _, fact in self.recorded if isinstance(fact, kind)]
         return [fact for fact in found if all(getattr(fact, name) == value for name, value in values.items())]
 
     def versions(self, role: str) -> Mapping[str, str]:
@@ -93,16 +93,16 @@ def test_d1_the_database_says_where_each_role_runs_and_never_reads_back_into_the
 
 
 def test_d2_node_daemons_upgrade_themselves_first_and_do_each_step_once() -> None:
-    run = Run(_orders("{kind: upgrade, at: 5s, versions: {dayu: '1.1', nuwa: '1.1'}}"), Installed, BatchOrdered)
-    assert _places(run.facts(BatchOrdered))[:3] == ["dayu.package", "dayu.node", "dayu.source"]
+    run = Run(_orders("{kind: upgrade, at: 5s, versions: {dayu: '1.1', nuwa: '1.1'}}"), Installed, BatchStarted)
+    assert _places(run.facts(BatchStarted))[:3] == ["dayu.package", "dayu.node", "dayu.source"]
     installed = [(fact.machine, fact.role) for fact in run.facts(Installed)]
     assert len(installed) == len(set(installed)), "no process is installed twice"
     assert set(run.versions("dayu.node").values()) == {"1.1"}
 
 
 def test_d3_a_release_says_what_it_needs_and_brings_parameters() -> None:
-    run = Run(_orders("{kind: upgrade, at: 5s, versions: {pangu: '1.1', nuwa: '1.1'}}"), BatchOrdered)
-    modules = [role.partition(".")[0] for role in _places(run.facts(BatchOrdered))]
+    run = Run(_orders("{kind: upgrade, at: 5s, versions: {pangu: '1.1', nuwa: '1.1'}}"), BatchStarted)
+    modules = [role.partition(".")[0] for role in _places(run.facts(BatchStarted))]
     assert modules == sorted(modules), "nuwa is first, since pangu needs it"
     core = run.platform.cell(PanguCell).masters.core
     assert core is not None
@@ -143,8 +143,8 @@ def test_d5_packages_spread_from_machine_to_machine() -> None:
 def test_d6_a_machine_that_was_away_catches_up_when_it_returns() -> None:
     more = "faults: [{kind: machine-crash, at: 3s, duration: 150s, target: {machine: r3/m2}}]"
     order = _orders("{kind: upgrade, at: 5s, versions: {nuwa: '1.1', pangu: '1.1'}}")
-    run = Run(order + more, NodeAway, NodeBack, RolloutEnded)
-    assert [fact.machine for fact in run.facts(NodeAway)] == ["r3/m2"]
+    run = Run(order + more, NodeOffline, NodeBack, RolloutEnded)
+    assert [fact.machine for fact in run.facts(NodeOffline)] == ["r3/m2"]
     assert [fact.machine for fact in run.facts(NodeBack)] == ["r3/m2"]
     assert [fact.outcome for fact in run.facts(RolloutEnded)] == ["done"]
     assert run.versions("pangu.chunkserver")["r3/m2"] == "1.1"
@@ -155,7 +155,7 @@ def test_d7_a_release_that_does_not_start_goes_back_or_no_further(on_alarm: str,
     order = _orders("{kind: upgrade, at: 5s, versions: {pangu: '1.2'}}")
     run = Run(order, RolloutEnded, on_alarm=on_alarm)
     ended = run.facts(RolloutEnded)
-    assert [(fact.outcome, fact.machines_hit) for fact in ended] == [(outcome, 1)], "only the canary had it"
+    assert [(fact.outcome, fact.machines_affected) for fact in ended] == [(outcome, 1)], "only the canary had it"
     assert len(run.versions("pangu.chunkserver")) == 15
 
 

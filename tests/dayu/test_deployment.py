@@ -10,14 +10,14 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.dayu.facts import (
-    BatchOrdered,
-    CareTaken,
-    NodeAway,
+    BatchStarted,
+    NodeOffline,
     ProcessStopped,
     ReleaseNeeds,
     RoleKnown,
-    RolloutBegun,
     RolloutEnded,
+    RolloutStarted,
+    StrategyConfigured,
 )
 from feitian_sim.dayu.invariants import invariants as dayu_invariants
 from feitian_sim.hardware.facts import MachineSwitchedOff, MachineSwitchedOn, ProcessEnded, ProcessStarted
@@ -26,9 +26,9 @@ from feitian_sim.kernel import SECOND
 MACHINES = "r0/m0 r0/m1 r1/m0 r1/m1"
 NUWA, CHUNKS = "nuwa.server", "pangu.chunkserver"
 START = (
-    CareTaken("1.0", 5 * SECOND, SECOND, 0.5),
-    RoleKnown(NUWA, "r0/m0 r0/m1 r1/m0", is_group=True, keeps_majority=True, at_once=0),
-    RoleKnown(CHUNKS, MACHINES, is_group=False, keeps_majority=False, at_once=0),
+    StrategyConfigured("1.0", 5 * SECOND, SECOND, 0.5),
+    RoleKnown(NUWA, "r0/m0 r0/m1 r1/m0", is_group=True, keeps_majority=True, max_unavailable=0),
+    RoleKnown(CHUNKS, MACHINES, is_group=False, keeps_majority=False, max_unavailable=0),
     *(ProcessStarted(machine, CHUNKS, 1) for machine in MACHINES.split()),
     *(ProcessStarted(machine, NUWA, 1) for machine in MACHINES.split()[:3]),
 )
@@ -42,8 +42,8 @@ def _upgraded(machine: str, role: str, version: str = "1.1", epoch: int = 1) -> 
     return *_stopped(machine, role, version, epoch), ProcessStarted(machine, role, 2, version)
 
 
-def _batch(place: int, machines: str, *, is_canary: bool = False) -> BatchOrdered:
-    return BatchOrdered(1, place, CHUNKS, "1.1", machines, is_canary, is_back=False)
+def _batch(place: int, machines: str, *, is_canary: bool = False) -> BatchStarted:
+    return BatchStarted(1, place, CHUNKS, "1.1", machines, is_canary, is_rollback=False)
 
 
 def _emit(*facts: Any) -> dict[str, int]:
@@ -59,7 +59,7 @@ def _emit(*facts: Any) -> dict[str, int]:
 def test_a_careful_rollout_is_right():
     evaluated = _emit(
         ReleaseNeeds("pangu", "1.1", "nuwa", "1.0"),
-        RolloutBegun(1, "upgrade", "pangu 1.1", 2),
+        RolloutStarted(1, "upgrade", "pangu 1.1", 2),
         _batch(0, "r0/m0 r0/m1"),
         *_stopped("r0/m0", CHUNKS),
         *_stopped("r0/m1", CHUNKS),
@@ -67,7 +67,7 @@ def test_a_careful_rollout_is_right():
         ProcessStarted("r0/m1", CHUNKS, 2, "1.1"),
         _batch(1, "r1/m0 r1/m1"),
         *_upgraded("r1/m0", CHUNKS),
-        NodeAway("r1/m1", 0),
+        NodeOffline("r1/m1", 0),
         RolloutEnded(1, "upgrade", "done", 0, 3, ""),
     )
     assert all(evaluated.values()), evaluated
@@ -75,7 +75,7 @@ def test_a_careful_rollout_is_right():
 
 _OFF = MachineSwitchedOff("r0/m1", "decommission")
 _JOINS = MachineSwitchedOn("r0/m1"), ProcessStarted("r0/m1", CHUNKS, 2, "1.0")
-_BEGUN, _DONE = RolloutBegun(1, "upgrade", "pangu 1.1", 2), RolloutEnded(1, "upgrade", "done", 0, 3, "")
+_BEGUN, _DONE = RolloutStarted(1, "upgrade", "pangu 1.1", 2), RolloutEnded(1, "upgrade", "done", 0, 3, "")
 _FIRST = _batch(0, "r0/m0 r0/m1"), *_upgraded("r0/m0", CHUNKS)
 _SECOND = _batch(1, "r1/m0 r1/m1"), *_upgraded("r1/m0", CHUNKS), *_upgraded("r1/m1", CHUNKS)
 
@@ -105,7 +105,7 @@ def test_a_rollout_does_not_wait_for_a_machine_that_joins_after_its_batch(facts:
         ),
         (
             [
-                RolloutBegun(1, "upgrade", "pangu 1.1", 2),
+                RolloutStarted(1, "upgrade", "pangu 1.1", 2),
                 *_upgraded("r0/m0", CHUNKS),
                 RolloutEnded(1, "upgrade", "rolled-back", 0, 1, "an alarm"),
             ],

@@ -13,7 +13,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.durability.task import AssessmentTask
 from feitian_sim.experiments.planning import planner, purchase
 from feitian_sim.experiments.planning.evaluation import FITS, Evaluation, Evaluator, Steps
-from feitian_sim.experiments.planning.requirements import judge
+from feitian_sim.experiments.planning.requirements import check_requirement
 from feitian_sim.experiments.planning.text import schedule_table
 from feitian_sim.experiments.runs.task import Task
 from feitian_sim.kernel import ScenarioError
@@ -78,7 +78,7 @@ def test_real_imbalance_costs_a_machine_and_is_named(small: Path) -> None:
     # Twelve complete fills with chunks of 8 GiB reach 96.5 % (s.d. 0.9 %). 21 machines need 98.4 %, and 22 need 93.8 %.
     evaluator = Evaluator(load(small, ["pangu.replicas=7"], lint=False), small.parent)
     short, enough = evaluator.capacity(15), evaluator.capacity(16)
-    assert (short.judgements[0].result.value, enough.is_met) == ("missed", True)
+    assert (short.checks[0].result.value, enough.is_met) == ("missed", True)
     assert "the total space would be enough" in short.notes["capacity"]
 
 
@@ -116,7 +116,7 @@ def test_a_failed_confirmation_continues_the_search(small: Path, monkeypatch: py
     def incident(self: Evaluator, found: Evaluation, _: int) -> Steps[None]:
         # The real chunks, which the evaluator's changes restore, need 20 more machines with three replicas only.
         is_slow = self.changes and "pangu.replicas=3" in self.today.overrides and found.units < 20
-        found.judgements.append(judge(self.today.requirements[0], 1e6 if is_slow else 1.0))
+        found.checks.append(check_requirement(self.today.requirements[0], 1e6 if is_slow else 1.0))
         yield from ()
 
     monkeypatch.setattr(Evaluator, "_incident", incident)
@@ -219,7 +219,7 @@ def test_the_schedule_is_proportional_only_if_a_simulated_requirement_binds(
     small: Path, monkeypatch: pytest.MonkeyPatch, needed: int, added: list[int]
 ) -> None:
     def incident(self: Evaluator, found: Evaluation, _: int) -> Steps[None]:
-        found.judgements.append(judge(self.today.requirements[0], 1e6 if found.units < needed else 1.0))
+        found.checks.append(check_requirement(self.today.requirements[0], 1e6 if found.units < needed else 1.0))
         yield from ()
 
     monkeypatch.setattr(Evaluator, "_incident", incident)

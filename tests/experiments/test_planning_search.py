@@ -1,4 +1,4 @@
-"""The search and the judgement of requirements, without any simulation."""
+"""The search and the check of requirements, without any simulation."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from collections.abc import Callable
 import pytest
 
 from feitian_sim.experiments.planning.find import _row, requirement_text
-from feitian_sim.experiments.planning.requirements import Result, judge, judge_figure, judge_runs
-from feitian_sim.experiments.planning.search import Answer, Ask, Found, search, solve
+from feitian_sim.experiments.planning.requirements import Result, check_figure, check_requirement, check_runs
+from feitian_sim.experiments.planning.search import Answer, Found, Query, search, solve
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.scenario.expectations import Expectation
 
@@ -17,12 +17,12 @@ OTHER = Expectation("b >= 0", "b", ">=", 0, "")
 FAST = Expectation("t < 10", "t", "<", 10, "")
 
 
-def searched(candidates: range, evaluate: Callable[[Ask], Answer], gallop: bool = True) -> tuple[Found, list[Ask]]:
-    asked: list[Ask] = []
+def searched(candidates: range, evaluate: Callable[[Query], Answer], gallop: bool = True) -> tuple[Found, list[Query]]:
+    asked: list[Query] = []
 
-    def counted(ask: Ask) -> Answer:
-        asked.append(ask)
-        return evaluate(ask)
+    def counted(query: Query) -> Answer:
+        asked.append(query)
+        return evaluate(query)
 
     return solve(search(candidates, gallop=gallop), counted), asked
 
@@ -32,36 +32,46 @@ def searched(candidates: range, evaluate: Callable[[Ask], Answer], gallop: bool 
 def test_every_threshold_equals_the_full_grid_with_a_third_of_the_evaluations(gallop: bool, sign: int) -> None:
     grid = range(4, 52)[::sign]
     for edge in range(3, 53):
-        found, asked = searched(grid, lambda ask, edge=edge: [judge(ENOUGH, sign * (ask.value - edge))], gallop)  # type: ignore[misc]
+        found, asked = searched(
+            grid,
+            lambda query, edge=edge: [check_requirement(ENOUGH, sign * (query.value - edge))],  # type: ignore[misc]
+            gallop,
+        )
         assert found.value == next((value for value in grid if sign * (value - edge) >= 0), None)
         assert len(asked) <= len(grid) / 3
         assert not found.non_monotonic
         if found.value is None:
             assert found.nearest == grid[-1]
         elif found.value != grid[0]:
-            assert asked[-2:] == [Ask(edge, confirm=True), Ask(edge - sign, confirm=True)]
+            assert asked[-2:] == [Query(edge, confirm=True), Query(edge - sign, confirm=True)]
 
 
 @pytest.mark.parametrize("confirmed_edge", [17, 23, 55])
 def test_the_search_goes_on_when_a_confirmation_changes_the_answer(confirmed_edge: int) -> None:
-    found, asked = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - (confirmed_edge if ask.confirm else 20))])
+    found, asked = searched(
+        range(60), lambda query: [check_requirement(ENOUGH, query.value - (confirmed_edge if query.confirm else 20))]
+    )
     assert (found.value, found.neighbour) == (confirmed_edge, confirmed_edge - 1)
     assert len(asked) < 30
 
 
 def test_an_uncertain_candidate_is_not_the_answer() -> None:
-    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - 20, (ask.value - 22, ask.value - 18))])
+    found, _ = searched(
+        range(60), lambda query: [check_requirement(ENOUGH, query.value - 20, (query.value - 22, query.value - 18))]
+    )
     assert (found.value, found.binding.result) == (22, Result.UNCERTAIN)
 
 
 def test_a_requirement_that_falls_with_size_starts_a_scan() -> None:
     # Galloping visits 15 and 31, on both sides of the window from 20 to 22.
-    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, ask.value - 20), judge(OTHER, 22 - ask.value)])
+    found, _ = searched(
+        range(60), lambda query: [check_requirement(ENOUGH, query.value - 20), check_requirement(OTHER, 22 - query.value)]
+    )
     assert (found.value, found.non_monotonic, found.binding.expectation) == (20, (OTHER.text,), ENOUGH)
 
 
 def test_a_skipped_peak_starts_a_scan() -> None:
-    found, _ = searched(range(60), lambda ask: [judge(ENOUGH, 1 - abs(ask.value - 21))])
+    found, _ = searched(range(60), lambda query: [check_requirement(ENOUGH, 1 - abs(query.value - 21))])
     assert (found.value, found.non_monotonic) == (20, (ENOUGH.text,))
 
 
@@ -80,7 +90,7 @@ def test_a_skipped_peak_starts_a_scan() -> None:
     ],
 )
 def test_runs_are_judged_by_their_interval(values: list[float | None], result: Result) -> None:
-    assert judge_runs(FAST, [{} if value is None else {"t": value} for value in values]).result is result
+    assert check_runs(FAST, [{} if value is None else {"t": value} for value in values]).result is result
 
 
 @pytest.mark.parametrize(
@@ -88,14 +98,14 @@ def test_runs_are_judged_by_their_interval(values: list[float | None], result: R
     [(11, ", but 1 of 20 runs violated it"), (2, ")")],
 )
 def test_a_result_that_is_worse_than_its_interval_says_why(last: float, ending: str) -> None:
-    assert requirement_text(_row(judge_runs(FAST, [{"t": 1}] * 19 + [{"t": last}]))).endswith(ending)
+    assert requirement_text(_row(check_runs(FAST, [{"t": 1}] * 19 + [{"t": last}]))).endswith(ending)
 
 
 def test_one_run_with_a_loss_misses_an_equality() -> None:
-    assert judge_runs(Expectation("n == 0", "n", "==", 0, ""), [{"n": 0}, {"n": 0}, {"n": 1}]).result is Result.MISSED
+    assert check_runs(Expectation("n == 0", "n", "==", 0, ""), [{"n": 0}, {"n": 0}, {"n": 1}]).result is Result.MISSED
 
 
 @pytest.mark.parametrize(("left_out", "result"), [("", Result.MET), ("rack failures", Result.UNCERTAIN)])
 def test_nines_that_leave_losses_out_are_uncertain(left_out: str, result: Result) -> None:
     figures = {"a": {"value": 12, "interval": [11, None], "method": "cycles"}}
-    assert judge_figure(ENOUGH, {"figures": figures, "method": "cycles", "left_out": left_out}).result is result
+    assert check_figure(ENOUGH, {"figures": figures, "method": "cycles", "left_out": left_out}).result is result

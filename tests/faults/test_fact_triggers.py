@@ -77,7 +77,7 @@ def test_a_lost_reply_is_a_reset_for_a_request_that_was_executed():
 
     def subscribe(facts: Any) -> None:
         facts.subscribe("nuwa.applied", lambda *_: seen.append("applied"))
-        facts.subscribe("kuafu.result_came", lambda _, result: seen.append(result.error))
+        facts.subscribe("kuafu.result_received", lambda _, result: seen.append(result.error))
 
     Platform(_scenario(fault), 0, subscribe=subscribe).simulate()
     assert seen.count("reset") == 1
@@ -89,8 +89,8 @@ def _calls(faults: str) -> list[tuple[float, str]]:
     seen: list[tuple[float, str]] = []
 
     def subscribe(facts: Any) -> None:
-        facts.subscribe("kuafu.message_came", lambda ns, came: seen.append((ns / SECOND, came.payload_class.__name__)))
-        facts.subscribe("kuafu.result_came", lambda ns, result: seen.append((ns / SECOND, result.error)))
+        facts.subscribe("kuafu.message_received", lambda ns, got: seen.append((ns / SECOND, got.payload_class.__name__)))
+        facts.subscribe("kuafu.result_received", lambda ns, result: seen.append((ns / SECOND, result.error)))
 
     Platform(_scenario(faults), 0, subscribe=subscribe).simulate()
     return seen

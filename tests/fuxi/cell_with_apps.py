@@ -13,19 +13,19 @@ from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.fuxi import facts as fuxi_facts
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
-from feitian_sim.fuxi.messages import Heard
+from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
 from feitian_sim.fuxi.ports import tubo_at, workers_at
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.fuxi.worker_messages import (
-    AskWorkers,
     Assign,
     Forget,
+    ListWorkers,
     Results,
     StartWorkers,
     StopWorkers,
-    WorkersAre,
+    WorkerList,
     WorkersGone,
     WorkerSpec,
     WorkersReady,
@@ -112,10 +112,10 @@ class SweepMaster:
         def again(_: Any) -> None:
             self.host.owner.call_later(SECOND, self._request, machine)
 
-        message = AskWorkers(self.app, self.attempt, self.host.endpoint.address)
+        message = ListWorkers(self.app, self.attempt, self.host.endpoint.address)
         self.host.endpoint.call(workers_at(machine), message, CALL_NS, self._are, again)
 
-    def _are(self, reply: WorkersAre) -> None:
+    def _are(self, reply: WorkerList) -> None:
         self.asking -= 1
         for state in reply.workers:
             self.workers[state.worker] = (reply.machine, state.piece)
@@ -189,7 +189,7 @@ class SweepMaster:
             self.link.want(1, 1)
 
     def _ready(self, call: Any) -> None:
-        call.reply(Heard(0))
+        call.reply(Ack(0))
         for worker in call.message.workers:
             if worker in self.workers:
                 self._next(worker)
@@ -230,7 +230,7 @@ class SweepMaster:
 
     def _gone(self, call: Any) -> None:
         message: WorkersGone = call.message
-        call.reply(Heard(0))
+        call.reply(Ack(0))
         self.note(f"gone:{message.reason}", message.machine, len(message.workers) + message.unused)
         for worker in message.workers:
             if worker in self.workers:
@@ -242,7 +242,7 @@ class SweepMaster:
 
     def _results(self, call: Any) -> None:
         message: Results = call.message
-        call.reply(Heard(0))
+        call.reply(Ack(0))
         for result in message.results:
             self._finished(result.piece)
             if result.worker in self.workers:

@@ -7,7 +7,7 @@ from itertools import pairwise
 import pytest
 from cell_with_apps import GIB, LONG, Cell, Sweep
 
-from feitian_sim.fuxi.client import Refused
+from feitian_sim.fuxi.client import Rejected
 from feitian_sim.fuxi.facts import (
     AppEnded,
     AppStarted,
@@ -68,7 +68,7 @@ def test_two_of_a_name_are_one_and_another_users_name_is_rejected():
     assert cell.all_committed("a", 10)
     assert len(cell.of(AppStarted)) == 1
     assert [str(answer) for answer in rejected] == ["user:mallory cannot submit in the name of ann"]
-    assert cell.ends["c:submitted"] == Refused("not a sweep")
+    assert cell.ends["c:submitted"] == Rejected("not a sweep")
 
 
 def test_nothing_starts_before_its_resources_are_free():
@@ -184,7 +184,7 @@ def test_who_waits_for_an_end_retries_whenever_it_is_answered_without_one():
     cell = Cell(fuxi="{watch: 10s, watch_margin: 3s}")
     requested = []
     cell.sim.facts.subscribe(
-        Decided, lambda now, item: requested.append(now / SECOND) if item.request == "AskStatus" else 0
+        Decided, lambda now, item: requested.append(now / SECOND) if item.request == "GetAppStatus" else 0
     )
     cell.submit("a", LONG)
     cell.run(100)

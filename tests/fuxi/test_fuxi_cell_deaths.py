@@ -17,7 +17,7 @@ from feitian_sim.fuxi.facts import (
     TuboAdopted,
     WorkerReady,
 )
-from feitian_sim.fuxi.messages import AskStatus, Hello
+from feitian_sim.fuxi.messages import GetAppStatus, Hello
 from feitian_sim.hardware import Machine
 from feitian_sim.runtime.leader_finder import LeaderFinder
 
@@ -71,7 +71,7 @@ def test_who_waits_for_an_end_at_a_fuxi_master_that_dies_is_reported_at_once():
     def request() -> None:
         address = cell.fuxi.active_master.serving.process.address
         failed = lambda error: ends.append((cell.sim.now / 10**9, error.kind))  # noqa: E731
-        cell.client._endpoint.call(address, AskStatus("a", until_ended=True), 300 * 10**9, ends.append, failed)
+        cell.client._endpoint.call(address, GetAppStatus("a", until_ended=True), 300 * 10**9, ends.append, failed)
 
     cell.at(10, request)
     cell.at(20, cell.fuxi.masters[0].daemon.kill)

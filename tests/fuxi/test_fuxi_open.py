@@ -55,7 +55,7 @@ def test_of_a_load_that_continues_some_jobs_are_always_open() -> None:
 
 def test_a_job_that_no_fuxi_master_answers_is_open_since_it_was_requested() -> None:
     """There is no fuxi.app_submitted of it."""
-    account = ("time_s started asking rejected finished failed running lost", [(100.0, 1, 1, 0, 0, 0, 0, 0)])
+    account = ("time_s started submitting rejected finished failed running lost", [(100.0, 1, 1, 0, 0, 0, 0, 0)])
     found = measured(unfinished=WAITED_FOR, load_account=account)
     assert found["fuxi.job_completion_s.max"] == 50
     assert (found["fuxi.jobs_submitted_count"], found["fuxi.jobs_unanswered_count"]) == (0, 1)

@@ -80,7 +80,7 @@ def test_real_pods_run_on_a_fifth_of_their_machines_in_proportion(data_dir: Path
     read, account = done.table("fuxi.trace_read").iloc[0], done.table("fuxi.load_account").iloc[-1]
     assert read["rows"] == 4076 == read["kept"] + read["dropped"]
     assert account["started"] == read["jobs"] > 500
-    assert account["started"] == account[["asking", "rejected", "finished", "failed", "running"]].sum()
+    assert account["started"] == account[["submitting", "rejected", "finished", "failed", "running"]].sum()
     assert account["finished"] > 100
     assert account["rejected"] == account["failed"] == account["lost"] == 0
     machines, used = done.table("hardware.machine_installed"), done.table("hardware.machine_use")

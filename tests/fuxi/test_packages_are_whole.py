@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.fuxi.invariants.packages import OnlyStoredBlocksAreSent, PackageCompleteBeforeUse
-from feitian_sim.fuxi.trace_facts import PackageUnpacked, PackageUsed, PieceHandedOn, PieceStored
+from feitian_sim.fuxi.trace_facts import PackageUnpacked, PackageUsed, PieceForwarded, PieceStored
 from feitian_sim.hardware.facts import DiskDamaged, DiskFailed
 
 PIECES = [PieceStored("m0", "m0/d0", "w", piece) for piece in range(3)]
@@ -28,7 +28,7 @@ def _emit(*facts: Any) -> list[int]:
 
 
 def test_what_is_whole_and_unpacked_may_be_used_and_handed_on():
-    assert _emit(*PIECES, UNPACKED, USED, PieceHandedOn("m0", "w", 2)) == [2, 1]
+    assert _emit(*PIECES, UNPACKED, USED, PieceForwarded("m0", "w", 2)) == [2, 1]
 
 
 @pytest.mark.parametrize(
@@ -40,9 +40,9 @@ def test_what_is_whole_and_unpacked_may_be_used_and_handed_on():
         ([*PIECES, UNPACKED, PackageUsed("m0", "job", 1, 7, "v")], "FX15"),
         ([*PIECES, UNPACKED, DiskFailed("m0/d0", "m0", "r0", "test"), USED], "FX15"),
         ([*PIECES, UNPACKED, DiskDamaged("m0/d0", "wiped", "everything"), USED], "FX15"),
-        ([*PIECES[:2], PieceHandedOn("m0", "w", 2)], "FX16"),
-        ([*PIECES, PieceHandedOn("m1", "w", 2)], "FX16"),
-        ([*PIECES, DiskFailed("m0/d0", "m0", "r0", "test"), PieceHandedOn("m0", "w", 0)], "FX16"),
+        ([*PIECES[:2], PieceForwarded("m0", "w", 2)], "FX16"),
+        ([*PIECES, PieceForwarded("m1", "w", 2)], "FX16"),
+        ([*PIECES, DiskFailed("m0/d0", "m0", "r0", "test"), PieceForwarded("m0", "w", 0)], "FX16"),
     ],
 )
 def test_what_is_not_there_is_seen(facts: list[Any], finder: str):
@@ -52,4 +52,4 @@ def test_what_is_not_there_is_seen(facts: list[Any], finder: str):
 
 def test_other_damage_and_other_disks_change_nothing():
     other = [DiskDamaged("m0/d0", "rot", "x"), DiskFailed("m0/d1", "m0", "r0", "test")]
-    assert _emit(*PIECES, UNPACKED, *other, USED, PieceHandedOn("m0", "w", 0)) == [2, 1]
+    assert _emit(*PIECES, UNPACKED, *other, USED, PieceForwarded("m0", "w", 0)) == [2, 1]

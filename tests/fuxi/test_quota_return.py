@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.fuxi.invariants.quota_return import BorrowedQuotaIsReclaimed
-from feitian_sim.fuxi.trace_facts import Adjusted, GroupHolds, GroupStands, MachineFree, UnitWaits
+from feitian_sim.fuxi.trace_facts import Adjusted, GroupHolds, GroupStatus, MachineFree, UnitWaits
 
 
 class _Story:
@@ -29,8 +29,8 @@ class _Story:
         self._now_ns += 1
         self._emit(Adjusted(what.get("epoch", 1), what.get("preempts", True)))
         claimed, minimum = what.get("claimed", "0"), what.get("minimum", "10")
-        self._emit(GroupStands("blue", what.get("blue", "16"), "0", minimum))
-        self._emit(GroupStands("green", what.get("green", "4"), claimed, minimum))
+        self._emit(GroupStatus("blue", what.get("blue", "16"), "0", minimum))
+        self._emit(GroupStatus("green", what.get("green", "4"), claimed, minimum))
         for machine in ("m0", "m1"):
             self._emit(MachineFree(machine, "0", what.get("coming", "0")))
             self._emit(GroupHolds(machine, "blue", what.get("held", "3")))

@@ -9,7 +9,7 @@ from fake_guard import PlainGuard
 
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
 from feitian_sim.fuxi.master.outbox import GrantBox
-from feitian_sim.fuxi.messages import Demand, Ended, Granted, Heard, Holding, Preference, Register, Registered
+from feitian_sim.fuxi.messages import Ack, Demand, Ended, Granted, Holding, Preference, Register, Registered
 from feitian_sim.fuxi.permissions import NOTIFY_MASTER
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, Simulation
@@ -75,15 +75,15 @@ class Bench:
         if isinstance(call.message, Register):
             call.reply(self.registered or Registered(self.epoch, ()))
         else:
-            call.reply(Heard(self.epoch))
+            call.reply(Ack(self.epoch))
 
     def run(self, seconds: float = 0.1) -> None:
         self.sim.run_until(self.sim.now + int(seconds * SECOND))
 
-    def grant(self, seq: int, *grants: tuple[int, str, int], epoch: int = 1, **more: Any) -> Heard:
+    def grant(self, seq: int, *grants: tuple[int, str, int], epoch: int = 1, **more: Any) -> Ack:
         return self.notify(Granted("a", epoch, seq, tuple(Holding(*one) for one in grants), **more))
 
-    def notify(self, message: Granted) -> Heard:
+    def notify(self, message: Granted) -> Ack:
         answers: list[Any] = []
         self.master.call(self.endpoint.address, message, SECOND, answers.append, answers.append)
         self.run()
@@ -143,12 +143,12 @@ def test_a_demand_that_is_not_answered_is_sent_again_under_its_number(bench: Ben
 def test_grants_count_once_and_in_order(bench: Bench):
     bench.link.want(1, 5, vector=CORE)
     bench.run()
-    assert bench.grant(1, (1, "r0/m1", 2)) == Heard(1)
-    assert bench.grant(1, (1, "r0/m1", 2)) == Heard(1)
+    assert bench.grant(1, (1, "r0/m1", 2)) == Ack(1)
+    assert bench.grant(1, (1, "r0/m1", 2)) == Ack(1)
     assert bench.received[1:] == [("granted", 1, "r0/m1", 2)]
     assert bench.link.wanted(1) == 3
     # One that skips a number makes it tell everything.
-    assert bench.grant(3, (1, "r0/m0", 1)) == Heard(1, resync=True)
+    assert bench.grant(3, (1, "r0/m0", 1)) == Ack(1, resync=True)
     register = bench.said[-1]
     assert isinstance(register, Register)
     assert (register.epoch, register.received, register.seq) == (1, 1, 1)
@@ -169,7 +169,7 @@ def test_a_grant_of_before_a_master_registered_is_void_and_does_not_swallow_the_
     assert old is not None
     assert new is not None
     for message in (old, new) if late == "before the next" else (new, old):
-        assert bench.notify(message) == Heard(1)
+        assert bench.notify(message) == Ack(1)
     assert box.acknowledge(new)
     assert bench.link.holdings == {(1, "r0/m1"): 2, (1, "r0/m0"): 1}
 
@@ -221,9 +221,9 @@ def test_a_new_fuxi_master_is_reported_everything_and_an_old_one_is_rejected(ben
         bench.endpoint.address, Granted("a", 1, 2, (Holding(1, "r0/m0", 1),)), SECOND, answers.append, answers.append
     )
     bench.run()
-    assert answers == [Heard(2)]
+    assert answers == [Ack(2)]
     # Numbers begin anew.
-    assert bench.grant(1, (1, "r0/m0", 1), epoch=2) == Heard(2)
+    assert bench.grant(1, (1, "r0/m0", 1), epoch=2) == Ack(2)
     assert bench.link.holdings == {(1, "r0/m1"): 3, (1, "r0/m0"): 1}
 
 
@@ -241,7 +241,7 @@ def test_a_new_fuxi_master_where_the_old_one_was_is_reported_everything_when_it_
     assert register.holdings == (Holding(1, "r0/m1", 3),)
     assert bench.link.epoch == 2
     reported = len(bench.said)
-    assert bench.grant(0, epoch=2) == Heard(2)
+    assert bench.grant(0, epoch=2) == Ack(2)
     assert len(bench.said) == reported
 
 

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from feitian_sim.fuxi.config import TuboConfig
 from feitian_sim.fuxi.master.outbox import AllowBox
-from feitian_sim.fuxi.messages import Allow, Allowance, EndApp, EndMaster, Freed, Heard, StartMaster, Welcome
+from feitian_sim.fuxi.messages import Ack, Allow, Allowance, EndApp, EndMaster, Freed, StartMaster, Welcome
 from feitian_sim.fuxi.process_table import Process, ProcessTable
 from feitian_sim.fuxi.tubo.effects import Effect, Kill, Start
 from feitian_sim.fuxi.tubo.tubo import Tubo
@@ -52,7 +52,7 @@ class Machine:
             for one in updates.freed:
                 self.counted[one.app, one.unit] -= one.count
 
-    def allow(self, delta: int, app: str = "a", unit: int = 1) -> Heard:
+    def allow(self, delta: int, app: str = "a", unit: int = 1) -> Ack:
         self.seq += 1
         if delta > 0:
             self.counted[app, unit] = self.counted.get((app, unit), 0) + delta
@@ -232,7 +232,7 @@ def test_a_new_fuxi_master_never_learns_of_what_the_old_one_allowed(machine: Mac
     machine.start(1)
     machine.do(machine.tubo.welcome(Welcome(2, ("a",)), 0))
     assert machine.table.apps["a"].gone == [(1, 1, "not-allowed", 0)]
-    assert machine.tubo.allow(Allow(1, 1, (Allowance("a", 1, UNIT, 1),)), 0)[0] == Heard(2)
+    assert machine.tubo.allow(Allow(1, 1, (Allowance("a", 1, UNIT, 1),)), 0)[0] == Ack(2)
     assert "a" in machine.table.apps
     assert machine.table.apps["a"].units[1].allowed == 0
 
@@ -250,7 +250,7 @@ def test_a_fuxi_master_is_asked_about_every_application_also_one_that_only_waits
 def test_an_allowance_that_was_missed_is_noticed(machine: Machine):
     machine.allow(1)
     machine.seq += 1
-    assert machine.allow(1) == Heard(1, resync=True)
+    assert machine.allow(1) == Ack(1, resync=True)
     assert machine.table.apps["a"].units[1].allowed == 1
 
 
@@ -270,14 +270,14 @@ def test_an_allowance_of_before_a_machine_was_given_up_is_void_and_does_not_swal
     for message in (old, new) if late == "before the next" else (new, old):
         machine.counted.setdefault(("b", 1), 2)
         answer, effects = machine.tubo.allow(message, 0)
-        assert answer == Heard(1)
+        assert answer == Ack(1)
         machine.do(effects)
     assert box.acknowledge(new)
     assert {name: app.units[1].allowed for name, app in machine.table.apps.items()} == {"b": 2}
     box.add("b", 1, UNIT, 1)
     last = box.next(1, GRACE)
     assert last is not None
-    assert machine.tubo.allow(last, 0)[0] == Heard(1)
+    assert machine.tubo.allow(last, 0)[0] == Ack(1)
     assert machine.tubo.table.apps["b"].units[1].allowed == 3
 
 
@@ -290,7 +290,7 @@ def test_a_welcome_leaves_what_is_in_flight_to_be_taken(machine: Machine):
     machine.counted["a", 1] = 1
     answer, effects = machine.tubo.allow(message, 0)
     machine.do(effects)
-    assert answer == Heard(1)
+    assert answer == Ack(1)
     assert machine.table.apps["a"].units[1].allowed == 1
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.fuxi.messages import News
+from feitian_sim.fuxi.messages import MachineUpdates
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.scenario import build, load_text
 
@@ -39,7 +39,7 @@ def recount(cell: FuxiCell) -> tuple[int | None, int, int, int]:
     planned = known = granted = scheduler.used()[0]
     for app in context.apps.values():
         known -= sum(app.units[unit].vector[0] * count for unit, count in app.grants.coming().items())
-    queued = [call.message for call, _ in term._calls.values() if isinstance(call.message, News)]
+    queued = [call.message for call, _ in term._calls.values() if isinstance(call.message, MachineUpdates)]
     for host, machine in zip(cell.machines, context.machines, strict=True):
         updates = host.tubo.updates
         if updates is None or machine.standing != "up":

@@ -22,8 +22,8 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.runs import task
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
+from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.scenario import build, load
-from feitian_sim.scenario.lint.batched_limits import chunk_count
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.fuzz.cases import DATA, Case

@@ -49,7 +49,7 @@ MUTANTS: tuple[Mutant, ...] = (
         what="a compacted shared file is deleted although some of its objects could not be moved",
         provenance="seaweedfs/seaweedfs issue 1440: a compaction that cannot write its copy loses live data",
         expected=(),
-        plant=edit(Collector._rewrite, "if (yield from self._living(path, records)):", "if False:"),
+        plant=edit(Collector._rewrite, "if (yield from self._live_records(path, records)):", "if False:"),
         scenario="scenarios/check/objects.yaml",
     ),
     Mutant(

@@ -180,7 +180,7 @@ def _dead_before_this_term(patch: Patch, hit: Hit) -> None:
 
 
 def _booted_before_the_log(patch: Patch, hit: Hit) -> None:
-    order_boot, write = Controller._order_boot, RecordLog.write
+    send_boot, write = Controller._send_boot, RecordLog.write
 
     def at_once(self: RecordLog, changes: Any, then: Callable[[], object] | None = None) -> None:
         write(self, changes)
@@ -191,11 +191,11 @@ def _booted_before_the_log(patch: Patch, hit: Hit) -> None:
     def early(self: Controller, instance: Any) -> None:
         vars(self.log)["write"] = partial(at_once, self.log)
         try:
-            order_boot(self, instance)
+            send_boot(self, instance)
         finally:
             del vars(self.log)["write"]
 
-    patch.setattr(Controller, "_order_boot", early)
+    patch.setattr(Controller, "_send_boot", early)
 
 
 MUTANTS: tuple[Mutant, ...] = (

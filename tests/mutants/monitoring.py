@@ -57,7 +57,7 @@ def _old_address(patch: Patch, hit: Hit) -> None:
         if any(known.get(one.name, one) != one for one in orders.subscriptions):
             hit()
         same = tuple(known.get(one.name, one) for one in orders.subscriptions)
-        return take(self, master.Orders(orders.epoch, orders.version, same))
+        return take(self, master.SubscriptionList(orders.epoch, orders.version, same))
 
     patch.setattr(AgentServer, "take", taken)
 

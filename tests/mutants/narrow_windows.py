@@ -25,8 +25,8 @@ _alone_before_nuwa_knows = edit(
     "    self._write_in_sync()\n",
     """\
     self._write_in_sync()
-    if not self.gate.is_alone:
-        self.gate.is_alone = True
+    if not self.gate.is_unreplicated:
+        self.gate.is_unreplicated = True
         self._sim.emit(StandbyLeft(self._database.name, self._member.name, self.epoch, self.gate.standby_lsn))
         self._advance()
 """,

@@ -18,7 +18,7 @@ from feitian_sim.kuafu import IncomingCall, RetryConfig, ServiceCaller
 from feitian_sim.nuwa.election import Candidate
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.scenario import build, load_text
-from feitian_sim.shennong.messages import AskAlarms
+from feitian_sim.shennong.messages import ListAlarms
 from feitian_sim.shennong.wiring import ShennongCell
 from tests.authority.test_authority import AUTHORITY, Cell
 from tests.dayu.test_dayu_features import Run
@@ -205,7 +205,7 @@ def test_bl_29_a_dead_process_is_missing_from_the_alarms() -> None:
         endpoint = platform.kuafu.endpoint(platform.sim.owner("user"), machine, 9000, user)
         monitor = next(server for server in platform.cell(ShennongCell).monitors if server.term is not None)
         answers: list[Any] = []
-        endpoint.call(monitor.process.address, AskAlarms(), SECOND, answers.append, answers.append)
+        endpoint.call(monitor.process.address, ListAlarms(), SECOND, answers.append, answers.append)
         platform.sim.run_until(platform.sim.now + SECOND)
         return {alarm.rule for alarm in answers[0].alarms}
 
@@ -217,7 +217,7 @@ def test_bl_30_an_upgrade_that_was_reported_done_is_partly_undone() -> None:
         upgrade = "  commands: [{kind: upgrade, at: 5s, versions: {nuwa: '1.1'}}]\n"
         leave = "operations: [{kind: machine-decommission, at: 90s, target: {machine: r0/m1}}]"
         run = Run(upgrade + leave, RolloutEnded, dataset="")
-        assert [(time_s < 90, fact.outcome) for time_s, fact in run.told] == [(True, "done")]
+        assert [(time_s < 90, fact.outcome) for time_s, fact in run.recorded] == [(True, "done")]
         return sorted(run.versions("nuwa.server").values())
 
     assert without_and_with("BL-30", versions) == (["1.1", "1.1", "1.1"], ["1.0", "1.1", "1.1"])

@@ -127,7 +127,7 @@ def test_who_comes_with_a_session_that_has_expired_is_notified(operation: str) -
     owner = bench.sim.owner("late")
     late = bench.cell.client(owner, bench.datacenter.machine("r1/m2"), "late", first=3)
     over: list[int] = []
-    late.on_over.append(lambda: over.append(bench.sim.now))
+    late.on_session_end.append(lambda: over.append(bench.sim.now))
     late.start(gone.session, 0)
     started_ns = bench.sim.now
     if operation == "put":

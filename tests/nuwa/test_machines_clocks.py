@@ -57,7 +57,7 @@ def test_a_client_out_of_touch_gives_up_after_its_time_by_its_own_clock(rate_ppb
     assert client.is_connected
     contact_ns = client._contact_ns
     over: list[int] = []
-    client.on_over.append(lambda: over.append(bench.sim.now))
+    client.on_session_end.append(lambda: over.append(bench.sim.now))
     for server in bench.cell.servers:
         server.machine.crash("test")
     bench.run(10)

@@ -73,7 +73,7 @@ def test_p6_machines_join_and_leave_as_the_scenario_says() -> None:
     (first, *_, last) = ran.facts.columns("hardware.machine_switched_off")["time_s"]
     assert first == 0
     assert last > 300
-    ordered = ran.facts.columns("operations.ordered")
+    ordered = ran.facts.columns("operations.requested")
     assert list(ordered["operation"]) == ["o0-machine-add"] * 4 + ["o1-machine-decommission"]
     assert ran.digest == build(growth()).run().digest
 

@@ -72,7 +72,7 @@ def test_a_replica_that_missed_the_end_of_its_chunk_but_no_byte_of_it_is_good_wh
     assert [row["stale"] for row in bench.table("pangu.server_returned")] == [0]
     assert victim in bench.holders(chunk)
     assert len(bench.chunks("/log")) == 2
-    assert bench.cell.truth.promises().lost_bytes == 0
+    assert bench.cell.truth.acknowledged_files().lost_bytes == 0
 
 
 def test_a_lost_disk_is_repaired_without_waiting_for_silence():
@@ -146,9 +146,9 @@ def test_a_master_that_dies_under_load_forgets_nothing_that_it_acknowledged(seed
     bench.do(*(load(client, number) for number, client in enumerate(clients)))
     bench.settle(3)
     assert len(bench.table("pangu.master_ready")) == 4
-    promises = bench.cell.truth.promises()
-    assert promises.files > 18
-    assert (promises.lost_metadata, promises.lost_bytes) == (0, 0)
+    acknowledged_files = bench.cell.truth.acknowledged_files()
+    assert acknowledged_files.files > 18
+    assert (acknowledged_files.lost_metadata, acknowledged_files.lost_bytes) == (0, 0)
     assert bench.table("pangu.client_paused")
     for number in range(3):
         assert bench.do(clients[0].read_file(f"/{number}/5")) == [96 * MIB]

@@ -6,7 +6,7 @@ import pytest
 from cell_bench import MIB, CellBench
 
 from feitian_sim.pangu.client.retry import PanguError
-from feitian_sim.pangu.messages import AddChunk, BeginFile, CreateFile, SealChunk
+from feitian_sim.pangu.messages import AddChunk, CreateFile, CreateFileWithChunk, SealChunk
 
 
 def test_p8_a_file_is_cut_into_chunks_of_64_mib():
@@ -25,7 +25,7 @@ def test_a_file_of_n_chunks_takes_n_plus_1_requests_and_entries_of_the_log():
     log = bench.cell.masters.active._log
     before = log.applied
     bench.do(bench.client().write_file("/f", 200 * MIB))
-    requests = [bench.kuafu.method_of(kind).calls for kind in (CreateFile, BeginFile, AddChunk, SealChunk)]
+    requests = [bench.kuafu.method_of(kind).calls for kind in (CreateFile, CreateFileWithChunk, AddChunk, SealChunk)]
     assert requests == [0, 1, 3, 1]
     assert log.applied - before == 5
 
@@ -38,7 +38,7 @@ def test_a_repeated_request_for_a_chunk_only_replaces_the_chunk():
     def request(message):
         return bench.do(client._request(message))[0].chunk
 
-    first, again = (request(BeginFile("/f", "token", 1)) for _ in range(2))
+    first, again = (request(CreateFileWithChunk("/f", "token", 1)) for _ in range(2))
     assert first != again
     assert bench.chunks("/f") == [again]
     second, last = (request(AddChunk("/f", 1, 1, finished=again, length_bytes=7)) for _ in range(2))
@@ -103,7 +103,7 @@ def test_a_replica_that_dies_in_mid_write_costs_time_and_no_data():
     assert bench.do(client.read_file("/f")) == [640 * MIB]
     for chunk in bench.chunks("/f"):
         assert len([server for server in bench.holders(chunk) if server != victim]) == 3
-    assert bench.cell.truth.promises().lost_bytes == 0
+    assert bench.cell.truth.acknowledged_files().lost_bytes == 0
 
 
 def test_appends_continue_when_the_primary_dies():
@@ -124,7 +124,7 @@ def test_appends_continue_when_the_primary_dies():
     ]
     bench.do(*(appends(client, 10) for client in alive))
     bench.settle()
-    assert bench.cell.truth.promises().lost_bytes == 0
+    assert bench.cell.truth.acknowledged_files().lost_bytes == 0
     appended = [
         (extent.writer, extent.sequence)
         for number in bench.chunks("/log")

@@ -111,6 +111,6 @@ def test_p6_disks_are_balanced_under_writes_and_failures():
     bench.settle(20)
     assert bench.table("pangu.disk_move")
     assert not bench.table("pangu.chunk_lost")
-    assert bench.cell.truth.promises().lost_bytes == 0
+    assert bench.cell.truth.acknowledged_files().lost_bytes == 0
     for replicas in bench.cell.local_replicas.values():
         assert replicas.used_bytes == replicas.holdings()[2].sum()

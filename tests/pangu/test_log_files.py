@@ -395,8 +395,8 @@ def test_p12_what_only_the_first_replica_has_is_lost_with_it(acknowledged_by, ac
     new = bench.client("r0/m0", "new")
     bench.do(new.recover_log(path))
     assert values(bench, path, new) == list(range(10))
-    promises = bench.cell.truth.promises()
-    assert promises.lost_metadata + promises.lost_bytes == lost
+    acknowledged_files = bench.cell.truth.acknowledged_files()
+    assert acknowledged_files.lost_metadata + acknowledged_files.lost_bytes == lost
 
 
 def _hang(bench, servers, hung):

@@ -205,8 +205,8 @@ def test_p6_decommissioning_under_load_loses_nothing_when_a_machine_crashes_in_t
     found = [row["chunk"] for row in bench.table("pangu.chunk_available")]
     assert [row["chunk"] for row in bench.table("pangu.chunk_unavailable")] == found
     assert who == "r0/m0" or not found
-    promises = bench.cell.truth.promises()
-    assert promises.lost_bytes == promises.lost_metadata == 0
+    acknowledged_files = bench.cell.truth.acknowledged_files()
+    assert acknowledged_files.lost_bytes == acknowledged_files.lost_metadata == 0
     assert {row["server"] for row in bench.table("pangu.drained")} == {"r1/m1", "r2/m2"}
     assert set(redundancy(bench)) == {3}
     gone = [bench.machines.machine(name).index for name in ("r1/m1", "r2/m2")]
@@ -290,7 +290,7 @@ def test_p6_an_appender_moves_on_from_a_server_that_is_drained():
     bench.do(appends())
     bench.settle(2)
     assert [row["server"] for row in bench.table("pangu.drained")] == [holder.name]
-    assert bench.cell.truth.promises().lost_bytes == 0
+    assert bench.cell.truth.acknowledged_files().lost_bytes == 0
     assert set(redundancy(bench)) == {3}
 
 
@@ -370,7 +370,7 @@ def test_p6_an_order_that_does_not_fit_is_rejected_with_the_reason():
     bench.order(10, "r4/m1", "drain")
     bench.order(20, "r0/m1", "add")
     bench.run(30)
-    rejected = [(row["server"], row["action"], row["reason"]) for row in bench.table("pangu.operation_refused")]
+    rejected = [(row["server"], row["action"], row["reason"]) for row in bench.table("pangu.operation_rejected")]
     assert rejected == [("r4/m1", "drain", "the server is absent"), ("r0/m1", "add", "the server is in-service")]
 
 
@@ -380,7 +380,7 @@ def test_p6_an_order_without_the_permission_is_rejected_and_changes_nothing():
     bench.order(10, "r1/m1", "drain")
     bench.order(10, "r2/m1", "drain")
     bench.run(20)
-    rejected = [(row["server"], row["reason"]) for row in bench.table("pangu.operation_refused")]
+    rejected = [(row["server"], row["reason"]) for row in bench.table("pangu.operation_rejected")]
     assert rejected == [("r1/m1", "it is revoked"), ("r2/m1", "it is revoked")]
     assert not bench.table("pangu.drain_started")
 
@@ -397,7 +397,7 @@ def test_p6_orders_that_are_given_while_no_master_is_active_are_executed_by_the_
     (started,) = bench.table("pangu.drain_started")
     assert started["time_s"] > ready["time_s"]
     assert bench.core.context.state.roster.mode(bench.machines.machine("r1/m1").index) == "in-service"
-    assert not bench.table("pangu.operation_refused")
+    assert not bench.table("pangu.operation_rejected")
 
 
 def test_p6_an_order_that_comes_again_since_its_answer_got_lost_is_not_rejected_by_any_master():

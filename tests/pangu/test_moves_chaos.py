@@ -64,8 +64,8 @@ def stormy(seed: int, kind: str) -> CellBench:
 @pytest.mark.parametrize("kind", REBALANCERS)
 def test_p6_nothing_is_lost_and_the_books_are_the_disks(kind: str):
     bench = stormy(list(REBALANCERS).index(kind) + 1, kind)
-    promises = bench.cell.truth.promises()
-    assert promises.lost_bytes == promises.lost_metadata == 0
+    acknowledged_files = bench.cell.truth.acknowledged_files()
+    assert acknowledged_files.lost_bytes == acknowledged_files.lost_metadata == 0
     assert not bench.table("pangu.wrong_bytes")
     back = {row["chunk"] for row in bench.table("pangu.chunk_available")}
     assert {row["chunk"] for row in bench.table("pangu.chunk_lost")} <= back

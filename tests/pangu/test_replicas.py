@@ -29,9 +29,9 @@ def broken_by(*story: Fact) -> str:
     return ""
 
 
-ORDER = facts.DropOrdered(7, "d", 1, 1, 10, False, 3, "a b c", False, "")
+ORDER = facts.DropRequested(7, "d", 1, 1, 10, False, 3, "a b c", False, "")
 DAMAGED, GONE = facts.DropSurveyed("a b d", "c", ""), facts.DropSurveyed("a b d", "", "")
-GOOD, REPORT = facts.DropSurveyed("a b c d", "", ""), facts.MasterHeard(7, "c", "1", True)
+GOOD, REPORT = facts.DropSurveyed("a b c d", "", ""), facts.MasterNotified(7, "c", "1", True)
 
 
 @pytest.mark.parametrize(

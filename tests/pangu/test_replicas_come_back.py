@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.pangu.facts import ChunkTold
+from feitian_sim.pangu.facts import ChunkStatus
 from feitian_sim.pangu.invariants.files import ReplicasComeBack
 
 _CORE = ["r0/m0", "r1/m0", "r2/m0"]
@@ -20,8 +20,8 @@ class _Judge:
         self.invariant = ReplicasComeBack(config)
 
     def notify(self, holders: str, *, promised: bool = True) -> None:
-        fact = ChunkTold(7, 1, holders, holders, 4, promised)
-        self.invariant.subscriptions()["pangu.chunk_told"](9_000_000_000, fact)
+        fact = ChunkStatus(7, 1, holders, holders, 4, promised)
+        self.invariant.subscriptions()["pangu.chunk_status"](9_000_000_000, fact)
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.hardware.facts import DiskDamaged, DiskUse, ProcessEnded
 from feitian_sim.pangu.invariants.chunks import ScrubFindsDamage
-from feitian_sim.pangu.trace_facts import DamageNoticed, ScrubBegun
+from feitian_sim.pangu.trace_facts import DamageNoticed, ScrubStarted
 
 _S = 1_000_000_000
 
@@ -20,7 +20,7 @@ class _Story:
     def __init__(self) -> None:
         self.evaluator = ScrubFindsDamage()
         self._receives = self.evaluator.subscriptions()
-        self.notify(0, ScrubBegun("r0/m0", 2 * _S))
+        self.notify(0, ScrubStarted("r0/m0", 2 * _S))
 
     def notify(self, time_s: float, fact: Any) -> None:
         self._receives[fact.kind](int(time_s * _S), fact)
@@ -30,7 +30,7 @@ class _Story:
 
     def restart(self, time_s: float) -> None:
         self.notify(time_s, ProcessEnded("r0/m0", "pangu.chunkserver", 1))
-        self.notify(time_s, ScrubBegun("r0/m0", 2 * _S))
+        self.notify(time_s, ScrubStarted("r0/m0", 2 * _S))
 
 
 @pytest.fixture

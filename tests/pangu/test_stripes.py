@@ -217,13 +217,13 @@ def test_records_are_read_back_from_parities_and_from_rebuilt_pieces():
     bench.settle(1)
     for hit in (bench.chunks("/a")[:2], bench.chunks("/a")[2:]):
         destroy(bench, hit)
-        assert bench.cell.truth.promises().lost_bytes == 0
+        assert bench.cell.truth.acknowledged_files().lost_bytes == 0
         (records,) = bench.do(bench.client(name=f"reader{hit[0]}").read_records("/a", MIB // 4))
         assert [record.value for record in records] == values[1:]
         bench.settle(10)
     assert len(bench.table("pangu.degraded_read")) == 4
     destroy(bench, bench.chunks("/a")[:3])
-    assert bench.cell.truth.promises().lost_bytes == 1
+    assert bench.cell.truth.acknowledged_files().lost_bytes == 1
 
 
 def test_a_stripe_keeps_deleted_chunks_until_no_file_needs_it():

@@ -7,13 +7,13 @@ from dataclasses import replace
 from cell_bench import MIB, CellBench
 
 from feitian_sim.pangu.content import checksum
-from feitian_sim.pangu.facts import ChunkTold
+from feitian_sim.pangu.facts import ChunkStatus
 
 
 def test_a_replica_that_is_too_short_or_damaged_or_old_is_none():
     bench = CellBench()
     reported = []
-    bench.sim.facts.subscribe(ChunkTold.kind, lambda _, fact: reported.append(fact))
+    bench.sim.facts.subscribe(ChunkStatus.kind, lambda _, fact: reported.append(fact))
     bench.do(bench.client().write_file("/f", 64 * MIB))
     chunk = bench.chunks("/f")[0]
     names = [bench.machine(server).name for server in bench.holders(chunk)]

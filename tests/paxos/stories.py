@@ -20,7 +20,7 @@ from stories_of_members import (
 )
 
 from feitian_sim.paxos import PaxosConfig
-from feitian_sim.paxos.messages import Accept, Fetch, Heartbeat, HeartbeatSeen, Learn, Prepare, Refused
+from feitian_sim.paxos.messages import Accept, Fetch, Heartbeat, HeartbeatSeen, Learn, Prepare, Rejected
 
 FOLDER = Path(__file__).parent / "stories"
 
@@ -112,7 +112,7 @@ def a_refusal_waits_for_the_disk() -> Stage:
     stage.notify("1 has promised itself the higher ballot, and its disk hangs")
     stage.sync(0)
     stage.deliver(0, 1, kind=Prepare)
-    assert not [one for one in stage.wire if isinstance(one[2], Refused)]
+    assert not [one for one in stage.wire if isinstance(one[2], Rejected)]
     stage.deliver(0, 2, kind=Prepare)
     stage.sync(2)
     stage.settle(1)

@@ -34,14 +34,14 @@ faults:
 - kind: rpc-failure
   at: 250ms
   duration: 1240ms
-  message: authority.News
+  message: authority.KeyUpdates
   effects: [drop]
   share: 1.0
   target: {machine: [r0/m0, r0/m1, r0/m2, r1/m0, r1/m1, r1/m2, r2/m0, r2/m1, r2/m2], mode: all}
 - kind: rpc-failure
   at: 250ms
   duration: 1240ms
-  message: authority.AskNews
+  message: authority.GetKeyUpdates
   effects: [drop]
   share: 1.0
   target: {machine: [r0/m0, r0/m1, r0/m2, r1/m0, r1/m1, r1/m2, r2/m0, r2/m1, r2/m2], mode: all}

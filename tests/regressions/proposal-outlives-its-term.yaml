@@ -172,7 +172,7 @@ faults:
   split: one
   direction: out
   target: {party: emitter}
-  when: {fact: pangu.scrub_begun, nth: 2, delay: 1us, every: 2, times: 4}
+  when: {fact: pangu.scrub_started, nth: 2, delay: 1us, every: 2, times: 4}
   start: 235643us
   until: 3630366us
   duration: 369634us

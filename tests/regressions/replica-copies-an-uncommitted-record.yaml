@@ -188,7 +188,7 @@ faults:
   direction: in
 - kind: process-reply-loss
   target: {party: emitter}
-  when: {reply: rds.AskFate, nth: 2}
+  when: {reply: rds.GetCommitStatus, nth: 2}
   start: 0us
   until: 15997151us
   duration: 2849us
@@ -222,7 +222,7 @@ faults:
   split: one
   direction: both
   target: {leader: pangu.master}
-  when: {fact: rds.takeover_refused, nth: 1, delay: 5us}
+  when: {fact: rds.takeover_rejected, nth: 1, delay: 5us}
   start: 0us
   until: 14968231us
   duration: 1031769us

@@ -86,8 +86,8 @@ def _clients(chance: np.random.Generator) -> dict[str, dict[str, Column]]:
         "size_bytes": np.full(len(started_s), 10_000),
     }
     times_s = _samples()
-    living_bytes = np.full(len(times_s), 10**9)
-    space = {"time_s": times_s, "stored_bytes": 2 * living_bytes, "living_bytes": living_bytes}
+    live_bytes = np.full(len(times_s), 10**9)
+    space = {"time_s": times_s, "stored_bytes": 2 * live_bytes, "live_bytes": live_bytes}
     return {"ots.operation": columns, "oss.operation": columns, "oss.space": space}
 
 

@@ -234,7 +234,7 @@ def _installed() -> dict[str, Column]:
         "memory_bytes": np.repeat([96 << 30, 256 << 30], [24, 16]),
         "gpus": np.repeat([0, 8], [24, 16]),
         "disk_bytes": np.full(40, 24 * 10**12),
-        "card_bytes_per_s": np.repeat([1.25e9, 3.125e9], [24, 16]),
+        "nic_bytes_per_s": np.repeat([1.25e9, 3.125e9], [24, 16]),
     }
 
 
@@ -249,8 +249,8 @@ def _machine_use(chance: np.random.Generator) -> dict[str, Column]:
         "memory_bytes": (whole["memory_bytes"] * share).astype(np.int64),
         "gpus": whole["gpus"] * share,
         "disk_bytes": (whole["disk_bytes"] * share).astype(np.int64),
-        "card_sent_bytes_per_s": whole["card_bytes_per_s"] * share,
-        "card_received_bytes_per_s": whole["card_bytes_per_s"] * 0.2,
+        "nic_sent_bytes_per_s": whole["nic_bytes_per_s"] * share,
+        "nic_received_bytes_per_s": whole["nic_bytes_per_s"] * 0.2,
     }
 
 

@@ -150,7 +150,7 @@ def test_operations_of_clients_are_what_the_facts_say(evidence: RunData, name: s
     assert np.mean(medians) == pytest.approx(0.002 * np.log(2), rel=0.1)
     if name == "objects":
         space = rows(drawing, "space")
-        assert space["stored"][-1][1] == 2 * space["of living objects"][-1][1]
+        assert space["stored"][-1][1] == 2 * space["of live objects"][-1][1]
 
 
 def test_a_queue_without_any_job_is_no_figure(tmp_path: Path) -> None:

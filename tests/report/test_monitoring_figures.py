@@ -74,7 +74,7 @@ def write_monitored(folder: Path) -> Path:
             target=[f[3] for f in some],
         )  # fmt: skip
     write(
-        "shennong.watched", time_s=[0.0] * len(means), rule=list(means), means=[",".join(one) for one in means.values()]
+        "shennong.watched", time_s=[0.0] * len(means), rule=list(means), detects=[",".join(one) for one in means.values()]
     )
     write(
         "shennong.alarm_fired", time_s=[a[0] for a in alarms], rule=[a[2] for a in alarms], subject=[a[3] for a in alarms]

@@ -26,9 +26,11 @@ def _started(time_s: float, rollout: int, version: str) -> dict[str, Any]:
     return {"time_s": time_s, "rollout": rollout, "what": "upgrade", "versions": f"pangu {version}", "batches": 2}
 
 
-def _batch(time_s: float, rollout: int, place: int, version: str, machines: str, is_back: bool = False) -> dict[str, Any]:
+def _batch(
+    time_s: float, rollout: int, place: int, version: str, machines: str, is_rollback: bool = False
+) -> dict[str, Any]:
     where = {"time_s": time_s, "rollout": rollout, "place": place, "role": ROLE, "version": version}
-    return where | {"machines": machines, "is_canary": place == 0, "is_back": is_back}
+    return where | {"machines": machines, "is_canary": place == 0, "is_rollback": is_rollback}
 
 
 def _installed(time_s: float, machine: str, version: str) -> dict[str, Any]:
@@ -43,15 +45,15 @@ def _gate(time_s: float, rollout: int, place: int, reason: str = "") -> dict[str
 
 def _ended(time_s: float, rollout: int, started_s: float, outcome: str, hit: int, reason: str) -> dict[str, Any]:
     found = {"time_s": time_s, "rollout": rollout, "what": "upgrade", "outcome": outcome, "started_s": started_s}
-    return found | {"machines_hit": hit, "reason": reason}
+    return found | {"machines_affected": hit, "reason": reason}
 
 
 FACTS = {
     "dayu.role_listed": [{"time_s": 0.0, "role": ROLE, "version": "1.0", "processes": 4}],
-    "dayu.rollout_begun": [_started(60, 1, "1.1"), _started(300, 2, "1.2")],
-    "dayu.batch_ordered": [
+    "dayu.rollout_started": [_started(60, 1, "1.1"), _started(300, 2, "1.2")],
+    "dayu.batch_started": [
         _batch(60, 1, 0, "1.1", "r0/m0"),
-        _batch(100, 1, 0, "1.0", "r0/m0", is_back=True),
+        _batch(100, 1, 0, "1.0", "r0/m0", is_rollback=True),
         _batch(300, 2, 0, "1.2", "r0/m0"),
         _batch(340, 2, 1, "1.2", "r0/m1 r1/m0 r1/m1"),
     ],
@@ -62,9 +64,9 @@ FACTS = {
         # It was away, and catches up after the rollout.
         _installed(500, MACHINES[3], "1.2"),
     ],
-    "dayu.node_away": [{"time_s": 345.0, "machine": MACHINES[3]}],
+    "dayu.node_offline": [{"time_s": 345.0, "machine": MACHINES[3]}],
     "dayu.node_back": [{"time_s": 500.0, "machine": MACHINES[3], "away_s": 200.0}],
-    "dayu.gate_judged": [_gate(100, 1, 0, "errors at r0/m0"), _gate(340, 2, 0), _gate(350, 2, 1)],
+    "dayu.gate_evaluated": [_gate(100, 1, 0, "errors at r0/m0"), _gate(340, 2, 0), _gate(350, 2, 1)],
     "dayu.rollout_ended": [
         _ended(102, 1, 60, "rolled-back", 1, "errors at r0/m0"),
         _ended(350, 2, 300, "done", 4, ""),
@@ -92,18 +94,21 @@ def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
 
 def test_a_batch_says_how_many_got_the_version_and_when(evidence: RunData) -> None:
     bad, good = rollouts_of(evidence.runs[0])
-    assert [(one.version, one.is_back, one.got_s) for one in bad.batches] == [("1.1", False, 62), ("1.0", True, 102)]
+    assert [(one.version, one.is_rollback, one.installed_s) for one in bad.batches] == [
+        ("1.1", False, 62),
+        ("1.0", True, 102),
+    ]
     canary, rest = good.batches
-    assert (reached([canary]), reached([rest])) == ("1", "2 of 3, 1 away")
-    assert reached(good.batches) == "3 of 4, 1 away"
-    assert rest.got_s == 342
+    assert (reached([canary]), reached([rest])) == ("1", "2 of 3, 1 offline")
+    assert reached(good.batches) == "3 of 4, 1 offline"
+    assert rest.installed_s == 342
 
 
 def test_the_page_has_a_table_of_each_rollout(evidence: RunData) -> None:
     text = page(evidence, Gallery((), {}))
     assert "<b>pangu 1.1</b>, started at 1 min: rolled-back after 42 s, because of errors at r0/m0" in text
     assert "<td>2 passed</td>" in text
-    assert "3 of 4, 1 away" in text
+    assert "3 of 4, 1 offline" in text
 
 
 def test_the_figure_counts_the_processes_in_each_version(evidence: RunData) -> None:

@@ -64,7 +64,7 @@ def text(**parts: str) -> str:
                 "CARE": "on_alarm: stop",
                 "ORDER": "kind: upgrade, at: 50m, versions: {pangu: '1.0'}",
             },
-            "12:50: pangu 1.1 has no way back: 1.0 cannot be installed over it",
+            "12:50: pangu 1.1 cannot be rolled back: 1.0 cannot be installed over it",
         ),
         (
             {"ORDER": "kind: upgrade, at: 2m, versions: {nuwa: '1.1'}"},

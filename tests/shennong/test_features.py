@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.wiring import Platform, build
-from feitian_sim.shennong.messages import AskFigure, FigureOverTime
+from feitian_sim.shennong.messages import MetricOverTime, QueryMetric
 from feitian_sim.shennong.ports import ANALYSIS_PORT
 from feitian_sim.shennong.wiring import ShennongCell
 
@@ -105,7 +105,7 @@ def test_s4_an_alarm_is_pending_then_fires_and_ends_also_when_the_monitor_is_ano
     assert 24 < ended[0][0] < 26
 
 
-def _request(platform: Platform, requested: AskFigure) -> Callable[[], Any]:
+def _request(platform: Platform, requested: QueryMetric) -> Callable[[], Any]:
     machine = platform.datacenter.client_machines[0]
     endpoint = platform.kuafu.endpoint(platform.sim.owner("user"), machine, 9000, platform.identities.user("ann"))
     leader = next(one for one in platform.cell(ShennongCell).analyses if one.term is not None)
@@ -120,8 +120,8 @@ def test_s5_the_analysis_answers_with_totals_over_time_and_names_the_part_at_fau
     platform.run()
     named = [fact for _, fact in _of(reported, "diagnosed") if fact.rank == 1]
     assert named[-1].part == "r2"
-    answer = _request(platform, AskFigure("disk.used_ratio", "largest", until_ns=7 * SECOND, top=3))
+    answer = _request(platform, QueryMetric("disk.used_ratio", "largest", until_ns=7 * SECOND, top=3))
     platform.sim.run_until(platform.sim.now + SECOND)
     found = answer()
-    assert isinstance(found, FigureOverTime)
+    assert isinstance(found, MetricOverTime)
     assert len(found.times_ns) == 3 == len(found.top)

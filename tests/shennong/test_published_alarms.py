@@ -66,7 +66,7 @@ def test_fail_slow_disks_are_found_by_what_is_expected_at_their_load() -> None:
         load = np.clip(own_load * hour * np.exp(0.2 * draws.standard_normal(count)), 0, 0.95)
         latency = 5e-3 / (1 - load) * np.exp(0.15 * draws.standard_normal(count)) * slower
         for kind, rule in rules.items():
-            view = seen(now_ns, subjects, *(latency, load * 150e6)[: len(rule.figures)])
+            view = seen(now_ns, subjects, *(latency, load * 150e6)[: len(rule.metrics)])
             scores[kind].append(evaluators[kind].scores(view))
         found |= {alarm.subject for alarm in evaluator.evaluate(now_ns, {"expected": view}) if alarm.state == "firing"}
     recall = {}

@@ -37,7 +37,7 @@ def run(
         **facts(
             "faults.ended", "time_s fault kind target", [(f[3], f[0], f[0], f[1]) for f in faults if f[3] is not None]
         ),
-        **facts("shennong.watched", "time_s rule means", [(0.0, *rule) for rule in rules]),
+        **facts("shennong.watched", "time_s rule detects", [(0.0, *rule) for rule in rules]),
         **facts("shennong.alarm_fired", "time_s rule subject", [(a[2], a[0], a[1]) for a in alarms]),
         **facts("shennong.cost", COST, [(duration_s, machines, 50, 400_000, 36.0, 0.1)]),
     }

@@ -113,8 +113,8 @@ class EachVerdictIsRecorded(Invariant):
         # Over the whole run, logins not counted.
         self._records = 0
 
-    @on("kuafu.request_came")
-    def _came(self, now_ns: int, fact: kuafu_facts.RequestArrived) -> None:
+    @on("kuafu.request_arrived")
+    def _arrived(self, now_ns: int, fact: kuafu_facts.RequestArrived) -> None:
         self._allows = self._denials = 0
 
     @on("zhongkui.allowed")
@@ -127,7 +127,7 @@ class EachVerdictIsRecorded(Invariant):
         self._denials += 1
         self._records += fact.permission != "login"
 
-    @on("kuafu.request_judged")
+    @on("kuafu.request_checked")
     def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         self.evaluated += 1
         # A denied message may have passed the first of two checks.
@@ -216,11 +216,11 @@ class KeyRotationIsTransparent(Invariant):
                 now_ns, f"{fact.subject} was given {fact.serial}, signed with {fact.key}, which is no longer valid"
             )
 
-    @on("zhongkui.news_heard")
+    @on("zhongkui.key_updates_received")
     def _on_report(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
         self._received[fact.machine] = max(self._received.get(fact.machine, 0), fact.version)
 
-    @on("zhongkui.looked_at")
+    @on("zhongkui.capability_inspected")
     def _on_inspected(self, now_ns: int, fact: facts.CapabilityInspected) -> None:
         key = self._keys.get(fact.key)
         # A forged capability may name any key. The keys of real ones are known, from the start and since they were

@@ -103,7 +103,7 @@ class RightsModel:
         return any(name in self._proposed for link in links for name in (link.serial, link.subject, "*"))
 
     def objection(self, fact: kuafu_facts.RequestChecked) -> str:
-        """The reason why the message of a fact ``kuafu.request_judged`` must be denied; empty if there is none."""
+        """The reason why the message of a fact ``kuafu.request_checked`` must be denied; empty if there is none."""
         if fact.needs == f" {_RENEWAL}":
             return ""
         if not fact.capability:
@@ -225,7 +225,7 @@ class PermissionsAreJustified(Invariant):
     def _changed(self, now_ns: int, fact: facts.ChangeProposed) -> None:
         self.model.changed(fact)
 
-    @on("zhongkui.news_heard")
+    @on("zhongkui.key_updates_received")
     def _on_received(self, now_ns: int, fact: facts.KeyUpdatesReceived) -> None:
         self.model.received[fact.machine] = max(fact.version, self.model.received.get(fact.machine, 0))
 
@@ -241,7 +241,7 @@ class PermissionsAreJustified(Invariant):
         if new.expires_ns > now_ns + self.model.rules.lifetime_ns:
             self.violate(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")
 
-    @on("kuafu.request_judged")
+    @on("kuafu.request_checked")
     def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         if fact.rejected:
             return
@@ -266,7 +266,7 @@ class RejectionsAreJustified(Invariant):
         super().__init__()
         self._model = permissions.model
 
-    @on("kuafu.request_judged")
+    @on("kuafu.request_checked")
     def _on_evaluated(self, now_ns: int, fact: kuafu_facts.RequestChecked) -> None:
         if not fact.rejected or fact.rejected in _EVALUATED_ELSEWHERE:
             return

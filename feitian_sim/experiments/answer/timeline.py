@@ -130,14 +130,14 @@ def _rollout(run: Tables) -> Link | None:
         return None
     first, last = rollouts[0], rollouts[-1]
     what = f"rollout of {first.what if len(first.versions) == 1 else f'{len(first.versions)} modules'}"
-    outcome = {"under way": "in progress", "done": "completed"}.get(first.outcome, first.outcome.replace("-", " "))
+    outcome = "completed" if first.outcome == "done" else first.outcome.replace("-", " ")
     cause = outcome + (f": {first.reason}" if first.reason else "")
     cause += f", then {len(rollouts) - 1} more" if rollouts[1:] else ""
     return Link("Dayu", what, first.started_s, last.ended_s, cause)
 
 
 def _operation(run: Tables) -> Link | None:
-    ordered = run.columns("operations.ordered")
+    ordered = run.columns("operations.requested")
     if not ordered:
         return None
     action, start_s = str(ordered["action"][0]), first_time(ordered)

@@ -31,11 +31,11 @@ _LOOKUPS = 20
 
 def census(with_faults: Callable[[Sequence[Line]], Loaded], targets: FaultTargets) -> tuple[Occurrence, ...]:
     """Return what occurs at servers, and all calls, sorted. ``with_faults(lines)``: the scenario with these faults."""
-    calm = with_faults(())
-    assert calm.scenario.check is not None
-    until_ns, focus = calm.scenario.check.faults_until, focus_roles(calm.scenario)
+    fault_free = with_faults(())
+    assert fault_free.scenario.check is not None
+    until_ns, focus = fault_free.scenario.check.faults_until, focus_roles(fault_free.scenario)
     roles = [role for of_system in focus.values() for role in of_system if role in targets.restartable]
-    found = _seen(calm, targets, roles, until_ns)
+    found = _seen(fault_free, targets, roles, until_ns)
     for key, seen in _seen(with_faults(_failures(targets, roles, until_ns)), targets, roles, until_ns).items():
         found.setdefault(key, replace(seen, follows_faults=True))
     for kind, is_canonical in declared_facts().items():

@@ -11,7 +11,7 @@ from feitian_sim.experiments.check.failure_scenario import SavedFailure, keep
 from feitian_sim.experiments.check.repeatability import repeated
 from feitian_sim.experiments.check.seed_search import (
     ENOUGH_SEEDS,
-    Hunt,
+    SearchResult,
     check_without_faults,
     reject_idle_invariants,
     remedies,
@@ -30,7 +30,7 @@ class Checked:
     """Result of checking one scenario: the seed search, its minimized failures, and nondeterministic seeds."""
 
     generator: TrialGenerator
-    found: Hunt
+    found: SearchResult
     kept: list[SavedFailure]
     leaks: list[str]
 
@@ -74,8 +74,8 @@ class Checked:
             "note": generator.note,
             "warnings": list(generator.warnings),
             "not_repeatable": leaks,
-            "judged": dict(sorted(found.evaluated.items())),
-            "never_judged": list(found.unevaluated),
+            "evaluated": dict(sorted(found.evaluated.items())),
+            "never_evaluated": list(found.unevaluated),
             "excused": {
                 name: {"uses": uses, "seeds": found.excused_seeds[name]} for name, uses in sorted(found.excused.items())
             },
@@ -97,7 +97,7 @@ def prepare(generators: Sequence[TrialGenerator], output: Path | None) -> None:
 
 def conclude(
     generator: TrialGenerator,
-    found: Hunt,
+    found: SearchResult,
     double: int,
     output: Path | None,
     notify: Callable[[str], None] = lambda _: None,
@@ -107,7 +107,9 @@ def conclude(
     return Checked(generator, found, [] if output is None else _kept(generator, found, output, notify), leaks)
 
 
-def _kept(generator: TrialGenerator, found: Hunt, output: Path, notify: Callable[[str], None]) -> list[SavedFailure]:
+def _kept(
+    generator: TrialGenerator, found: SearchResult, output: Path, notify: Callable[[str], None]
+) -> list[SavedFailure]:
     kept = []
     for finding in found.failed[:SHRUNK]:
         notify(f"seed {finding.seed} violates {finding.label}; shrinking it ...")

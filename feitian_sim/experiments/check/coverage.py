@@ -4,7 +4,7 @@ A passing check proves nothing about what it never tried, so every possible item
 
 - *faults*: the kinds that the fault profile can generate on this cluster. An injection without effect does not count.
 - *messages*: the request and notification types that any port serves. A message counts once it passes authorization.
-- *refusals*: RPC errors, authorization denial reasons, and the error codes that the scenario's subsystems declare
+- *rejections*: RPC errors, authorization denial reasons, and the error codes that the scenario's subsystems declare
   (:attr:`~feitian_sim.runtime.subsystem.Subsystem.error_codes`). An error counts when the caller gets it. Errors that
   have only a text count together, as ``kuafu.remote``.
 - *invariants*: those that apply to the scenario. Each evaluation counts.
@@ -28,7 +28,7 @@ from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario import Scenario
 from feitian_sim.zhongkui.verify import Reason
 
-Group = Literal["faults", "messages", "refusals", "invariants"]
+Group = Literal["faults", "messages", "rejections", "invariants"]
 GROUPS: tuple[Group, ...] = get_args(Group)
 #: A thing that can be exercised: its group and its name.
 Item = tuple[Group, str]
@@ -58,14 +58,14 @@ class Tally:
         ]
         self._counts: Counter[Item] = Counter()
         self._counts.update({("faults", kind): 0 for kind in fault_kinds})
-        self._counts.update({("refusals", name): 0 for name in rejections})
+        self._counts.update({("rejections", name): 0 for name in rejections})
 
     def subscribe(self, facts: FactBus) -> None:
         """Start counting; to be called before the platform is built."""
         facts.subscribe(FaultStarted, lambda _, fact: self._add("faults", fact.fault_kind))
         facts.subscribe(MessageServed, lambda _, fact: self._add("messages", method_name(fact.message_class), 0))
         facts.subscribe(MessageReceived, lambda _, fact: self._add("messages", method_name(fact.message_class)))
-        facts.subscribe(MessageDenied, lambda _, fact: self._add("refusals", f"zhongkui.{fact.reason}"))
+        facts.subscribe(MessageDenied, lambda _, fact: self._add("rejections", f"zhongkui.{fact.reason}"))
         facts.subscribe(ResultReceived, self._ended)
 
     def with_invariants(self, evaluated: Mapping[str, int]) -> dict[Item, int]:
@@ -77,11 +77,11 @@ class Tally:
 
     def _ended(self, _: int, fact: ResultReceived) -> None:
         if fact.error:
-            self._add("refusals", f"kuafu.{fact.error}")
+            self._add("rejections", f"kuafu.{fact.error}")
             return
         for part, error_codes_in in self._finders:
             for code in error_codes_in(fact.answer):
-                self._add("refusals", f"{part}.{code}")
+                self._add("rejections", f"{part}.{code}")
 
 
 class Behaviours:

@@ -53,7 +53,7 @@ class SearchProgress:
 
 
 @dataclass
-class Hunt:
+class SearchResult:
     """Combined results of all seeds."""
 
     seeds: int = 0
@@ -111,7 +111,7 @@ class Hunt:
         return tuple(name for name, count in self.reached.items() if not count)
 
 
-def hunt(
+def search_seeds(
     generator: TrialGenerator,
     first: int,
     seeds: int | None,
@@ -121,7 +121,7 @@ def hunt(
     *,
     coverage: bool = False,
     budget: int | None = None,
-) -> Hunt:
+) -> SearchResult:
     """Run the seeds from ``first`` on. An interruption keeps the results so far.
 
     The search ends after ``seeds`` seeds, with the seed that exhausts ``budget`` simulated events, or after
@@ -129,7 +129,7 @@ def hunt(
     """
     if seeds is None and budget is None:
         seeds = DEFAULT_SEEDS
-    found, started_s = Hunt(), monotonic()
+    found, started_s = SearchResult(), monotonic()
     numbers = range(first, first + (seeds or sys.maxsize))
     size = 1 if budget else max(1, min(_BATCH, len(numbers) // (_BATCHES_OF_A_WORKER * jobs)))
     pools = [one_process() for _ in range(min(jobs, len(numbers)))] if jobs > 1 else []
@@ -207,7 +207,7 @@ def evaluate_batch(
     return [_evaluate(generator, seed, coverage) for seed in seeds]
 
 
-def remedies(generator: TrialGenerator, found: Hunt) -> dict[str, tuple[str, str]]:
+def remedies(generator: TrialGenerator, found: SearchResult) -> dict[str, tuple[str, str]]:
     """Map each invariant that was never evaluated to its claim and a hint on how to get it evaluated."""
     faults = "; most also need faults, and the profile none draws none" if generator.profile == "none" else ""
 

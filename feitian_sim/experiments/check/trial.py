@@ -152,8 +152,8 @@ class TrialGenerator:
     @cached_property
     def trigger_kinds(self) -> TriggerKinds:
         """What triggered faults are drawn from. The first use runs the first phase twice (:mod:`.census`)."""
-        calm = Trial(0, (), self._loads, after=f"{self.check.faults_until // 1000}us", invariants=(), elide=True)
-        found = census(lambda faults: self.scenario(replace(calm, faults=tuple(faults))), self.targets)
+        fault_free = Trial(0, (), self._loads, after=f"{self.check.faults_until // 1000}us", invariants=(), elide=True)
+        found = census(lambda faults: self.scenario(replace(fault_free, faults=tuple(faults))), self.targets)
         at_servers, calls = (seen for seen in found if seen.processes), (seen for seen in found if seen.key == "reply")
         return TriggerKinds(tuple(at_servers), self.targets, self.check.faults_until, tuple(calls))
 

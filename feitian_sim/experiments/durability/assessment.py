@@ -497,7 +497,7 @@ class Assessment:
         end_s, before = -1.0, ""
         for (time_s, name), lasts_s in sorted(injections.items()):
             if time_s <= end_s:
-                raise Degenerate(f"{name} strikes at a fixed time while {before} is still being repaired")
+                raise Degenerate(f"{name} occurs at a fixed time while {before} is still being repaired")
             end_s, before = time_s + lasts_s, name
 
     def _closed_form(self) -> Amount | None:

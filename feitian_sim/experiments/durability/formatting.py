@@ -71,13 +71,13 @@ def table_rows(document: Part) -> list[tuple[str, ...]]:
     """Return the results table: a row per metric, method and effective sample size; a column per variant."""
     variants = document["variants"]
     rows = [
-        (metric["words"], *(format_cell(metric, variant["figures"], variant["left_out"]) for variant in variants))
+        (metric["label"], *(format_cell(metric, variant["figures"], variant["left_out"]) for variant in variants))
         for metric in document["metrics"]
         if any(metric["name"] in variant["figures"] for variant in variants) or metric is document["metrics"][0]
     ]
-    of_losses = sum(metric["words"] in (row[0] for row in rows) for metric in document["metrics"][:5])
+    of_losses = sum(metric["label"] in (row[0] for row in rows) for metric in document["metrics"][:5])
     rows[of_losses:of_losses] = [
-        ("  method", *(METHODS.get(variant["method"], "refused") for variant in variants)),
+        ("  method", *(METHODS.get(variant["method"], "rejected") for variant in variants)),
         (
             "  effective samples",
             *(
@@ -107,14 +107,14 @@ def _bottleneck_rows(variants: Sequence[Part]) -> list[tuple[str, ...]]:
 def format_samples(method: Part) -> str:
     """Format the effective sample size of an estimation method for the results table."""
     samples = method["effective_samples"]
-    return f"{samples:,.0f}" if samples is not None else "-" if method["refused"] else "all counted"
+    return f"{samples:,.0f}" if samples is not None else "-" if method["rejection_reason"] else "all counted"
 
 
 def _witnesses(variant: Part) -> str:
     others = [
         METHODS[name] + (" (a bound)" if finding["left_out"] else "")
         for name, finding in variant["methods"].items()
-        if name != variant["method"] and not finding["refused"]
+        if name != variant["method"] and not finding["rejection_reason"]
     ]
     return ", ".join(others) if others and variant["method"] else "-"
 
@@ -130,9 +130,9 @@ def remarks(document: Part) -> list[str]:
         if variant["method"] is None:
             reasons: dict[str, list[str]] = {}
             for name, found in variant["methods"].items():
-                reasons.setdefault(found["refused"], []).append(METHODS[name])
+                reasons.setdefault(found["rejection_reason"], []).append(METHODS[name])
             rejected = [f"{', '.join(names)}: {reason}" for reason, names in reasons.items() if reason]
-            own.append(f"refused: {'; '.join(rejected)}. Remedy: {variant['remedy']}")
+            own.append(f"rejected: {'; '.join(rejected)}. Remedy: {variant['remedy']}")
         for remark in own:
             reported.setdefault(remark, []).append(variant["label"])
     everywhere = len(document["variants"])
@@ -170,7 +170,7 @@ def answer_lines(document: Part) -> list[str]:
             scope = "" if len(certain) == len(variants) else " of the variants with a full answer"
             lines.append(f"Most durable{scope}: {_winners(best, nines(best[0]))}")
         else:
-            lines.append("The variants cannot be ranked by durability: each result is refused or only a bound")
+            lines.append("The variants cannot be ranked by durability: each result is rejected or only a bound")
         best = _best(variants, _USD, higher=False)
         lines.append(f"Cheapest with full disks: {_winners(best, f'{cell(_USD, best[0])} USD per usable TB and year')}")
     fills = [variant["figures"][_FILL]["value"] for variant in variants if _FILL in variant["figures"]]

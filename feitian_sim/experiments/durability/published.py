@@ -95,7 +95,7 @@ class Estimator:
                 )
                 found.append(Estimated(Amount.mean_of(values, len(values)) if len(values) else None, NAMES["plain"]))
             elif (finding := findings[estimate.method]).refused or finding.losses is None:
-                found.append(Estimated(None, f"{NAMES[estimate.method]}, refused: {finding.refused}"))
+                found.append(Estimated(None, f"{NAMES[estimate.method]}, rejected: {finding.refused}"))
             else:
                 found.append(Estimated(_of_losses(estimate.metric, finding.losses, assessment), NAMES[estimate.method]))
         return found

@@ -100,7 +100,7 @@ def _document(
         "digest": blake2b(numbers.encode(), digest_size=16).hexdigest(),
         "axes": {key: list(values) for key, values in axes.items()},
         "metrics": [
-            {"name": metric.name, "words": metric.label, "unit": metric.unit, "definition": metric.definition}
+            {"name": metric.name, "label": metric.label, "unit": metric.unit, "definition": metric.definition}
             for metric in FIGURES
         ],
         "variants": done,

@@ -86,7 +86,7 @@ def variant_document(loaded: Loaded, notify: Callable[[str], None] = lambda _: N
     """Assess one scenario. Raises ScenarioError or SimulatedError.
 
     ``figures`` maps the names of :data:`~.figures.FIGURES` to ``value``, ``interval`` (95 %), ``effective_samples`` and
-    ``method``; None stands for infinity. If ``method`` is None, every method refused: the loss metrics are missing, and
+    ``method``; None stands for infinity. If ``method`` is None, all were rejected: the loss metrics are missing, and
     ``remedy`` says what to do. If ``left_out`` is not empty, the losses are only a lower bound.
     """
     try:
@@ -128,7 +128,7 @@ def _method(assessment: Assessment, finding: Finding) -> dict[str, Any]:
         amounts = loss_figures(losses, assessment.horizon_s, assessment.runs.layout.data_bytes, assessment.enlarged)
         figures = {name: _cell(amount, finding.method) for name, amount in amounts.items()}
     found = {
-        "refused": finding.refused,
+        "rejection_reason": finding.refused,
         "left_out": finding.left_out,
         "effective_samples": None if losses is None else _kept(losses.effective),
         "figures": figures,

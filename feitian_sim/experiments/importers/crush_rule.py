@@ -31,7 +31,7 @@ class Take:
     choices: list[tuple[str, int]] = field(default_factory=list)
     pieces: int = 0
 
-    def most(self, kind: str, order: Sequence[str]) -> int:
+    def max_pieces(self, kind: str, order: Sequence[str]) -> int:
         """Return the most pieces in one bucket of the type ``kind``; ``order`` has the types, outermost first."""
         inside = order[order.index(kind) + 1 :]
         return min(self.pieces, math.prod(count for chosen, count in self.choices if chosen in inside or chosen == "osd"))
@@ -84,7 +84,7 @@ def limit(kind: str, takes: Sequence[Take], locations: Sequence[Location], order
         if kind in location:
             reached = {index for index, take in enumerate(takes) if take.bucket in location.values()}
             reaching.setdefault(location[kind], set()).update(reached)
-    return max(sum(takes[index].most(kind, order) for index in indexes) for indexes in reaching.values())
+    return max(sum(takes[index].max_pieces(kind, order) for index in indexes) for indexes in reaching.values())
 
 
 def levels(above_host: Sequence[str], limited: Sequence[str]) -> tuple[str, str]:

@@ -45,7 +45,7 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
         for node in [document] if document["kind"].value == "Node" else document["items"].items():
             if node["kind"].text("Node") != "Node":
                 node["kind"].expected("Node")
-            states.setdefault("" if all_nodes else _why_unused(node), []).append(node)
+            states.setdefault("" if all_nodes else _unused_reason(node), []).append(node)
     nodes = states.pop("", [])
     if not nodes:
         raise ScenarioError(f"{paths[0]}: items: no node accepts pods" + ("; give --all-nodes" if states else ""))
@@ -112,7 +112,7 @@ def import_kubernetes(paths: Sequence[Path], *, all_nodes: bool = False) -> Impo
     return result
 
 
-def _why_unused(node: Field) -> str:
+def _unused_reason(node: Field) -> str:
     if node["spec"]["unschedulable"].value is True:
         return "unschedulable"
     for taint in node["spec"]["taints"].items(optional=True):

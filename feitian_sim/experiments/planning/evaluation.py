@@ -17,7 +17,7 @@ from feitian_sim.experiments.bottleneck import detection_bottleneck, load_bottle
 from feitian_sim.experiments.durability.task import RUNS, AssessmentTask
 from feitian_sim.experiments.planning import purchase
 from feitian_sim.experiments.planning.document import Candidate, Estimate, Finding, Stage
-from feitian_sim.experiments.planning.requirements import Judgement, Result, judge, judge_runs, overall
+from feitian_sim.experiments.planning.requirements import RequirementCheck, Result, check_requirement, check_runs, overall
 from feitian_sim.experiments.results import statistics
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.runs.task import Task
@@ -59,7 +59,7 @@ class Evaluation:
 
     units: int
     usable_bytes: float = 0.0
-    judgements: list[Judgement] = field(default_factory=list)
+    checks: list[RequirementCheck] = field(default_factory=list)
     #: By stage: why it has no figures, or what qualifies them.
     notes: dict[Stage, str] = field(default_factory=dict)
     #: By stage: the limiting resource and its key.
@@ -72,21 +72,21 @@ class Evaluation:
 
     @property
     def is_met(self) -> bool:
-        """Whether all requirements that were judged so far are met."""
-        return overall(self.judgements) is Result.MET
+        """Whether all requirements that were checked so far are met."""
+        return overall(self.checks) is Result.MET
 
-    def finding(self, judgement: Judgement) -> Finding:
-        """Return one of the judgements as a part of the document."""
-        line, stage = judgement.expectation, stage_of(judgement.expectation)
+    def finding(self, check: RequirementCheck) -> Finding:
+        """Return one of the checks as a part of the document."""
+        line, stage = check.expectation, stage_of(check.expectation)
         return Finding(
             requirement=line.text,
             metric=line.metric,
             stage=stage,
-            verdict=judgement.result.value,
-            estimate=None if judgement.value is None else _estimate(judgement.value, judgement.interval),
+            verdict=check.result.value,
+            estimate=None if check.value is None else _estimate(check.value, check.interval),
             unit=line.unit,
             limit=line.limit,
-            note="; ".join(filter(None, (self.notes.get(stage), judgement.note))),
+            note="; ".join(filter(None, (self.notes.get(stage), check.note))),
         )
 
 
@@ -124,12 +124,12 @@ class Evaluator:
         return [fault for fault in resolved_data(self.today.scenario)["faults"] if "at" not in fault]
 
     def capacity(self, units: int) -> Evaluation:
-        """Judge the requirements on capacity, which need no simulation."""
+        """Check the requirements on capacity, which need no simulation."""
         room = self._rooms[units] = self._rooms.get(units) or purchase.capacity(self.today, units)
         fits = Expectation(FITS, "plan.usable_bytes", ">=", room.needed_bytes, "B")
         interval = (room.usable_bytes * (1 - room.margin_ratio), room.usable_bytes * (1 + room.margin_ratio))
-        judgements = [
-            judge(line, room.values[line.metric], interval if line.metric == fits.metric else None)
+        checks = [
+            check_requirement(line, room.values[line.metric], interval if line.metric == fits.metric else None)
             for line in (fits, *self._requirements("capacity"))
         ]
         warnings = [
@@ -137,10 +137,10 @@ class Evaluator:
             "have no legal place"
             for level in room.no_spare
         ]
-        return Evaluation(units, room.usable_bytes, judgements, {"capacity": room.reason}, warnings=warnings)
+        return Evaluation(units, room.usable_bytes, checks, {"capacity": room.reason}, warnings=warnings)
 
     def evaluate(self, units: int, *, confirm: bool = False, complete: bool = False) -> Steps[Evaluation]:
-        """Judge the requirements up to the first stage that is not met. Raises ScenarioError.
+        """Check the requirements up to the first stage that is not met. Raises ScenarioError.
 
         Durability is sampled coarsely, unless that leaves it open. ``confirm`` samples it as the scenario says, and
         spends more runs. ``complete`` takes every stage for a cluster that holds the data, for the table.
@@ -155,7 +155,7 @@ class Evaluator:
             for effort in (fine, (stated.precision / 2, stated.cycles, 2 * self.runs)) if confirm else (coarse, fine):
                 found = self.capacity(units)
                 yield from self._durability(found, *effort)
-                if overall(found.judgements) is not Result.UNCERTAIN:
+                if overall(found.checks) is not Result.UNCERTAIN:
                     break
         if complete or (found.is_met and self._requirements("incident")):
             yield from self._incident(found, 2 if confirm and found.is_met and self._requirements("incident") else 1)
@@ -164,13 +164,13 @@ class Evaluator:
     def candidate(self, found: Evaluation) -> Candidate:
         """Return an evaluation as a part of the document."""
         price = purchase.price(self.today, found.units)
-        findings = tuple(map(found.finding, found.judgements))
+        findings = tuple(map(found.finding, found.checks))
         stages = [finding.stage for finding in findings if finding.verdict != "met"][:1] or ["incident", "durability"]
         resource, key = next((found.limits[stage] for stage in stages if stage in found.limits), ("", ""))
         return Candidate(
             units=found.units,
             machines=self.today.scenario.cluster.server_count + price.machines,
-            verdict=overall(found.judgements).value,
+            verdict=overall(found.checks).value,
             findings=findings,
             purchase_usd=price.purchase_usd,
             yearly_usd=price.usd_per_year,
@@ -203,7 +203,7 @@ class Evaluator:
     def _fail(self, found: Evaluation, stage: Stage, reason: str) -> None:
         found.notes[stage] = reason
         found.warnings.append(f"no result on {stage} with {found.units} more {self.plan.buy.unit}s: {reason}")
-        found.judgements += [Judgement(line, Result.UNCERTAIN, None, None) for line in self._requirements(stage)]
+        found.checks += [RequirementCheck(line, Result.UNCERTAIN, None, None) for line in self._requirements(stage)]
 
     def _durability(self, found: Evaluation, precision: float, cycles: int, runs: int) -> Steps[None]:
         loaded = self.grown(found.units, f"durability.precision={precision}", f"durability.cycles={cycles}")
@@ -214,18 +214,20 @@ class Evaluator:
             return self._fail(found, "durability", document)
         if limit := document["bottleneck"]:
             found.limits["durability"] = limit["resource"], limit["key"]
-        refusal = f"the durability methods give no estimate: {document['remedy']}" if document["method"] is None else ""
+        no_estimate = (
+            f"the durability methods give no estimate: {document['remedy']}" if document["method"] is None else ""
+        )
         bound = f"the losses are only a lower bound: {document['left_out']}" if document["left_out"] else ""
-        found.notes["durability"] = refusal or bound
-        found.warnings += filter(None, [refusal or bound])
+        found.notes["durability"] = no_estimate or bound
+        found.warnings += filter(None, [no_estimate or bound])
         figures = {name: _from_cell(cell) for name, cell in document["figures"].items()}
         if "durability.nines" in figures:
             found.figures["nines"] = _estimate(*figures["durability.nines"])
         for line in self._requirements("durability"):
-            judged = judge(line, *figures.get(line.metric, (None, None)))
-            if line.metric not in figures or (bound and judged.result is Result.MET):
-                judged = replace(judged, result=Result.UNCERTAIN)
-            found.judgements.append(judged)
+            checked = check_requirement(line, *figures.get(line.metric, (None, None)))
+            if line.metric not in figures or (bound and checked.result is Result.MET):
+                checked = replace(checked, result=Result.UNCERTAIN)
+            found.checks.append(checked)
         return None
 
     def _incident(self, found: Evaluation, effort: int) -> Steps[None]:
@@ -257,10 +259,10 @@ class Evaluator:
         if any(map(_is_unfinished, runs)):
             found.notes["incident"] = "full redundancy did not return after the incident"
             found.warnings.append(f"with {found.units} more {self.plan.buy.unit}s, {found.notes['incident']}")
-        self._judge_incident(found, [_during_repair(metrics) for metrics in runs])
+        self._check_incident(found, [_during_repair(metrics) for metrics in runs])
         return None
 
-    def _judge_incident(self, found: Evaluation, runs: Sequence[Mapping[str, float]]) -> None:
+    def _check_incident(self, found: Evaluation, runs: Sequence[Mapping[str, float]]) -> None:
         means = {name: statistics.mean([metrics[name] for metrics in runs if name in metrics]) for name in runs[0]}
         for line in self._requirements("incident"):
             if not any(line.metric in metrics for metrics in runs):
@@ -268,13 +270,13 @@ class Evaluator:
                     f"{self.today.path}: expect: {line.text}: the incident gives no value of {line.metric}. It runs in "
                     "the batched model, which has Pangu's metrics and only read and write loads with an arrival rate"
                 )
-            found.judgements.append(judge_runs(line, runs))
+            found.checks.append(check_runs(line, runs))
         found.figures["time_at_risk_s"] = means.get(_AT_RISK)
         required = [line.metric for line in self._requirements("incident") if line.metric.endswith("latency_s.p99")]
         if name := next((name for name in (*required, *_P99) if name in means), None):
             values = [metrics[name] for metrics in runs if name in metrics]
             found.figures["p99_s"] = _estimate(means[name], statistics.interval(values))
-        is_slow = any(each.result is not Result.MET and "latency" in each.expectation.metric for each in found.judgements)
+        is_slow = any(each.result is not Result.MET and "latency" in each.expectation.metric for each in found.checks)
         if limit := load_bottleneck(means) if is_slow else detection_bottleneck(means) or repair_bottleneck(means):
             found.limits["incident"] = limit.resource, limit.key
 
@@ -304,15 +306,15 @@ def together(parts: Iterable[Steps[_T]]) -> Steps[list[_T]]:
     replies: dict[int, Any] = dict.fromkeys(running)
     values: dict[int, _T] = {}
     while running:
-        asked = {}
+        requested = {}
         for number, steps in list(running.items()):
             try:
-                asked[number] = steps.send(replies[number])
+                requested[number] = steps.send(replies[number])
             except StopIteration as stop:
                 values[number] = stop.value
                 del running[number]
-        results = iter((yield [task for tasks in asked.values() for task in tasks]))
-        replies = {number: [next(results) for _ in tasks] for number, tasks in asked.items()}
+        results = iter((yield [task for tasks in requested.values() for task in tasks]))
+        replies = {number: [next(results) for _ in tasks] for number, tasks in requested.items()}
     return [values[number] for number in sorted(values)]
 
 

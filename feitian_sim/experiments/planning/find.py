@@ -14,8 +14,15 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.durability.task import AssessmentTask
-from feitian_sim.experiments.planning.requirements import Judgement, Result, judge, judge_figure, judge_runs, overall
-from feitian_sim.experiments.planning.search import Answer, Ask, Found, search, solve
+from feitian_sim.experiments.planning.requirements import (
+    RequirementCheck,
+    Result,
+    check_figure,
+    check_requirement,
+    check_runs,
+    overall,
+)
+from feitian_sim.experiments.planning.search import Answer, Found, Query, search, solve
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, wall_clock
 from feitian_sim.experiments.results.store import StagedFolder, staged_folder, wrapping_os_errors
@@ -123,7 +130,7 @@ def find(
 def resume(directory: Path, options: sweep.SweepOptions, listener: sweep.Listener | None = None) -> dict[str, Any]:
     """Continue a search, with the result of :func:`find` and the errors of :func:`~.sweep.resume`."""
     root, name, present = sweep.unfinished(directory)
-    planned(present)  # A refusal must leave the folder where it is.
+    planned(present)  # A rejection must leave the folder where it is.
     with staged_folder(root, name, resume=True, keeping=True) as folder:
         return _Finder(planned(folder.path), folder, options, listener).run()
 
@@ -156,7 +163,7 @@ class _Finder:
     def run(self) -> dict[str, Any]:
         """Evaluate both ends, search between them, and complete the folder."""
         last = self._range.last
-        low, high = (overall(self._evaluate(Ask(end))) is Result.MET for end in (0, last))
+        low, high = (overall(self._evaluate(Query(end))) is Result.MET for end in (0, last))
         if not (low or high) and self._errors:
             index, reason = next(iter(self._errors.items()))
             raise ScenarioError(f"--find: the range ends at {self._range.text(index)}, which cannot be run: {reason}")
@@ -170,12 +177,12 @@ class _Finder:
         done = sweep.complete(self._study, self._folder, self._outcomes, self._started, self._options.render)
         return document | {"directory": str(done.directory), "digest": done.digest, "failed_runs": len(done.failed)}
 
-    def _evaluate(self, ask: Ask) -> Answer:
-        old, point = self._study, self._range.point(ask.value)
-        runs = old.run_count * (_CONFIRMATION if ask.confirm else 1)
-        if self._runs.get(ask.value, 0) >= runs or ask.value in self._errors:
-            return self._answers[ask.value]
-        self._runs[ask.value] = runs
+    def _evaluate(self, query: Query) -> Answer:
+        old, point = self._study, self._range.point(query.value)
+        runs = old.run_count * (_CONFIRMATION if query.confirm else 1)
+        if self._runs.get(query.value, 0) >= runs or query.value in self._errors:
+            return self._answers[query.value]
+        self._runs[query.value] = runs
         is_simulated = bool(old.base.expectations)
         more = {self._range.point(index): count * is_simulated for index, count in sorted(self._runs.items())}
         # The first end alone may be invalid, and a study needs a valid point.
@@ -188,12 +195,12 @@ class _Finder:
         lines = study.base.requirements
         assessed = reason or (self._assess(point, runs) if any(line.needs_study for line in lines) else {})
         if isinstance(assessed, str):
-            self._errors[ask.value] = assessed
-            answer = [judge(line, None) for line in lines]
+            self._errors[query.value] = assessed
+            answer = [check_requirement(line, None) for line in lines]
         else:
             metrics = [record.metrics for record in found.by_point.get(point, ())]
-            answer = [judge_figure(line, assessed) if line.needs_study else judge_runs(line, metrics) for line in lines]
-        self._answers[ask.value] = answer
+            answer = [check_figure(line, assessed) if line.needs_study else check_runs(line, metrics) for line in lines]
+        self._answers[query.value] = answer
         return answer
 
     def _assess(self, point: Point, runs: int) -> dict[str, Any] | str:
@@ -240,16 +247,16 @@ class _Finder:
         }
 
 
-def _row(judgement: Judgement) -> dict[str, Any]:
-    line, value, interval = judgement.expectation, judgement.value, judgement.interval
+def _row(check: RequirementCheck) -> dict[str, Any]:
+    line, value, interval = check.expectation, check.value, check.interval
     return {
         "text": line.text,
         "metric": line.metric,
         "unit": line.unit,
-        "result": judgement.result.value,
+        "result": check.result.value,
         "value": None if value is None else plain(value),
         "interval": None if interval is None else list(map(plain, interval)),
-        "note": judgement.note,
+        "note": check.note,
     }
 
 
@@ -268,15 +275,17 @@ def answer_lines(document: dict[str, Any]) -> list[str]:
     key, span, binding = document["key"], " to ".join(document["range"]), document["binding"]
     at = next(row for row in document["candidates"] if row["value"] == (document["neighbour"] or document["nearest"]))
     row = next(row for row in at["requirements"] if row["text"] == binding)
-    why = f"the scenario cannot be run: {at['error']}" if at["error"] else f"{binding} is {requirement_text(row)}"
+    reason = f"the scenario cannot be run: {at['error']}" if at["error"] else f"{binding} is {requirement_text(row)}"
     if document["value"] is None:
         lines = [
             f"No value of {key} from {span} was found to meet the requirements.",
-            f"The nearest is {at['value']}: {why}.",
+            f"The nearest is {at['value']}: {reason}.",
         ]
     else:
         lines = [f"The {document['goal']} {key} from {span} that meets the requirements is {document['value']}."]
-        lines.append(f"At {at['value']}, {why}." if document["neighbour"] else "That is the end of the range: widen it.")
+        lines.append(
+            f"At {at['value']}, {reason}." if document["neighbour"] else "That is the end of the range: widen it."
+        )
     if row["result"] == Result.UNCERTAIN and not row.get("note"):
         lines.append("Uncertain means that the interval includes the limit.")
     return lines + [f"{text} is not monotonic in {key}, so the range was scanned." for text in document["non_monotonic"]]

@@ -149,15 +149,15 @@ def _first_met(evaluator: Evaluator, candidates: range, seen: dict[int, Evaluati
     def room(units: int) -> Evaluation:
         return seen.setdefault(units, evaluator.capacity(units))
 
-    bound = solve(search(candidates, confirm=False), lambda ask: room(ask.value).judgements)
+    bound = solve(search(candidates, confirm=False), lambda query: room(query.value).checks)
     if bound.value is None:
         return bound
     steps = search(range(bound.value, candidates.stop), confirm=confirm)
-    ask = next(steps)
+    query = next(steps)
     while True:
-        seen[ask.value] = yield from evaluator.evaluate(ask.value, confirm=ask.confirm)
+        seen[query.value] = yield from evaluator.evaluate(query.value, confirm=query.confirm)
         try:
-            ask = steps.send(seen[ask.value].judgements)
+            query = steps.send(seen[query.value].checks)
         except StopIteration as stop:
             found: Found = stop.value
             return replace(found, non_monotonic=(*bound.non_monotonic, *found.non_monotonic))
@@ -167,8 +167,8 @@ def _search_variant(point: Point, evaluator: Evaluator, first: int = 0) -> Steps
     buy, seen = evaluator.plan.buy, dict[int, Evaluation]()
     found = yield from _first_met(evaluator, range(first, buy.max + 1), seen, confirm=True)
     units, is_accepted = found.nearest, found.value is not None
-    judged = seen[units - 1 if is_accepted and units > first else units]
-    binding = judged.finding(tightest(judged.judgements))
+    deciding = seen[units - 1 if is_accepted and units > first else units]
+    binding = deciding.finding(tightest(deciding.checks))
     best = seen[units] = yield from evaluator.evaluate(units, confirm=is_accepted, complete=True)
     assert evaluator.today.scenario.pangu is not None
     variant = Variant(
@@ -187,15 +187,15 @@ def _search_variant(point: Point, evaluator: Evaluator, first: int = 0) -> Steps
 def _sensitivity(change: str, evaluator: Evaluator, units: int, *, searching: bool = True) -> Steps[Sensitivity]:
     """Evaluate a purchase after a change and, if it fails, search up to a cluster about twice as large."""
     found = yield from evaluator.evaluate(units)
-    if overall(found.judgements) is Result.UNCERTAIN:
+    if overall(found.checks) is Result.UNCERTAIN:
         found = yield from evaluator.evaluate(units, confirm=True)
     needed: int | None = units if found.is_met else None
     if searching and not found.is_met:
         per_unit = purchase.price(evaluator.today, 1).machines
         last = min(evaluator.plan.buy.max, 2 * units + evaluator.today.scenario.cluster.server_count // per_unit)
         needed = (yield from _first_met(evaluator, range(units, max(units, last) + 1), {}, confirm=False)).value
-    findings = tuple(map(found.finding, found.judgements))
-    return Sensitivity(change=change, verdict=overall(found.judgements).value, findings=findings, units_needed=needed)
+    findings = tuple(map(found.finding, found.checks))
+    return Sensitivity(change=change, verdict=overall(found.checks).value, findings=findings, units_needed=needed)
 
 
 def _rank(searched: _Searched) -> tuple[float, ...]:
@@ -205,7 +205,7 @@ def _rank(searched: _Searched) -> tuple[float, ...]:
     if searched.variant.accepted:
         return 0, candidate.purchase_usd or 0, candidate.yearly_usd or 0, -(candidate.usable_bytes or 0)
     met = sum(finding.verdict == "met" for finding in candidate.findings)
-    return 1, -met, -tightest(searched.best.judgements).margins[0]
+    return 1, -met, -tightest(searched.best.checks).margins[0]
 
 
 class _Planner:
@@ -336,8 +336,8 @@ class _Planner:
         )
         chosen = self._execute(_search_variant(chosen.point, finer, units), phase, 0.8, 0.85)
         best = chosen.best
-        findings = tuple(map(best.finding, best.judgements))
-        return chosen, Sensitivity(change=change, verdict=overall(best.judgements).value, findings=findings)
+        findings = tuple(map(best.finding, best.checks))
+        return chosen, Sensitivity(change=change, verdict=overall(best.checks).value, findings=findings)
 
     def _write_scenarios(self, chosen: _Searched) -> str:
         """Write the chosen cluster at the end of the horizon: in its incident, and with its recurring faults."""

@@ -1,4 +1,4 @@
-"""Requirements: ``expect:`` lines, judged by the confidence interval of their metric.
+"""Requirements: ``expect:`` lines, checked by the confidence interval of their metric.
 
 A requirement is met if the whole 95 % interval of the mean satisfies it, missed if no part does, and otherwise uncertain.
 ``feitian run`` applies ``expect:`` to every single run, so a requirement that one run violates is at best uncertain.
@@ -26,7 +26,7 @@ class Result(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Judgement:
+class RequirementCheck:
     """A requirement at one candidate. ``value`` and ``interval`` are in the metric's unit, and None if unknown.
 
     ``note`` says why the result is worse than the interval suggests.
@@ -51,25 +51,27 @@ class Judgement:
         return (low, high) if op.startswith(">") else (-high, -low)
 
 
-def judge(expectation: Expectation, value: float | None, interval: tuple[float, float] | None = None) -> Judgement:
-    """Judge an estimate by its interval, or an exact value by itself. None meets no requirement."""
+def check_requirement(
+    expectation: Expectation, value: float | None, interval: tuple[float, float] | None = None
+) -> RequirementCheck:
+    """Check an estimate by its interval, or an exact value by itself. None meets no requirement."""
     span = value
     if value is not None and interval is not None:
         span = AtLeast(interval[0], max(interval[1], upper_bound(value)))
     outcome = expectation.check({expectation.metric: span})
     result = Result.MET if outcome.held else Result.MISSED if outcome.failed else Result.UNCERTAIN
-    return Judgement(expectation, result, value, interval)
+    return RequirementCheck(expectation, result, value, interval)
 
 
-def judge_runs(expectation: Expectation, runs: Sequence[Mapping[str, float]]) -> Judgement:
-    """Judge a requirement over the metrics of independent runs. A single run is judged by its value.
+def check_runs(expectation: Expectation, runs: Sequence[Mapping[str, float]]) -> RequirementCheck:
+    """Check a requirement over the metrics of independent runs. A single run is checked by its value.
 
     A run without the metric misses the requirement, and so does any run that violates an ``==``.
     """
     values = [metrics[expectation.metric] for metrics in runs if expectation.metric in metrics]
     if not values:
-        return judge(expectation, None)
-    found = judge(expectation, statistics.mean(values), statistics.interval(values))
+        return check_requirement(expectation, None)
+    found = check_requirement(expectation, statistics.mean(values), statistics.interval(values))
     outcomes = [expectation.check(metrics) for metrics in runs]
     failed = sum(outcome.failed for outcome in outcomes)
     if len(values) < len(runs):
@@ -81,21 +83,21 @@ def judge_runs(expectation: Expectation, runs: Sequence[Mapping[str, float]]) ->
     return found
 
 
-def judge_figure(expectation: Expectation, assessment: Mapping[str, Any]) -> Judgement:
-    """Judge a figure of a durability assessment. A loss figure is at best uncertain if its method left losses out."""
+def check_figure(expectation: Expectation, assessment: Mapping[str, Any]) -> RequirementCheck:
+    """Check a figure of a durability assessment. A loss figure is at best uncertain if its method left losses out."""
     cell = assessment["figures"][expectation.metric]
     value, low, high = (math.inf if number is None else number for number in (cell["value"], *cell["interval"]))
-    found = judge(expectation, value, (-math.inf if low > value else low, high))
+    found = check_requirement(expectation, value, (-math.inf if low > value else low, high))
     if found.result is Result.MET and assessment["left_out"] and cell["method"] == assessment["method"]:
         return replace(found, result=Result.UNCERTAIN, note=f"the estimate leaves out {assessment['left_out']}")
     return found
 
 
-def overall(judgements: Iterable[Judgement]) -> Result:
+def overall(checks: Iterable[RequirementCheck]) -> Result:
     """Return the worst of the results."""
-    return max((judgement.result for judgement in judgements), key=list(Result).index, default=Result.MET)
+    return max((check.result for check in checks), key=list(Result).index, default=Result.MET)
 
 
-def tightest(judgements: Iterable[Judgement]) -> Judgement:
-    """Return the judgement with the worst result and, among those, the least margin. Raises ValueError if empty."""
-    return max(judgements, key=lambda judgement: (list(Result).index(judgement.result), -judgement.margins[0]))
+def tightest(checks: Iterable[RequirementCheck]) -> RequirementCheck:
+    """Return the check with the worst result and, among those, the least margin. Raises ValueError if empty."""
+    return max(checks, key=lambda check: (list(Result).index(check.result), -check.margins[0]))

@@ -4,8 +4,8 @@ The candidates are a range in order of preference: ``range(4, 91)`` for the smal
 the largest, or the steps of a real range. Several searches can share an engine, because each only yields its question::
 
     steps = search(range(4, 91))
-    ask = next(steps)
-    ask = steps.send(judgements_at(ask.value))      # until StopIteration, whose value is the ``Found``
+    query = next(steps)
+    query = steps.send(checks_at(query.value))      # until StopIteration, whose value is the ``Found``
 
 The search gallops from the first candidate and then bisects (Bentley and Yao, Inf. Process. Lett. 5, 1976). That assumes
 that a requirement, once met, stays met. Where the answers contradict this, the search scans.
@@ -17,17 +17,17 @@ from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import combinations
 
-from feitian_sim.experiments.planning.requirements import Judgement, Result, overall, tightest
+from feitian_sim.experiments.planning.requirements import RequirementCheck, Result, overall, tightest
 
 #: A scan takes every candidate up to this many, and otherwise this many at equal distances.
 SCAN_MAX = 128
 
-#: The judgements at one candidate. Once a requirement is missed, the more expensive ones may be left out.
-Answer = Sequence[Judgement]
+#: The checks at one candidate. Once a requirement is missed, the more expensive ones may be left out.
+Answer = Sequence[RequirementCheck]
 
 
 @dataclass(frozen=True, slots=True)
-class Ask:
+class Query:
     """A candidate to evaluate. With ``confirm`` it was evaluated before, and the new answer (of more runs) is final."""
 
     value: int
@@ -50,12 +50,12 @@ class Found:
     non_monotonic: tuple[str, ...]
 
     @property
-    def binding(self) -> Judgement:
+    def binding(self) -> RequirementCheck:
         """The requirement that rules out the neighbour, or else the tightest one at the nearest candidate."""
         return tightest(self.answers[self.nearest if self.neighbour is None else self.neighbour])
 
 
-Search = Generator[Ask, Answer, Found]
+Search = Generator[Query, Answer, Found]
 
 
 def search(candidates: range, *, gallop: bool = True, confirm: bool = True) -> Search:
@@ -87,10 +87,10 @@ def search(candidates: range, *, gallop: bool = True, confirm: bool = True) -> S
                 # First answers have been too optimistic. Trusting them again would advance one candidate at a time.
                 wanted = []
         if (at := next((at for at in wanted if at not in answers), None)) is not None:
-            answers[at] = yield Ask(candidates[at])
+            answers[at] = yield Query(candidates[at])
         elif confirm and (at := next((at for at in doubtful if at not in confirmed), None)) is not None:
             confirmed.add(at)
-            answers[at] = yield Ask(candidates[at], confirm=True)
+            answers[at] = yield Query(candidates[at], confirm=True)
             is_overturned |= at == best and overall(answers[at]) is not Result.MET
         else:
             break
@@ -104,13 +104,13 @@ def search(candidates: range, *, gallop: bool = True, confirm: bool = True) -> S
     )
 
 
-def solve(steps: Search, evaluate: Callable[[Ask], Answer]) -> Found:
+def solve(steps: Search, evaluate: Callable[[Query], Answer]) -> Found:
     """Run one search to its end."""
-    ask = next(steps)
+    query = next(steps)
     while True:
-        answer = evaluate(ask)
+        answer = evaluate(query)
         try:
-            ask = steps.send(answer)
+            query = steps.send(answer)
         except StopIteration as stop:
             found: Found = stop.value
             return found
@@ -121,12 +121,12 @@ def _non_monotonic(answers: Sequence[Answer], by_margin: bool) -> Iterator[str]:
 
     With ``by_margin``, also those that rise and fall again beyond their intervals: their peak may have been skipped.
     """
-    series: dict[str, list[Judgement]] = {}
-    for judgement in (judgement for answer in answers for judgement in answer):
-        series.setdefault(judgement.expectation.text, []).append(judgement)
+    series: dict[str, list[RequirementCheck]] = {}
+    for check in (check for answer in answers for check in answer):
+        series.setdefault(check.expectation.text, []).append(check)
     for text, seen in series.items():
         is_lost = any(a.result is Result.MET and b.result is Result.MISSED for a, b in combinations(seen, 2))
-        peak = max(judgement.margins[0] for judgement in seen)
+        peak = max(check.margins[0] for check in seen)
         has_peak = seen[-1].result is Result.MISSED and peak > max(seen[0].margins[1], seen[-1].margins[1])
         if is_lost or (by_margin and has_peak):
             yield text
@@ -134,5 +134,5 @@ def _non_monotonic(answers: Sequence[Answer], by_margin: bool) -> Iterator[str]:
 
 def _closeness(answer: Answer) -> tuple[int, int, tuple[float, float]]:
     """Rank a candidate that is not met: by its result, the number of requirements met, and its margins."""
-    met = sum(judgement.result is Result.MET for judgement in answer)
+    met = sum(check.result is Result.MET for check in answer)
     return overall(answer) is Result.UNCERTAIN, met, tightest(answer).margins

@@ -23,19 +23,19 @@ class BatchHistory(_Entry):
     """The history of one rollout batch.
 
     ``verdict`` is the decision at the batch's gate: ``waits`` while the gate awaits the operator, and empty without a
-    gate. ``got`` counts the machines that had the version when the rollout continued, and ``got_s`` is when the last of
-    them got it. ``away`` counts the other machines that were offline at that time.
+    gate. ``installed`` counts the machines that had the version when the rollout continued, and ``installed_s`` is when
+    the last of them got it. ``offline`` counts the other machines that were offline at that time.
     """
 
     role: str
     version: str
     machines: tuple[str, ...]
     is_canary: bool
-    is_back: bool
+    is_rollback: bool
     ordered_s: _Seconds
-    got: int = 0
-    away: int = 0
-    got_s: _Seconds | None = None
+    installed: int = 0
+    offline: int = 0
+    installed_s: _Seconds | None = None
     gate_s: _Seconds | None = None
     verdict: str = ""
     found: str = ""
@@ -45,8 +45,8 @@ class RolloutHistory(_Entry):
     """The history of one rollout.
 
     ``versions`` maps modules to their new versions, and is empty for the initial deployment. ``outcome`` is done,
-    rolled-back, stopped or refused; if the run ended first, it is paused or under way. ``machines_hit`` counts the
-    machines that ever ran one of the new versions, and is known only once the rollout ends.
+    rolled-back, stopped or rejected; if the run ended first, it is paused or in progress. ``machines_affected`` counts
+    the machines that ever ran one of the new versions, and is known only once the rollout ends.
     """
 
     versions: dict[str, str]
@@ -55,7 +55,7 @@ class RolloutHistory(_Entry):
     outcome: str
     reason: str = ""
     paused_s: _Seconds | None = None
-    machines_hit: int = 0
+    machines_affected: int = 0
     batches: tuple[BatchHistory, ...] = ()
 
     @property
@@ -68,13 +68,13 @@ class RolloutHistory(_Entry):
 class OpenGate(_Entry):
     """A rollout gate that waits for the operator's answer.
 
-    ``found`` describes alarms or processes that did not start. ``away`` lists the offline machines.
+    ``found`` describes alarms or processes that did not start. ``offline`` lists the offline machines.
     """
 
     at_s: _Seconds
     batch: BatchHistory
     found: str
-    away: tuple[str, ...]
+    offline: tuple[str, ...]
 
 
 def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
@@ -82,12 +82,12 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
     ended = {row["rollout"]: row for row in fact_rows(tables, "dayu.rollout_ended")}
     pauses = {row["rollout"]: row for row in fact_rows(tables, "dayu.pause_changed")}
     found = []
-    for started in fact_rows(tables, "dayu.rollout_begun"):
+    for started in fact_rows(tables, "dayu.rollout_started"):
         number = started["rollout"]
         end, pause = ended.get(number, {}), pauses.get(number, {})
         batches = _batches(tables, number, end.get("time_s", inf))
         is_paused = not end and pause.get("is_paused", False)
-        paused_by = "the operator's order"
+        paused_by = "the operator's command"
         if is_paused and pause["is_at_gate"]:
             alarms = batches[-1].found
             paused_by = f"the gate, which found {alarms}" if alarms else "the operator's answer at the gate"
@@ -96,18 +96,22 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
                 versions=_versions(started["versions"]),
                 started_s=started["time_s"],
                 ended_s=end.get("time_s"),
-                outcome=end.get("outcome", "paused" if is_paused else "under way"),
+                outcome=end.get("outcome", "paused" if is_paused else "in progress"),
                 reason=end.get("reason", paused_by if is_paused else ""),
                 paused_s=pause["time_s"] if is_paused else None,
-                machines_hit=end.get("machines_hit", 0),
+                machines_affected=end.get("machines_affected", 0),
                 batches=batches,
             )
         )
-    for row in fact_rows(tables, "dayu.rollout_refused"):
+    for row in fact_rows(tables, "dayu.rollout_rejected"):
         at_s = row["time_s"]
         found.append(
             RolloutHistory(
-                versions=_versions(row["versions"]), started_s=at_s, ended_s=at_s, outcome="refused", reason=row["reason"]
+                versions=_versions(row["versions"]),
+                started_s=at_s,
+                ended_s=at_s,
+                outcome="rejected",
+                reason=row["reason"],
             )
         )
     return tuple(sorted(found, key=lambda rollout: rollout.started_s))
@@ -119,28 +123,28 @@ def open_gate(tables: Tables) -> OpenGate | None:
     if not waits:
         return None
     last = waits[-1]
-    away = dict.fromkeys(row["machine"] for row in fact_rows(tables, "dayu.node_away"))
+    offline = dict.fromkeys(row["machine"] for row in fact_rows(tables, "dayu.node_offline"))
     for row in fact_rows(tables, "dayu.node_back"):
-        away.pop(row["machine"], None)
+        offline.pop(row["machine"], None)
     return OpenGate(
-        at_s=last["time_s"], batch=_batches(tables, last["rollout"], inf)[-1], found=last["found"], away=tuple(away)
+        at_s=last["time_s"], batch=_batches(tables, last["rollout"], inf)[-1], found=last["found"], offline=tuple(offline)
     )
 
 
 def gates_evaluated(tables: Tables) -> int:
     """Return the number of rollout health gates that were evaluated."""
-    return len({(row["rollout"], row["place"]) for row in fact_rows(tables, "dayu.gate_judged")})
+    return len({(row["rollout"], row["place"]) for row in fact_rows(tables, "dayu.gate_evaluated")})
 
 
 def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, ...]:
-    evaluated = {row["place"]: row for row in fact_rows(tables, "dayu.gate_judged") if row["rollout"] == rollout}
+    evaluated = {row["place"]: row for row in fact_rows(tables, "dayu.gate_evaluated") if row["rollout"] == rollout}
     waits = {row["place"]: row for row in fact_rows(tables, "dayu.gate_waits") if row["rollout"] == rollout}
-    ordered = [row for row in fact_rows(tables, "dayu.batch_ordered") if row["rollout"] == rollout]
+    ordered = [row for row in fact_rows(tables, "dayu.batch_started") if row["rollout"] == rollout]
     machines = _Machines(tables)
     found = []
-    for row, following in zip(ordered, [*ordered[1:], {"time_s": end_s, "is_back": True}], strict=True):
+    for row, following in zip(ordered, [*ordered[1:], {"time_s": end_s, "is_rollback": True}], strict=True):
         # A rollback has no gates.
-        place = -1 if row["is_back"] else row["place"]
+        place = -1 if row["is_rollback"] else row["place"]
         gate = evaluated.get(place) or waits.get(place) or {}
         found.append(
             BatchHistory(
@@ -148,7 +152,7 @@ def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, 
                 version=row["version"],
                 machines=tuple(row["machines"].split()),
                 is_canary=row["is_canary"],
-                is_back=row["is_back"],
+                is_rollback=row["is_rollback"],
                 ordered_s=row["time_s"],
                 gate_s=gate.get("time_s"),
                 verdict=gate.get("verdict", "waits" if gate else ""),
@@ -175,39 +179,41 @@ class _Machines:
         for row in fact_rows(tables, "dayu.package_fetched"):
             module, _, version = row["package"].rpartition("-")
             self._installed.setdefault((row["machine"], module + PACKAGE), []).append((row["time_s"], version))
-        changes = [(row["time_s"], row["machine"], True) for row in fact_rows(tables, "dayu.node_away")]
+        changes = [(row["time_s"], row["machine"], True) for row in fact_rows(tables, "dayu.node_offline")]
         changes += [(row["time_s"], row["machine"], False) for row in fact_rows(tables, "dayu.node_back")]
-        self._away = sorted(changes)
+        self._offline = sorted(changes)
 
     def reached(self, batch: dict[str, Any], following: dict[str, Any]) -> dict[str, Any]:
         """Count the machines of ``batch`` that were upgraded or offline when the ``following`` batch started."""
-        role, version, got_s, until_s = batch["role"], batch["version"], batch["time_s"], following["time_s"]
-        away = {machine: is_away for time_s, machine, is_away in self._away if time_s <= until_s}
+        role, version, installed_s, until_s = batch["role"], batch["version"], batch["time_s"], following["time_s"]
+        offline = {machine: is_offline for time_s, machine, is_offline in self._offline if time_s <= until_s}
         # A machine that has a package already does not fetch it, and the rollout continues once all online machines have
         # it.
-        all_have = role.endswith(PACKAGE) and not following["is_back"]
+        all_have = role.endswith(PACKAGE) and not following["is_rollback"]
         missing = []
         for machine in batch["machines"].split():
             installed = [install for install in self._installed.get((machine, role), ()) if install[0] <= until_s]
             had = [self._first.get(role, ""), *(installed_version for _, installed_version in installed)]
             # Several versions of a package can coexist.
             if version in (had if role.endswith(PACKAGE) else had[-1:]):
-                got_s = max([got_s, *(time_s for time_s, installed_version in installed if installed_version == version)])
-            elif not all_have or away.get(machine, False):
+                installed_s = max(
+                    [installed_s, *(time_s for time_s, installed_version in installed if installed_version == version)]
+                )
+            elif not all_have or offline.get(machine, False):
                 missing.append(machine)
         got = len(batch["machines"].split()) - len(missing)
         return {
-            "got": got,
-            "away": sum(away.get(machine, False) for machine in missing),
-            "got_s": got_s if got else None,
+            "installed": got,
+            "offline": sum(offline.get(machine, False) for machine in missing),
+            "installed_s": installed_s if got else None,
         }
 
 
 def reached(batches: Sequence[BatchHistory]) -> str:
-    """Format how many machines of ``batches`` got their version, such as ``50 of 60, 10 away``."""
-    machines, got = sum(len(batch.machines) for batch in batches), sum(batch.got for batch in batches)
-    away = sum(batch.away for batch in batches)
-    return f"{machines if got == machines else f'{got} of {machines}'}{f', {away} away' if away else ''}"
+    """Format how many machines of ``batches`` got their version, such as ``50 of 60, 10 offline``."""
+    machines, got = sum(len(batch.machines) for batch in batches), sum(batch.installed for batch in batches)
+    offline = sum(batch.offline for batch in batches)
+    return f"{machines if got == machines else f'{got} of {machines}'}{f', {offline} offline' if offline else ''}"
 
 
 def _versions(text: str) -> dict[str, str]:

@@ -40,7 +40,7 @@ from feitian_sim.scenario.rollouts import planned
 
 _STATE_FILE = "rollout.json"
 #: A setting that :func:`_with_command` writes. The folder may be foreign, and any other key could name code or files.
-_Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.commands\[[0-9]+\]|duration|sample_every)=")]
+_Override = Annotated[str, StringConstraints(pattern=r"^(dayu\.commands\[[0-9]+\]|duration|sample_every)=")]
 
 
 class RolloutState(BaseModel):
@@ -53,10 +53,10 @@ class RolloutState(BaseModel):
     scenario: dict[str, Any]
     config_hash: str
     #: Whether each gate needs manual approval.
-    ask: bool
+    manual_approval: bool
     answers: tuple[Answer, ...] = ()
     #: The operator's commands after the end of the run, as settings of the scenario.
-    orders: tuple[_Order, ...] = ()
+    overrides: tuple[_Override, ...] = ()
     rollouts: tuple[RolloutHistory, ...] = ()
     gate: OpenGate | None = None
     #: The folder of its results in this one, and the digest.
@@ -75,12 +75,12 @@ class RolloutState(BaseModel):
     @property
     def is_steered(self) -> bool:
         """Whether a fresh run would lose state: operator answers, operator commands or a pending approval."""
-        return bool(self.answers or self.orders or self.gate)
+        return bool(self.answers or self.overrides or self.gate)
 
     @property
     def last_accepted(self) -> RolloutHistory | None:
         """The last rollout that Dayu did not reject."""
-        return next((rollout for rollout in reversed(self.rollouts) if rollout.outcome != "refused"), None)
+        return next((rollout for rollout in reversed(self.rollouts) if rollout.outcome != "rejected"), None)
 
     @property
     def is_paused(self) -> bool:
@@ -183,13 +183,13 @@ def offered_answers(kept: RolloutState) -> dict[Answer, str]:
         return {"go": "", "pause": "", "rollback": back, "stop": ""}
     if last.outcome == "paused":
         return {"go": "", "rollback": back, "stop": ""}
-    is_reversible = last.outcome == "under way" or (last.outcome == "done" and bool(last.versions))
+    is_reversible = last.outcome == "in progress" or (last.outcome == "done" and bool(last.versions))
     return {"rollback": back} if is_reversible and kept.is_steered else {}
 
 
 def last_plan(source: Source, kept: RolloutState) -> tuple[Batch, ...]:
     """Return the planned batches of the last rollout, or an empty tuple if there was no rollout."""
-    scenario = source.load(kept.orders).scenario
+    scenario = source.load(kept.overrides).scenario
     assert scenario.dayu is not None, "the scenario has rollouts"
     if not kept.rollouts:
         return ()
@@ -226,7 +226,7 @@ def _started(loaded: Loaded, request: bool) -> RolloutState:
     return RolloutState(
         scenario=resolved_data(loaded.scenario),
         config_hash=loaded.config_hash,
-        ask=needs_approval,
+        manual_approval=needs_approval,
         answers=config.answers if needs_approval else (),
     )
 
@@ -235,10 +235,10 @@ def _run(
     source: Source, folder: Path, kept: RolloutState, render: Render | None, listener: Listener | None
 ) -> RolloutResult:
     """Replay the run with all the operator's answers and commands, and save the resulting rollout state."""
-    settings = [*kept.orders]
-    if kept.ask:
+    settings = [*kept.overrides]
+    if kept.manual_approval:
         settings += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
-    loaded = source.load(settings, runs=1 if kept.ask else None)
+    loaded = source.load(settings, runs=1 if kept.manual_approval else None)
 
     def draw(results: Path) -> list[Path]:
         is_open = open_gate(Results(results).tables()) is not None
@@ -246,7 +246,7 @@ def _run(
 
     done = run_loaded(loaded, Options(output=folder, render=None if render is None else draw), listener)
     tables = Results(done.directory).tables()
-    used = gates_evaluated(tables) if kept.ask else 0
+    used = gates_evaluated(tables) if kept.manual_approval else 0
     now = kept.model_copy(
         update={
             "answers": kept.answers[:used],
@@ -287,20 +287,20 @@ def _no_rollback(kept: RolloutState, rollout: RolloutHistory) -> str:
 def _with_command(source: Source, kept: RolloutState, answer: Answer) -> RolloutState:
     """Schedule an operator command at the run's end, and extend the run by its expected duration."""
     last = kept.last_accepted
-    loaded = source.load(kept.orders)
+    loaded = source.load(kept.overrides)
     scenario = loaded.scenario
     config = scenario.dayu
     assert config is not None, "the scenario has rollouts"
-    order = f"at: {format_duration(scenario.duration)}"
-    if last is not None and (last.outcome == "paused" or (last.outcome == "under way" and answer != "go")):
-        order = f"kind: {'resume' if answer == 'go' else answer}, {order}"
+    command = f"at: {format_duration(scenario.duration)}"
+    if last is not None and (last.outcome == "paused" or (last.outcome == "in progress" and answer != "go")):
+        command = f"kind: {'resume' if answer == 'go' else answer}, {command}"
     elif last is not None and last.outcome == "done" and last.versions and answer == "rollback":
         before = dict.fromkeys(last.versions, config.version)
         for rollout in kept.rollouts[: kept.rollouts.index(last)]:
             if rollout.outcome == "done":
                 before |= {module: version for module, version in rollout.versions.items() if module in before}
         versions = ", ".join(f"{module}: '{version}'" for module, version in before.items())
-        order = f"kind: upgrade, {order}, versions: {{{versions}}}"
+        command = f"kind: upgrade, {command}, versions: {{{versions}}}"
     else:
         state = "there was no rollout" if last is None else f"the last rollout is {last.outcome}"
         raise EnvironmentFailure(
@@ -309,13 +309,13 @@ def _with_command(source: Source, kept: RolloutState, answer: Answer) -> Rollout
         )
     longest_ns = max([rollout.min_ns for rollout in planned(scenario, config).rollouts])
     took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.started_s) * SECOND)
-    orders = (
-        f"dayu.commands[{len(config.commands)}]={{{order}}}",
+    overrides = (
+        f"dayu.commands[{len(config.commands)}]={{{command}}}",
         f"duration={duration_past(scenario.duration + max(longest_ns, took_ns) * 3 // 2)}",
         # As before, so that the run is the same up to here.
         f"sample_every={format_duration(scenario.sampling_ns)}",
     )
-    return kept.model_copy(update={"orders": (*kept.orders, *orders)})
+    return kept.model_copy(update={"overrides": (*kept.overrides, *overrides)})
 
 
 # The folder

@@ -118,12 +118,12 @@ class SweepResult:
     found: Outcomes
     directory: Path
     figures: tuple[Path, ...]
-    broken: tuple[MissedExpectation, ...]
+    missed_expectations: tuple[MissedExpectation, ...]
 
     @property
     def held(self) -> bool:
         """Whether every expectation held, apart from those that the scenario declares as expected failures."""
-        return all(failure.declared is not None for failure in self.broken)
+        return all(failure.declared is not None for failure in self.missed_expectations)
 
     @property
     def name(self) -> str:
@@ -285,7 +285,7 @@ def complete(
     figures = _write(study, folder, found, started, "incomplete" if found.failed else "finished", render)
     folder.commit()
     moved = tuple(folder.final / figure.relative_to(folder.path) for figure in figures)
-    return SweepResult(study, found, folder.final, moved, _broken(study, found))
+    return SweepResult(study, found, folder.final, moved, _missed_expectations(study, found))
 
 
 def collect_outcomes(study: Study, outcomes: Mapping[int, Outcome]) -> Outcomes:
@@ -303,7 +303,7 @@ def shown_metrics(study: Study, found: Outcomes) -> tuple[str, ...]:
     return select_metrics(expected, study.axes, declared(), [record for _, record in found.records])
 
 
-def _broken(study: Study, found: Outcomes) -> tuple[MissedExpectation, ...]:
+def _missed_expectations(study: Study, found: Outcomes) -> tuple[MissedExpectation, ...]:
     return tuple(
         MissedExpectation(point, record.run, verdict.text, _declared(study, point, verdict.metric))
         for point, record in found.records

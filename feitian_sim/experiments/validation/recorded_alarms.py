@@ -63,7 +63,7 @@ def _fires(rule: Rule, times: list[datetime], values: list[float]) -> list[bool]
     found = []
     for time, value in zip(times, values, strict=True):
         now_ns = int((time - times[0]).total_seconds() + 1) * SECOND
-        columns = tuple(np.array([value]) for _ in rule.figures)
+        columns = tuple(np.array([value]) for _ in rule.metrics)
         book.evaluate(now_ns, {rule.name: Seen(now_ns, subjects, columns, np.array([now_ns]))})
         found.append(bool(book.firing))
     return found

@@ -20,7 +20,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from feitian_sim.authority.messages import News, Revoke, Rotate
+from feitian_sim.authority.messages import KeyUpdates, Revoke, Rotate
 from feitian_sim.authority.server import AUTHORITY_PORT
 from feitian_sim.authority.trust_agent import AUTHORITY, UPDATES_PORT
 from feitian_sim.authority.wiring import AuthorityCell
@@ -272,7 +272,9 @@ def _requests(context: LoadContext) -> list[list[_Request]]:
         nuwa(FreshRead("stat", _PATH), ("call", "/.servers")),
         keys(Rotate(), ("admin", "/keys")),
         keys(Revoke(serial="none"), ("admin", "/keys")),
-        agents(News(0, authority.issuer.keyring, authority.issuer.revocations), ("write", "/news"), is_harmless=True),
+        agents(
+            KeyUpdates(0, authority.issuer.keyring, authority.issuer.revocations), ("write", "/news"), is_harmless=True
+        ),
     ]
     if pangu is None:
         return found

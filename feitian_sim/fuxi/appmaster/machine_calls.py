@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.ports import tubo_at, workers_at
-from feitian_sim.fuxi.worker_messages import AskWorkers, StartWorkers, StopWorkers, WorkersAre, WorkerSpec
+from feitian_sim.fuxi.worker_messages import ListWorkers, StartWorkers, StopWorkers, WorkerList, WorkerSpec
 from feitian_sim.kuafu import CallError
 
 
@@ -34,9 +34,9 @@ class MachineCalls:
         """Request the Tubo on ``machine`` to stop ``workers``."""
         self._call(machine, tubo_at(machine), StopWorkers(self._app, self._attempt, tuple(workers)))
 
-    def query(self, machine: str, received: Callable[[WorkersAre], object]) -> None:
+    def query(self, machine: str, received: Callable[[WorkerList], object]) -> None:
         """Query the worker runtime for the workers that run on a machine."""
-        message = AskWorkers(self._app, self._attempt, self._host.endpoint.address)
+        message = ListWorkers(self._app, self._attempt, self._host.endpoint.address)
         self._call(machine, workers_at(machine), message, received)
 
     def _call(self, machine: str, address: str, message: object, received: Callable[[Any], object] | None = None) -> None:

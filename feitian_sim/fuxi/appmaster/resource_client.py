@@ -17,11 +17,11 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Protocol
 
 from feitian_sim.fuxi.messages import (
+    Ack,
     BadMachine,
     Demand,
     Ended,
     Granted,
-    Heard,
     Holding,
     Preference,
     Register,
@@ -353,7 +353,7 @@ class ResourceClient:
 
         self._finder.call(demand, self._call_ns, lambda reply: self._received_demand(demand, reply), failed)
 
-    def _received_demand(self, demand: Demand, reply: Heard) -> None:
+    def _received_demand(self, demand: Demand, reply: Ack) -> None:
         if demand is not self._in_flight:
             return
         self._in_flight = None
@@ -368,15 +368,15 @@ class ResourceClient:
         message: Granted = call.message
         if message.epoch < self.epoch or (message.epoch == self.epoch and message.seq <= self._received):
             # From a FuxiMaster that does not know yet that it is deposed, or a repeated message.
-            call.reply(Heard(self.epoch))
+            call.reply(Ack(self.epoch))
         elif self._registering:
             call.fail("this master registers just now")
         elif message.epoch > self.epoch or message.seq > self._received + 1 or not self._registered:
-            call.reply(Heard(self.epoch, resync=True))
+            call.reply(Ack(self.epoch, resync=True))
             self._register()
         else:
             self._received = message.seq
-            call.reply(Heard(self.epoch))
+            call.reply(Ack(self.epoch))
             self._take(message)
 
     def _may_not_use(self, machine: str) -> None:

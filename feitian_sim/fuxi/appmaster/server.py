@@ -17,9 +17,9 @@ from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.appmaster.effects import WorkerEffects
 from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.appmaster.resource_client import ResourceClient
-from feitian_sim.fuxi.messages import Heard
+from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
-from feitian_sim.fuxi.worker_messages import WorkersAre, WorkersGone, WorkersReady
+from feitian_sim.fuxi.worker_messages import WorkerList, WorkersGone, WorkersReady
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Timer
 from feitian_sim.kuafu import IncomingCall
@@ -78,7 +78,7 @@ class AppMasterServer(ABC):
         """Execute the state machine's decisions."""
 
     @abstractmethod
-    def _adopt(self, machine: str, reply: WorkersAre) -> None:
+    def _adopt(self, machine: str, reply: WorkerList) -> None:
         """Notify the state machine of the previous master's workers that still run on ``machine``."""
 
     @abstractmethod
@@ -109,7 +109,7 @@ class AppMasterServer(ABC):
         self._owner.call_later(self._adopt_ns, self._finish_recovery)
         self._finish_if_all_answered()
 
-    def _recovered(self, machine: str, reply: WorkersAre) -> None:
+    def _recovered(self, machine: str, reply: WorkerList) -> None:
         self._requested.pop(machine, None)
         self._adopt(machine, reply)
         self._finish_if_all_answered()
@@ -171,12 +171,12 @@ class AppMasterServer(ABC):
 
     def _workers_ready(self, call: IncomingCall) -> None:
         message: WorkersReady = call.message
-        call.reply(Heard(self.link.epoch))
+        call.reply(Ack(self.link.epoch))
         self.update_core("workers_ready", self._place(message.machine), message.unit - 1, message.workers)
 
     def _workers_gone(self, call: IncomingCall) -> None:
         message: WorkersGone = call.message
-        call.reply(Heard(self.link.epoch))
+        call.reply(Ack(self.link.epoch))
         if message.unused:
             self.link.given_back(message.unit, message.machine, message.unused)
         self.update_core("workers_gone", self._place(message.machine), message.workers, message.reason)

@@ -48,8 +48,8 @@ class HealthyProcessesContinue(Invariant):
 
     # Reasons
 
-    @on("fuxi.job_ended", "fuxi.job_stop_asked")
-    def _job_over(self, now_ns: int, fact: job_facts.JobEnded | loads_facts.JobStopAsked) -> None:
+    @on("fuxi.job_ended", "fuxi.job_stop_requested")
+    def _job_over(self, now_ns: int, fact: job_facts.JobEnded | loads_facts.JobStopRequested) -> None:
         self._over[fact.job] = None
 
     @on("fuxi.app_ended")
@@ -61,18 +61,18 @@ class HealthyProcessesContinue(Invariant):
         if fact.is_stream:
             self._streams[fact.app, fact.number + 1] = None
 
-    @on("fuxi.tubo_heard")
-    def _on_received(self, now_ns: int, fact: trace_facts.TuboHeard) -> None:
+    @on("fuxi.tubo_registered")
+    def _on_received(self, now_ns: int, fact: trace_facts.TuboRegistered) -> None:
         self._known[fact.machine] = max(fact.epoch, self._known.get(fact.machine, 0))
 
-    @on("fuxi.machine_given_up")
-    def _lost(self, now_ns: int, fact: trace_facts.MachineGivenUp) -> None:
+    @on("fuxi.machine_evicted")
+    def _lost(self, now_ns: int, fact: trace_facts.MachineEvicted) -> None:
         self._given_up[fact.machine] = now_ns
         if self._known.get(fact.machine, 0) <= fact.epoch:
             self._known.pop(fact.machine, None)
 
-    @on("operations.ordered")
-    def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
+    @on("operations.requested")
+    def _operated(self, now_ns: int, fact: protocols.OperationRequested) -> None:
         """Treat a machine as drained from the operator's request on; its application masters may then be moved."""
         if fact.action != "add":
             self._drained[fact.machine] = None
@@ -88,8 +88,8 @@ class HealthyProcessesContinue(Invariant):
             key = (fact.app, fact.unit, fact.machine)
             self._taken_back[key] = self._taken_back.get(key, 0) - fact.count
 
-    @on("fuxi.asked_back")
-    def _asked_back(self, now_ns: int, fact: facts.UnitsAskedBack) -> None:
+    @on("fuxi.units_recalled")
+    def _recalled(self, now_ns: int, fact: facts.UnitsRecalled) -> None:
         self._asked[fact.app, fact.machine] = None
 
     @on("fuxi.disabled_counted")
@@ -98,8 +98,8 @@ class HealthyProcessesContinue(Invariant):
 
     # Work
 
-    @on("fuxi.work_begun")
-    def _work(self, now_ns: int, fact: trace_facts.WorkBegun) -> None:
+    @on("fuxi.work_started")
+    def _work(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
         self._busy[name_of(fact)] = fact.piece
 
     @on("fuxi.work_done")
@@ -120,8 +120,8 @@ class HealthyProcessesContinue(Invariant):
         if fact.unit == 0:
             self._alive.setdefault(fact.app, {})[name_of(fact)] = None
 
-    @on("fuxi.master_ordered")
-    def _ordered(self, now_ns: int, fact: trace_facts.MasterOrdered) -> None:
+    @on("fuxi.master_requested")
+    def _ordered(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
         """Flag an application master as duplicated if the FuxiMaster starts another while knowing it is alive."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1

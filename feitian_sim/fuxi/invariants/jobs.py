@@ -134,8 +134,8 @@ class InputsFirst(Invariant):
         super().__init__()
         self._seen = seen
 
-    @on("fuxi.instance_ordered")
-    def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
+    @on("fuxi.instance_dispatched")
+    def _ordered(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         job = self._seen.jobs[fact.app]
         if fact.incarnation < job.incarnation or not job.after[fact.task]:
             return
@@ -163,8 +163,8 @@ class CommitsAreDurable(Invariant):
         # Jobs whose snapshot is deleted. A FuxiMaster that is cut off may still start a master for them.
         self._ended: dict[str, None] = {}
 
-    @on("fuxi.instance_ordered")
-    def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
+    @on("fuxi.instance_dispatched")
+    def _ordered(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         self.evaluated += 1
         job = self._seen.jobs[fact.app]
         text = f"instance {fact.instance} of {fact.app}, task {fact.task}, attempt {fact.attempt}"
@@ -175,8 +175,8 @@ class CommitsAreDurable(Invariant):
             self.violate(now_ns, f"{text}, was given to two workers: {self._given[key]} and on {fact.machine}")
         self._given[key] = (fact.machine, fact.worker)
 
-    @on("fuxi.work_begun")
-    def _work(self, now_ns: int, fact: trace_facts.WorkBegun) -> None:
+    @on("fuxi.work_started")
+    def _work(self, now_ns: int, fact: trace_facts.WorkStarted) -> None:
         self.evaluated += 1
         if (fact.app, fact.piece) in self._launched:
             self.violate(now_ns, f"{fact.piece} of {fact.app} was started twice, now on {fact.machine}")
@@ -222,8 +222,8 @@ class BadMachinesAreAvoided(Invariant):
     def _bad(self, now_ns: int, fact: job_facts.MachineAvoided) -> None:
         self._avoids.setdefault((fact.app, fact.incarnation), {})[fact.machine] = None
 
-    @on("fuxi.instance_ordered")
-    def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
+    @on("fuxi.instance_dispatched")
+    def _ordered(self, now_ns: int, fact: job_facts.InstanceDispatched) -> None:
         avoided = self._avoids.get((fact.app, fact.incarnation))
         if avoided:
             self.evaluated += 1
@@ -279,7 +279,7 @@ class JobsEnd(Invariant):
         if now_ns < self._due_ns or self._recoverable.rejection_reason():
             return
         self.evaluated += 1
-        for what in ("asking", "running", "lost"):
+        for what in ("submitting", "running", "lost"):
             count = getattr(fact, what)
             if count:
                 self.violate(now_ns, f"of {fact.started} jobs of load {fact.load} {count} are still {what}")

@@ -47,14 +47,14 @@ class OutcomesAreTrue(Invariant):
     def _stored(self, now_ns: int, fact: trace_facts.PieceStored) -> None:
         self._packages[fact.package] = None
 
-    @on("fuxi.master_ordered")
-    def _ordered(self, now_ns: int, fact: trace_facts.MasterOrdered) -> None:
+    @on("fuxi.master_requested")
+    def _ordered(self, now_ns: int, fact: trace_facts.MasterRequested) -> None:
         self._masters[fact.app] += 1
         if fact.app in self._rejected:
             self.violate(now_ns, f"{fact.app} is started, but was reported to its user as rejected")
 
-    @on("fuxi.job_stop_asked")
-    def _stop_asked(self, now_ns: int, fact: loads_facts.JobStopAsked) -> None:
+    @on("fuxi.job_stop_requested")
+    def _stop_requested(self, now_ns: int, fact: loads_facts.JobStopRequested) -> None:
         self._causes[fact.job, "stopped"] = None
 
     @on("fuxi.job_ended")
@@ -72,7 +72,7 @@ class OutcomesAreTrue(Invariant):
             self.violate(now_ns, f"{fact.app} has ended for the second time")
         self._ended[fact.app] = fact
         if fact.app in self._outcomes:
-            self._judge(now_ns, fact.app, fact.ok, fact.reason, "the FuxiMaster has recorded")
+            self._evaluate(now_ns, fact.app, fact.ok, fact.reason, "the FuxiMaster has recorded")
 
     @on("fuxi.job_answered")
     def _answered(self, now_ns: int, fact: loads_facts.JobAnswered) -> None:
@@ -83,11 +83,11 @@ class OutcomesAreTrue(Invariant):
             if self._masters[fact.job]:
                 self.violate(now_ns, f"{fact.job} was started, but is reported to its user as rejected: {fact.reason}")
         else:
-            self._judge(now_ns, fact.job, fact.answer == "finished", fact.reason, "the reply to its user says")
+            self._evaluate(now_ns, fact.job, fact.answer == "finished", fact.reason, "the reply to its user says")
             if ended := self._ended.get(fact.job):
-                self._judge(now_ns, fact.job, ended.ok, ended.reason, "the FuxiMaster has recorded")
+                self._evaluate(now_ns, fact.job, ended.ok, ended.reason, "the FuxiMaster has recorded")
 
-    def _judge(self, now_ns: int, job: str, ok: bool, reason: str, source: str) -> None:
+    def _evaluate(self, now_ns: int, job: str, ok: bool, reason: str, source: str) -> None:
         self.evaluated += 1
         outcome = "" if ok else reason or "failed"
         text = f"{job}: {source} that it has {'succeeded' if ok else f'failed ({outcome})'}"

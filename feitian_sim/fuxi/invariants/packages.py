@@ -86,8 +86,8 @@ class OnlyStoredBlocksAreSent(Invariant):
         super().__init__()
         self._kept = kept
 
-    @on("fuxi.piece_handed_on")
-    def _handed_on(self, now_ns: int, fact: trace_facts.PieceHandedOn) -> None:
+    @on("fuxi.piece_forwarded")
+    def _forwarded(self, now_ns: int, fact: trace_facts.PieceForwarded) -> None:
         self.evaluated += 1
         if not self._kept.has(fact.machine, fact.package, fact.piece):
             self.violate(now_ns, f"{fact.machine} sent piece {fact.piece} of {fact.package}, which is not on its disks")

@@ -67,8 +67,8 @@ class BorrowedQuotaIsReclaimed(Invariant):
         self._epoch, self._preempts = fact.epoch, fact.preempts
         self._groups, self._coming, self._held = {}, {}, {}
 
-    @on("fuxi.group_stands")
-    def _stands(self, now_ns: int, fact: trace_facts.GroupStands) -> None:
+    @on("fuxi.group_status")
+    def _group_status(self, now_ns: int, fact: trace_facts.GroupStatus) -> None:
         self._groups[fact.group] = _Group(vector_of(fact.stays), vector_of(fact.claimed), vector_of(fact.minimum))
 
     @on("fuxi.machine_free")

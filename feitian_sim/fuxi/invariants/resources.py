@@ -24,7 +24,7 @@ Name = tuple[str, str, int, int]
 def name_of(
     fact: facts.ProcessStarted
     | facts.ProcessEnded
-    | trace_facts.WorkBegun
+    | trace_facts.WorkStarted
     | trace_facts.WorkDone
     | trace_facts.MemoryOverused,
 ) -> Name:
@@ -144,18 +144,18 @@ class AccountingBalances(Invariant):
         "fuxi.process_ended",
         "fuxi.granted",
         "fuxi.allowed",
-        "fuxi.tubo_heard",
-        "fuxi.machine_given_up",
+        "fuxi.tubo_registered",
+        "fuxi.machine_evicted",
         "fuxi.master_stopped",
     )
     def _change(self, now_ns: int, fact: Fact) -> None:
         self._changed_ns = max(self._changed_ns, now_ns)
 
-    @on("fuxi.books_audited")
-    def _audited(self, now_ns: int, fact: trace_facts.BooksAudited) -> None:
+    @on("fuxi.accounting_audited")
+    def _audited(self, now_ns: int, fact: trace_facts.AccountingAudited) -> None:
         self.evaluated += 1
         if fact.problem:
-            self.violate(now_ns, f"{fact.whose}: {fact.problem}")
+            self.violate(now_ns, f"{fact.process}: {fact.problem}")
 
     @on("fuxi.machine_booked")
     def _booked(self, now_ns: int, fact: trace_facts.MachineBooked) -> None:
@@ -181,8 +181,8 @@ class NoGrantsOnDisabledMachines(Invariant):
         #: By epoch of a FuxiMaster that has not stopped. A deposed one may act on its own list for a moment.
         self._disabled: dict[int, dict[str, None]] = {}
 
-    @on("fuxi.tubo_heard")
-    def _serves(self, now_ns: int, fact: trace_facts.TuboHeard) -> None:
+    @on("fuxi.tubo_registered")
+    def _serves(self, now_ns: int, fact: trace_facts.TuboRegistered) -> None:
         self._disabled.setdefault(fact.epoch, {})
 
     @on("fuxi.master_stopped")

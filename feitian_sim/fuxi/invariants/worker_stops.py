@@ -28,8 +28,8 @@ class StoppedWorkersNeverStart(Invariant):
         super().__init__()
         self._stopped: dict[str, dict[tuple[str, int], int]] = {}
 
-    @on("fuxi.worker_ordered")
-    def _ordered(self, now_ns: int, fact: trace_facts.WorkerOrdered) -> None:
+    @on("fuxi.worker_command")
+    def _ordered(self, now_ns: int, fact: trace_facts.WorkerCommand) -> None:
         if fact.to_stop:
             self._stopped.setdefault(fact.machine, {}).setdefault((fact.app, fact.worker), now_ns)
 

@@ -12,7 +12,7 @@ from typing import Any, Protocol, runtime_checkable
 
 from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.job.description import Pattern
-from feitian_sim.fuxi.job.program import InstanceSight
+from feitian_sim.fuxi.job.program import InstanceView
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.kernel import SimulatedError, record
 
@@ -56,7 +56,7 @@ class DataProgram(Protocol):
 
     def run(
         self,
-        instance: InstanceSight,
+        instance: InstanceView,
         files: Sequence[tuple[Split, Content]],
         taken: Mapping[tuple[str, Pattern], Sequence[Content]],
     ) -> DataOutput:
@@ -101,7 +101,7 @@ class DataWork:
     """
 
     program: DataProgram
-    sight: InstanceSight
+    sight: InstanceView
     reads: tuple[DataRead, ...]
     contents: dict[str, Content]
 

@@ -235,8 +235,8 @@ class InstanceRestored(Fact):
     instance: int
 
 
-@fact("fuxi.instance_ordered", canonical=False, detail=True)
-class InstanceOrdered(Fact):
+@fact("fuxi.instance_dispatched", canonical=False, detail=True)
+class InstanceDispatched(Fact):
     """A JobMaster has assigned an instance to a worker."""
 
     app: str

@@ -13,7 +13,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
-from feitian_sim.fuxi.job.program import InstanceSight, ReadsPart, amount
+from feitian_sim.fuxi.job.program import InstanceView, ReadsPart, amount
 from feitian_sim.fuxi.job.split import Split, first_bytes
 from feitian_sim.kernel import SECOND, Distribution, Stream
 
@@ -30,7 +30,7 @@ class TaskSizes:
     #: The parts of files that each instance reads; empty if the task reads none.
     splits: tuple[tuple[Split, ...], ...] = ()
     #: The description of each instance for the user's program; empty for a task without a program.
-    sights: tuple[InstanceSight, ...] = ()
+    sights: tuple[InstanceView, ...] = ()
 
     @property
     def instances(self) -> int:
@@ -132,7 +132,7 @@ def _requested(
     assert program is not None, f"{task.name} has no program"
     before = [plan.tasks[edge.source].name for edge in task.edges]
     sights = tuple(
-        InstanceSight(
+        InstanceView(
             plan.name,
             task.name,
             number,

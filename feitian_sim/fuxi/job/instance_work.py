@@ -24,7 +24,7 @@ from feitian_sim.fuxi.job.description import Pattern
 from feitian_sim.fuxi.job.effects import Piece
 from feitian_sim.fuxi.job.external_sort import ExternalSort
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
-from feitian_sim.fuxi.job.job_messages import AskOutputs, OutputsAre
+from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
 from feitian_sim.fuxi.job.run_merge import RunMerge
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Parts, Shuffles
 from feitian_sim.fuxi.job.split import Split
@@ -149,7 +149,7 @@ class _Run:
         if number == len(work.task.edges):
             self._sort()
         elif number < len(work.offers):
-            self._offered(number, OutputsAre(work.offers[number], True))
+            self._offered(number, OutputList(work.offers[number], True))
         else:
             self._request_outputs(number)
 
@@ -158,7 +158,7 @@ class _Run:
         task, (task_number, instance, _) = self._work.task, self._work.piece
         self._context.endpoint.call(
             self._context.master,
-            AskOutputs(task.app, task_number, instance, task.edges[number], self._have, self._gone),
+            ListOutputs(task.app, task_number, instance, task.edges[number], self._have, self._gone),
             task.call_ns,
             lambda reply: self._context.owner.run(self._offered, number, reply),
             # Workers keep running while there is no master.
@@ -168,7 +168,7 @@ class _Run:
     def _request_later(self, number: int) -> None:
         self._context.owner.call_later(self._work.task.shuffles.config.retry, self._request_outputs, number)
 
-    def _offered(self, number: int, reply: OutputsAre) -> None:
+    def _offered(self, number: int, reply: OutputList) -> None:
         self._gone = ()
         work, offer = self._work, reply.offer
 

@@ -10,10 +10,10 @@ from feitian_sim.fuxi.job.effects import Attempt, Effects
 from feitian_sim.fuxi.job.facts import (
     BadMachineFound,
     InstanceCommitted,
+    InstanceDispatched,
     InstanceDrawn,
     InstanceEnded,
     InstanceOpen,
-    InstanceOrdered,
     InstancePhases,
     InstanceRestored,
     JobDecisions,
@@ -137,11 +137,11 @@ class JobRecorder:
         if effects.lost and wants(OutputLost):
             for number, instance, attempt in effects.lost:
                 self._sim.emit(OutputLost(self._app, self._core.tasks[number].plan.name, instance, attempt, incarnation))
-        if effects.orders and wants(InstanceOrdered):
+        if effects.orders and wants(InstanceDispatched):
             for order in effects.orders:
                 name = self._machines[order.machine].name
                 what = (*order.piece, name, order.worker, order.backup)
-                self._sim.emit(InstanceOrdered(self._app, incarnation, *what))
+                self._sim.emit(InstanceDispatched(self._app, incarnation, *what))
         for number in effects.tasks_ended:
             task = self._core.tasks[number]
             started = (task.table.count, task.attempts_started, task.backups_started)

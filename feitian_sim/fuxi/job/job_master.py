@@ -241,12 +241,12 @@ class JobMaster:
             self._remove(worker, reason, now_ns, failed=reason in ("crashed", "memory"))
         self.pool.settle(now_ns)
 
-    def handed_back(self, unbegun: Iterable[tuple[int, Piece]], now_ns: int) -> None:
+    def handed_back(self, unstarted: Iterable[tuple[int, Piece]], now_ns: int) -> None:
         """Requeue task instances that workers received in a batch and returned without starting them.
 
         Call :meth:`results` for the same report next.
         """
-        for name, (number, instance, attempt) in unbegun:
+        for name, (number, instance, attempt) in unstarted:
             worker = self.pool.workers.get(name)
             if worker is None or not worker.has(instance, attempt):
                 continue

@@ -12,7 +12,7 @@ from feitian_sim.fuxi.messages import per_item
 
 
 @dataclass(frozen=True, slots=True)
-class AskOutputs:
+class ListOutputs:
     """Task instance to JobMaster: request the outputs of an upstream task that it has not fetched yet.
 
     ``have`` is a bitmap of the producers whose output it has fetched. ``gone`` lists the machines on which an expected
@@ -33,7 +33,7 @@ class AskOutputs:
 
 
 @dataclass(frozen=True, slots=True)
-class OutputsAre:
+class OutputList:
     """JobMaster to task instance: the upstream outputs now available. ``is_all`` means no more will follow.
 
     ``must_release`` means that the producers of the missing outputs are waiting for workers, so the instance must end and

@@ -19,7 +19,7 @@ from feitian_sim.fuxi.job.instance_sizes import sizes_of
 from feitian_sim.fuxi.job.instance_work import output_file
 from feitian_sim.fuxi.job.job_facts import JobRecorder
 from feitian_sim.fuxi.job.job_master import JobMaster
-from feitian_sim.fuxi.job.job_messages import AskOutputs
+from feitian_sim.fuxi.job.job_messages import ListOutputs
 from feitian_sim.fuxi.job.plan import JobPlan
 from feitian_sim.fuxi.job.shared import JobCell
 from feitian_sim.fuxi.job.snapshot import Snapshot, too_large
@@ -29,7 +29,7 @@ from feitian_sim.fuxi.job.work_builder import WorkBuilder
 from feitian_sim.fuxi.job.worker_calls import Report, WorkerCalls
 from feitian_sim.fuxi.messages import Preference
 from feitian_sim.fuxi.permissions import NOTIFY_APPLICATION
-from feitian_sim.fuxi.worker_messages import Results, WorkersAre, WorkerSpec, WorkersReady
+from feitian_sim.fuxi.worker_messages import Results, WorkerList, WorkerSpec, WorkersReady
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import SimulatedError, Timer
 from feitian_sim.kuafu import IncomingCall
@@ -67,7 +67,7 @@ class JobServer(AppMasterServer):
             host.config.retry,
         )
         host.endpoint.serve(Results, self._results, NOTIFY_APPLICATION)
-        host.endpoint.serve(AskOutputs, self._request_outputs, NOTIFY_APPLICATION)
+        host.endpoint.serve(ListOutputs, self._request_outputs, NOTIFY_APPLICATION)
 
     # Startup
 
@@ -129,7 +129,7 @@ class JobServer(AppMasterServer):
         self._record.planned()
         self._recover_workers()
 
-    def _adopt(self, machine: str, reply: WorkersAre) -> None:
+    def _adopt(self, machine: str, reply: WorkerList) -> None:
         core = self.core
         assert core is not None, "machines are queried only once the core exists"
         core.adopt(self._place(machine), reply.workers, reply.kept, self._sim.now)
@@ -162,7 +162,7 @@ class JobServer(AppMasterServer):
                     self.calls.start(name, self._spec(task.number), starting)
             self.calls.query(name, partial(self._reconciled, place, [number for number, ready in known.items() if ready]))
 
-    def _reconciled(self, place: int, known: list[int], reply: WorkersAre) -> None:
+    def _reconciled(self, place: int, known: list[int], reply: WorkerList) -> None:
         """Reconcile workers with a machine's reply; ``known`` workers missing from the reply count as gone."""
         there = {state.worker: state.unit for state in reply.workers}
         self.update_core("results", place, reply.kept)
@@ -184,8 +184,8 @@ class JobServer(AppMasterServer):
             call.fail("the master is coming up")
             return
         message: Results = call.message
-        if message.unbegun:
-            self.core.handed_back(message.unbegun, self._sim.now)
+        if message.unstarted:
+            self.core.handed_back(message.unstarted, self._sim.now)
         workers = list({result.worker: None for result in message.results})
         self._reported(Report(call, message.machine, workers), "results", message.results)
 
@@ -202,7 +202,7 @@ class JobServer(AppMasterServer):
         if core is None or core.is_held:
             call.fail("the master is coming up")
             return
-        request: AskOutputs = call.message
+        request: ListOutputs = call.message
         edge = core.tasks[request.task].plan.edges[request.edge]
         for place in request.gone:
             # The output may only be out of reach; it counts as lost.

@@ -29,7 +29,7 @@ Reference = str | dict[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
-class InstanceSight:
+class InstanceView:
     """The information about an instance that is passed to a user's task program."""
 
     job: str
@@ -49,11 +49,11 @@ class InstanceSight:
 class TaskProgram(Protocol):
     """Says how long an instance computes and how much it writes. See :class:`ReadsPart` and :class:`MayFail` for more."""
 
-    def compute_ns(self, instance: InstanceSight) -> int:
+    def compute_ns(self, instance: InstanceView) -> int:
         """Return the task instance's compute time on a CPU that is not slowed down."""
         ...
 
-    def output_bytes(self, instance: InstanceSight) -> int:
+    def output_bytes(self, instance: InstanceView) -> int:
         """Bytes that an instance writes."""
         ...
 
@@ -62,7 +62,7 @@ class TaskProgram(Protocol):
 class ReadsPart(Protocol):
     """A program that reads only a part of its files."""
 
-    def read_bytes(self, instance: InstanceSight) -> int:
+    def read_bytes(self, instance: InstanceView) -> int:
         """Return how many bytes the instance reads, counted from the start of its file splits."""
         ...
 
@@ -71,13 +71,13 @@ class ReadsPart(Protocol):
 class MayFail(Protocol):
     """A program whose instances may fail."""
 
-    def failure(self, instance: InstanceSight, attempt: int) -> str:
+    def failure(self, instance: InstanceView, attempt: int) -> str:
         """Why an attempt fails after computing; empty when it succeeds. Later attempts have larger numbers."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
-class JobSight:
+class JobView:
     """The arguments for a job program: the job's number in the load (from 0) and its own random stream."""
 
     number: int
@@ -88,7 +88,7 @@ class JobSight:
 class JobProgram(Protocol):
     """A user-defined class that generates the job descriptions for a load generator."""
 
-    def describe(self, job: JobSight) -> Mapping[str, Any]:
+    def describe(self, job: JobView) -> Mapping[str, Any]:
         """Return a job as a mapping in job-file format: ``{"tasks": ...}``, or another kind with its own keys."""
         ...
 
@@ -110,7 +110,7 @@ def place_of(program: object, method: str) -> str:
     return f"{code.co_filename}:{code.co_firstlineno}" if code is not None else type(program).__qualname__
 
 
-def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceSight) -> int:
+def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceView) -> int:
     """Call ``method`` of ``program`` and return its non-negative integer result. Raises :class:`ScenarioError`."""
     reported = getattr(program, method)(instance)
     try:
@@ -127,7 +127,7 @@ def amount(program: TaskProgram | ReadsPart, method: str, instance: InstanceSigh
     )
 
 
-def failure(program: MayFail, instance: InstanceSight, attempt: int) -> str:
+def failure(program: MayFail, instance: InstanceView, attempt: int) -> str:
     """The error with which an attempt fails; empty when it does not. Raises :class:`ScenarioError`."""
     reported = program.failure(instance, attempt)
     if not isinstance(reported, str):

@@ -10,7 +10,7 @@ from feitian_sim.fuxi.job.instance_sizes import sources_of
 from feitian_sim.fuxi.job.instance_table import COMMITTED
 from feitian_sim.fuxi.job.instance_work import InstanceWork, TaskInput, output_file
 from feitian_sim.fuxi.job.job_master import JobMaster
-from feitian_sim.fuxi.job.job_messages import AskOutputs, OutputsAre
+from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
 from feitian_sim.fuxi.job.plan import EdgePlan
 from feitian_sim.fuxi.job.program import MayFail, failure
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles
@@ -148,7 +148,7 @@ class WorkBuilder:
 
     # Streams
 
-    def answer(self, request: AskOutputs) -> OutputsAre:
+    def answer(self, request: ListOutputs) -> OutputList:
         """Return the upstream outputs newly available to an instance that streams or waits for recomputed input."""
         task = self._core.tasks[request.task]
         edge = task.plan.edges[request.edge]
@@ -162,7 +162,7 @@ class WorkBuilder:
             offer = Offer(self._app, edge.source, none, none, none)
         # Losses reported just now have had no time to get workers. Streams have their own rule (:mod:`.pipelined_edges`).
         is_blocked = not is_all and not request.gone and (source.requested > 0 or not source.ready)
-        return OutputsAre(offer, is_all, must_release=is_blocked and not edge.stream)
+        return OutputList(offer, is_all, must_release=is_blocked and not edge.stream)
 
     def _offer(self, number: int, place: int, instance: int, have: int) -> Offer:
         """Return the committed upstream outputs on edge number ``place``, except those in the bitmap ``have``."""

@@ -11,7 +11,7 @@ from pydantic_core import CoreSchema
 
 from feitian_sim.fuxi.job.description import JobDescription
 from feitian_sim.fuxi.job.job_file import job_of
-from feitian_sim.fuxi.job.program import JobProgram, JobSight, is_reference, key_of, place_of
+from feitian_sim.fuxi.job.program import JobProgram, JobView, is_reference, key_of, place_of
 from feitian_sim.kernel import ScenarioError, Stream, StrictModel
 
 
@@ -42,7 +42,7 @@ class OwnJob(StrictModel):
         """Build job ``number`` by calling ``own``, an instance of the user's class. Raises :class:`ScenarioError`."""
         if not isinstance(own, JobProgram):
             raise ScenarioError(f"{self.program} is not loaded, or has no describe(job)")
-        reported = own.describe(JobSight(number, draws))
+        reported = own.describe(JobView(number, draws))
         if isinstance(reported, JobDescription):
             return reported
         source = f"{place_of(own, 'describe')}: {type(own).__name__}.describe"

@@ -37,8 +37,8 @@ class TraceNoted(Fact):
     rows: int
 
 
-@fact("fuxi.job_stop_asked")
-class JobStopAsked(Fact):
+@fact("fuxi.job_stop_requested")
+class JobStopRequested(Fact):
     """The user requests that a job be stopped, because its time limit has expired."""
 
     load: str
@@ -54,8 +54,8 @@ class JobAnswered(Fact):
     reason: str
 
 
-@fact("fuxi.job_refused")
-class JobRefused(Fact):
+@fact("fuxi.job_rejected")
+class JobRejected(Fact):
     """The FuxiMaster rejected a job; ``reason`` is the reason."""
 
     load: str
@@ -67,13 +67,13 @@ class JobRefused(Fact):
 class LoadAccount(Fact):
     """A load generator's job counts at the end of a run; ``started`` is the sum of the others except ``lost``.
 
-    ``asking``: submitted but not yet answered; ``rejected``: by the FuxiMaster; ``running``: accepted and not ended.
+    ``submitting``: submitted but not yet answered; ``rejected``: by the FuxiMaster; ``running``: accepted and not ended.
     ``lost``: accepted, but unknown to the active FuxiMaster.
     """
 
     load: str
     started: int
-    asking: int
+    submitting: int
     rejected: int
     finished: int
     failed: int

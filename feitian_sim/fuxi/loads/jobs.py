@@ -17,8 +17,8 @@ from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.facts import (
     JobAnswered,
-    JobRefused,
-    JobStopAsked,
+    JobRejected,
+    JobStopRequested,
     LoadAccount,
     TraceDropped,
     TraceNoted,
@@ -99,7 +99,7 @@ class Submissions:
         since_ns = self._requested.pop(app)
         if not isinstance(answer, Submitted):
             self.rejected += 1
-            self._sim.emit(JobRefused(self._name, app, str(answer)))
+            self._sim.emit(JobRejected(self._name, app, str(answer)))
             self._answered(app, answer, "rejected", str(answer))
             self._sim.emit(RequestEnded(self._name, since_ns, ok=False, error=str(answer)))
             self._sim.call_later(_ERROR_BACKOFF_NS, ended, False)
@@ -111,7 +111,7 @@ class Submissions:
 
     def _stop(self, client: JobClient, app: str) -> None:
         if app in self._kept:
-            self._sim.emit(JobStopAsked(self._name, app))
+            self._sim.emit(JobStopRequested(self._name, app))
             client.stop(app, lambda answer: self._answered(app, answer, "stop", ""))
 
     def _answered(self, app: str, answer: object, what: str, reason: str) -> None:

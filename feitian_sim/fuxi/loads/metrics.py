@@ -15,7 +15,7 @@ def _unaccounted(tables: Tables) -> Measured:
     columns = tables.columns(_ACCOUNT)
     if not columns:
         return None
-    reported = sum(columns[name] for name in ("asking", "rejected", "finished", "failed", "running"))
+    reported = sum(columns[name] for name in ("submitting", "rejected", "finished", "failed", "running"))
     return float(np.sum(columns["started"] - reported))
 
 
@@ -131,8 +131,9 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.jobs_unanswered_count",
         "",
-        "Jobs that loads had submitted and no FuxiMaster had answered at the end of the run (fuxi.load_account: asking).",
-        total(_ACCOUNT, "asking"),
+        "Jobs that loads had submitted and no FuxiMaster had answered at the end of the run "
+        "(fuxi.load_account: submitting).",
+        total(_ACCOUNT, "submitting"),
         label="job submissions in flight",
         category="level",
         better="lower",

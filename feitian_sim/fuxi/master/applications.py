@@ -14,12 +14,12 @@ from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContex
 from feitian_sim.fuxi.master.effects import Keep, Reject, Reply, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord, EndRecord
 from feitian_sim.fuxi.messages import (
-    AskStatus,
+    Ack,
     EndApp,
     Ended,
     EndMaster,
+    GetAppStatus,
     Granted,
-    Heard,
     MasterProcess,
     Register,
     StartMaster,
@@ -31,7 +31,7 @@ from feitian_sim.fuxi.messages import (
 )
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.scheduler.scheduler import AccessDenied
-from feitian_sim.fuxi.trace_facts import MasterOrdered
+from feitian_sim.fuxi.trace_facts import MasterRequested
 from feitian_sim.kuafu.address import TcpAddress
 
 #: Attempts of epoch e start above (e - 1) times this, so that no FuxiMaster needs its predecessor's counter.
@@ -138,13 +138,13 @@ class Applications:
         context = self._context
         app = context.apps.get(message.app)
         if app is None:
-            context.do(Reply(ticket, Heard(context.epoch)))
+            context.do(Reply(ticket, Ack(context.epoch)))
         elif app.state == "keeping":
             context.do(Reject(ticket, f"{message.app} is being submitted just now, try again"))
         else:
             self.end(app, False, "stopped", ticket)
 
-    def status(self, ticket: int, message: AskStatus) -> None:
+    def status(self, ticket: int, message: GetAppStatus) -> None:
         """Reply with an application's status, or defer the reply until it ends if ``until_ended`` is set."""
         context = self._context
         app = context.apps.get(message.app)
@@ -159,12 +159,12 @@ class Applications:
         else:
             context.do(Reply(ticket, Status(message.app, "unknown")))
 
-    def answer_now(self, ticket: int, message: AskStatus) -> None:
+    def answer_now(self, ticket: int, message: GetAppStatus) -> None:
         """Reply immediately, with the current status, to a request that was waiting for an application to end."""
         app = self._context.apps.get(message.app)
         if app is not None:
             app.watching.pop(ticket, None)
-        self.status(ticket, AskStatus(message.app))
+        self.status(ticket, GetAppStatus(message.app))
 
     # The application master
 
@@ -203,7 +203,7 @@ class Applications:
         app.state = "starting"
         app.machine = machine.index
         app.attempt = max(app.attempt, (context.epoch - 1) * _ATTEMPTS) + 1
-        context.emit(MasterOrdered(app.name, app.attempt, machine.name, context.epoch))
+        context.emit(MasterRequested(app.name, app.attempt, machine.name, context.epoch))
         self.order_master(app)
 
     def order_master(self, app: AppState) -> None:
@@ -330,7 +330,7 @@ class Applications:
         app = context.apps.get(message.app)
         if app is None:
             # Its end was persisted, and the answer was lost.
-            context.do(Reply(ticket, Heard(context.epoch)))
+            context.do(Reply(ticket, Ack(context.epoch)))
         elif message.attempt < app.attempt:
             context.do(Reject(ticket, f"{message.app} has had attempt {app.attempt}"))
         else:
@@ -351,9 +351,9 @@ class Applications:
         context.changed_apps[record.app] = None
         context.outcomes[record.app] = (record.ok, record.reason)
         for ticket in app.tickets:
-            context.do(Reply(ticket, Heard(context.epoch)))
+            context.do(Reply(ticket, Ack(context.epoch)))
         for ticket in app.watching:
-            self.status(ticket, AskStatus(record.app))
+            self.status(ticket, GetAppStatus(record.app))
         context.emit(AppEnded(record.app, record.ok, record.reason, now_ns - app.record.submitted_ns))
         places = dict.fromkeys(machine for _, machine in context.scheduler.holdings(record.app))
         if app.machine >= 0:

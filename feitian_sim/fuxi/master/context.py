@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.facts import UnitsAskedBack, UnitsGranted
+from feitian_sim.fuxi.facts import UnitsGranted, UnitsRecalled
 from feitian_sim.fuxi.master.effects import Effect, Emit, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord
 from feitian_sim.fuxi.master.outbox import AllowBox, GrantBox
@@ -95,7 +95,7 @@ class MachineState:
     #: Incarnation of its Tubo, and how often the machine has booted.
     incarnation: int = 0
     boot: int = 0
-    #: Sequence number of the last :class:`News` that was applied.
+    #: Sequence number of the last :class:`MachineUpdates` that was applied.
     received: int = 0
     health: int = 100
     #: Since when it is disabled, and why; -1 while it is not.
@@ -181,7 +181,7 @@ class MasterContext:
                 continue
             if move.reason == "fairness":
                 # The Tubo learns nothing: the units stay allowed until the application has ended the workers.
-                self.emit(UnitsAskedBack(move.app, move.unit, machine.name, -move.count))
+                self.emit(UnitsRecalled(move.app, move.unit, machine.name, -move.count))
                 app.grants.request_return(move.unit, machine.name, -move.count)
                 self._apps_to_notify[move.app] = None
                 continue

@@ -21,11 +21,11 @@ from feitian_sim.fuxi.master.trace import emit_waiting
 from feitian_sim.fuxi.messages import (
     NOT_SERVING,
     OVERLOADED,
-    AskStatus,
     AwaitDrain,
     Demand,
     Ended,
-    News,
+    GetAppStatus,
+    MachineUpdates,
     Register,
     Submit,
 )
@@ -68,7 +68,7 @@ class LeaderTerm:
         #: Reports of freed resources, by machine and number, that have arrived and not been decided on.
         self.pending_updates: Counter[tuple[str, int]] = Counter()
         # The term ends before its process does when another FuxiMaster is elected.
-        self._owner = process.owner.part(f"fuxi.reign@{process.machine.name}#{core.context.epoch}")
+        self._owner = process.owner.part(f"fuxi.term@{process.machine.name}#{core.context.epoch}")
         self._owner.on_resume(core.machines.discount_pause)
         self._process = process.owner
         self._calls: dict[int, tuple[IncomingCall, int]] = {}
@@ -125,7 +125,7 @@ class LeaderTerm:
 
     def _count_report(self, message: object, count: int) -> bool:
         """Add ``count`` to ``pending_updates`` if ``message`` reports freed resources; return whether it does."""
-        if not isinstance(message, News) or not message.freed:
+        if not isinstance(message, MachineUpdates) or not message.freed:
             return False
         key, context = (message.machine, message.seq), self.core.context
         self.pending_updates[key] += count
@@ -155,7 +155,7 @@ class LeaderTerm:
         cost_ns = config.message
         if isinstance(message, _DECIDING):
             cost_ns = config.decision
-        elif isinstance(message, News) and message.freed:
+        elif isinstance(message, MachineUpdates) and message.freed:
             cost_ns = config.offer
         self._machine.cpu.submit(cost_ns, self._owner, self._decide, ticket, self._sim.now)
 
@@ -165,14 +165,14 @@ class LeaderTerm:
         message = call.message
         self._count_report(message, -1)
         self._note(type(message).__name__, self._sim.now - arrived_ns)
-        if isinstance(message, AskStatus | AwaitDrain) and message.is_answered_later:
+        if isinstance(message, GetAppStatus | AwaitDrain) and message.is_answered_later:
             # Without an answer its caller would take the FuxiMaster to be dead.
             left_ns = max(0, call.deadline_ns - self._sim.now - self._config.watch_margin)
             self._owner.call_later(left_ns, self._answer_before_timeout, ticket, message)
         self.run(self.core.handle(ticket, message, call.subject, self._sim.now))
         self._admission.done(started_ns, type(message))
 
-    def _answer_before_timeout(self, ticket: int, message: AskStatus | AwaitDrain) -> None:
+    def _answer_before_timeout(self, ticket: int, message: GetAppStatus | AwaitDrain) -> None:
         if ticket in self._calls:
             self.run(self.core.answer_now(ticket, message))
 

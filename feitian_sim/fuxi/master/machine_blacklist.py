@@ -13,7 +13,7 @@ from feitian_sim.fuxi.facts import MachineDisabled, MachineEnabled
 from feitian_sim.fuxi.master.context import DRAINED, MachineState, MasterContext
 from feitian_sim.fuxi.master.effects import Keep, Reply
 from feitian_sim.fuxi.master.hard_records import DisabledRecord
-from feitian_sim.fuxi.messages import BadMachine, ChangeMachines, Heard, MachinesChanged
+from feitian_sim.fuxi.messages import Ack, BadMachine, ChangeMachines, MachinesChanged
 from feitian_sim.fuxi.trace_facts import DisabledCounted
 
 
@@ -49,7 +49,7 @@ class MachineBlacklist:
         index = context.index.get(message.machine)
         if index is not None:
             context.machines[index].marks[message.app] = now_ns
-        context.do(Reply(ticket, Heard(context.epoch)))
+        context.do(Reply(ticket, Ack(context.epoch)))
 
     def recover(self, disabled: tuple[tuple[str, int, str], ...]) -> None:
         """Apply the blacklist that a new FuxiMaster has read."""

@@ -11,9 +11,9 @@ from feitian_sim.fuxi.facts import MachineBack, MachineLost
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext, UnitState
 from feitian_sim.fuxi.master.effects import Reply, Send
-from feitian_sim.fuxi.messages import Beat, Heard, Hello, News, Running, Welcome
+from feitian_sim.fuxi.messages import Ack, Beat, Hello, MachineUpdates, Running, Welcome
 from feitian_sim.fuxi.ports import tubo_at
-from feitian_sim.fuxi.trace_facts import MachineGivenUp, TuboHeard
+from feitian_sim.fuxi.trace_facts import MachineEvicted, TuboRegistered
 from feitian_sim.runtime.failure_detector import FailureDetector
 
 
@@ -35,7 +35,7 @@ class Machines:
             machine = context.machines[index]
             machine.incarnation, machine.boot = incarnation, boot
             machine.standing = "up"
-            context.emit(TuboHeard(machine.name, context.epoch))
+            context.emit(TuboRegistered(machine.name, context.epoch))
             context.apply(context.scheduler.machine_up(index, machine.capacity), now_ns)
         self.unregistered.clear()
 
@@ -71,7 +71,7 @@ class Machines:
             self._agree(machine, message, now_ns)
         else:
             self._take_in(machine, message, now_ns)
-        context.emit(TuboHeard(machine.name, context.epoch))
+        context.emit(TuboRegistered(machine.name, context.epoch))
         self._masters_of(machine, message, now_ns)
         if machine.allow.in_flight is not None:
             # The Tubo rejected it before this Hello, or it is still in flight. Applying it is idempotent.
@@ -159,17 +159,17 @@ class Machines:
         if known:
             self.record_contact(machine.index, now_ns)
             machine.health = message.health
-        context.do(Reply(ticket, Heard(context.epoch, resync=not known)))
+        context.do(Reply(ticket, Ack(context.epoch, resync=not known)))
 
-    def updates(self, ticket: int, message: News, now_ns: int) -> None:
+    def updates(self, ticket: int, message: MachineUpdates, now_ns: int) -> None:
         """Handle a Tubo's report of freed resources and of application masters that started or ended."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
         known = self._is_known(machine, message.incarnation) and message.epoch == context.epoch
         if not known or message.seq > machine.received + 1:
-            context.do(Reply(ticket, Heard(context.epoch, resync=True)))
+            context.do(Reply(ticket, Ack(context.epoch, resync=True)))
             return
-        context.do(Reply(ticket, Heard(context.epoch)))
+        context.do(Reply(ticket, Ack(context.epoch)))
         self.record_contact(machine.index, now_ns)
         if message.seq <= machine.received:
             return
@@ -199,7 +199,7 @@ class Machines:
         was_up = machine.standing == "up"
         machine.standing = "lost"
         context.changed_machines[machine.index] = None
-        context.emit(MachineGivenUp(machine.name, context.epoch))
+        context.emit(MachineEvicted(machine.name, context.epoch))
         machine.allow.reset()
         machine.ends.clear()
         there = dict.fromkeys(app for app, _, _, _, _ in context.scheduler.on_machine(machine.index))

@@ -26,16 +26,16 @@ from feitian_sim.fuxi.master.machines import Machines
 from feitian_sim.fuxi.master.resource_requests import ResourceRequests
 from feitian_sim.fuxi.messages import (
     NOT_SERVING,
-    AskStatus,
+    Ack,
     AwaitDrain,
     BadMachine,
     Beat,
     ChangeMachines,
     Demand,
     Ended,
-    Heard,
+    GetAppStatus,
     Hello,
-    News,
+    MachineUpdates,
     Register,
     Stop,
     Submit,
@@ -92,7 +92,7 @@ class Master:
     def handle(self, ticket: int, message: Any, subject: str, now_ns: int) -> list[Effect]:
         """Handle a request and return the effects. The reply is among them, or is returned by a later call."""
         match message:
-            case News():
+            case MachineUpdates():
                 self.machines.updates(ticket, message, now_ns)
                 self.drains.check_one(self.context.machines[self.context.index[message.machine]], now_ns)
             case Demand():
@@ -111,7 +111,7 @@ class Master:
                 self.drains.check_one(self.context.machines[self.context.index[message.machine]], now_ns)
             case Submit():
                 self.applications.submit(ticket, message, subject, now_ns)
-            case AskStatus():
+            case GetAppStatus():
                 self.applications.status(ticket, message)
             case Ended():
                 self.applications.ended(ticket, message)
@@ -133,7 +133,7 @@ class Master:
             self._check_whether_rebuilt(now_ns)
         return self.context.take()
 
-    def answer_now(self, ticket: int, message: AskStatus | AwaitDrain) -> list[Effect]:
+    def answer_now(self, ticket: int, message: GetAppStatus | AwaitDrain) -> list[Effect]:
         """Reply now to a request that waits for an application or drain to end, before its call times out."""
         if isinstance(message, AwaitDrain):
             self.drains.answer_now(ticket, message)
@@ -159,7 +159,7 @@ class Master:
         self.applications.not_submitted(record, reason)
         return self.context.take()
 
-    def answered(self, sent: Send, reply: Heard | None, now_ns: int) -> list[Effect]:
+    def answered(self, sent: Send, reply: Ack | None, now_ns: int) -> list[Effect]:
         """Handle the reply to a message that the FuxiMaster sent; ``reply`` is None if none arrived."""
         received = reply is not None
         if sent.stream == "grant":
@@ -183,7 +183,7 @@ class Master:
                 self.applications.end_answered(machine, sent.app, received)
         return self.context.take()
 
-    def _grant_answered(self, sent: Send, reply: Heard | None) -> None:
+    def _grant_answered(self, sent: Send, reply: Ack | None) -> None:
         app = self.context.apps.get(sent.app)
         granted: Any = sent.message
         if app is None or app.grants.in_flight is not granted:

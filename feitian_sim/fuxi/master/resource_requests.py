@@ -10,7 +10,7 @@ from __future__ import annotations
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.context import AppState, MasterContext, UnitState
 from feitian_sim.fuxi.master.effects import Reject, Reply, Send
-from feitian_sim.fuxi.messages import Demand, Heard, Holding, Register, Registered, UnitDemand
+from feitian_sim.fuxi.messages import Ack, Demand, Holding, Register, Registered, UnitDemand
 from feitian_sim.fuxi.scheduler.scheduler import UnitRejected
 
 
@@ -98,9 +98,9 @@ class ResourceRequests:
         if app is None:
             return
         if not app.registered or message.epoch != context.epoch or message.seq > app.received + 1:
-            context.do(Reply(ticket, Heard(context.epoch, resync=True)))
+            context.do(Reply(ticket, Ack(context.epoch, resync=True)))
             return
-        context.do(Reply(ticket, Heard(context.epoch)))
+        context.do(Reply(ticket, Ack(context.epoch)))
         if message.seq <= app.received:
             return
         app.received = message.seq

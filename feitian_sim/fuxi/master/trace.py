@@ -5,10 +5,10 @@ from __future__ import annotations
 from feitian_sim.fuxi.master.context import MasterContext
 from feitian_sim.fuxi.ports import MASTER_ROLE
 from feitian_sim.fuxi.trace_facts import (
+    AccountingAudited,
     Adjusted,
-    BooksAudited,
     GroupHolds,
-    GroupStands,
+    GroupStatus,
     MachineFree,
     UnitWaits,
     amounts_of,
@@ -24,14 +24,14 @@ def emit_waiting(sim: Simulation, context: MasterContext) -> None:
         scheduler.check()
     except AssertionError as error:
         problem = str(error)
-    sim.emit(BooksAudited(MASTER_ROLE, problem))
+    sim.emit(AccountingAudited(MASTER_ROLE, problem))
     standing = scheduler.standing()
     sim.emit(Adjusted(context.epoch, standing.preempts))
     waiting = list(standing.waiting())
     if not waiting:
         return
     for group, stays, claimed, minimum in standing.groups():
-        sim.emit(GroupStands(group, amounts_of(stays), amounts_of(claimed), amounts_of(minimum)))
+        sim.emit(GroupStatus(group, amounts_of(stays), amounts_of(claimed), amounts_of(minimum)))
     names = [machine.name for machine in context.machines]
     for machine in context.machines:
         if machine.standing == "up" and not machine.disabled:

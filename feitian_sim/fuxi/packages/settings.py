@@ -6,10 +6,10 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import PackageFetched
 from feitian_sim.fuxi.permissions import NOTIFY_TUBO
 from feitian_sim.fuxi.ports import tubo_at
-from feitian_sim.fuxi.trace_facts import PackageUnpacked, PieceHandedOn, PieceStored
+from feitian_sim.fuxi.trace_facts import PackageUnpacked, PieceForwarded, PieceStored
 from feitian_sim.runtime.packages.settings import CacheSettings, PackageFacts
 
-_FACTS = PackageFacts(fetched=PackageFetched, stored=PieceStored, unpacked=PackageUnpacked, handed_on=PieceHandedOn)
+_FACTS = PackageFacts(fetched=PackageFetched, stored=PieceStored, unpacked=PackageUnpacked, handed_on=PieceForwarded)
 
 
 def cache_settings(config: FuxiConfig) -> CacheSettings:

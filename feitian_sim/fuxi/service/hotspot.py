@@ -20,7 +20,7 @@ _IDLE = 0.1
 
 
 @dataclass(frozen=True, slots=True)
-class PartitionSight:
+class PartitionView:
     """The hot-spot policy's view of a movable partition: its worker, requests per second and size in bytes.
 
     ``can_split``: whether it may be split. ``next``: the next partition in key order if the two may be merged, otherwise
@@ -36,7 +36,7 @@ class PartitionSight:
 
 
 @dataclass(frozen=True, slots=True)
-class WorkerSight:
+class WorkerView:
     """The hot-spot policy's view of a worker: its total requests per second and its number of partitions."""
 
     number: int
@@ -94,7 +94,7 @@ class HotspotPolicy(Protocol):
     """Decides which partitions to split, to move and to merge."""
 
     def relieve(
-        self, partitions: Sequence[PartitionSight], workers: Sequence[WorkerSight], limits: HotLimits
+        self, partitions: Sequence[PartitionView], workers: Sequence[WorkerView], limits: HotLimits
     ) -> list[Step]:
         """Return the splits, moves and merges to perform now, at most one per partition."""
         ...
@@ -112,7 +112,7 @@ class SplitOrMove:
     """
 
     def relieve(
-        self, partitions: Sequence[PartitionSight], workers: Sequence[WorkerSight], limits: HotLimits
+        self, partitions: Sequence[PartitionView], workers: Sequence[WorkerView], limits: HotLimits
     ) -> list[Step]:
         """Return the splits, moves and merges to perform now."""
         steps: list[Step] = []
@@ -137,7 +137,7 @@ class SplitOrMove:
         return steps + self._merges(partitions, {step.partition for step in steps if not isinstance(step, Merge)}, limits)
 
     @staticmethod
-    def _merges(partitions: Sequence[PartitionSight], busy: set[int], limits: HotLimits) -> list[Step]:
+    def _merges(partitions: Sequence[PartitionView], busy: set[int], limits: HotLimits) -> list[Step]:
         steps: list[Step] = []
         if not limits.merge_below:
             return steps
@@ -157,8 +157,8 @@ class SplitOrMove:
 
     @staticmethod
     def _move(
-        movable: Sequence[PartitionSight], load: Mapping[int, float], counts: Mapping[int, int], limits: HotLimits
-    ) -> tuple[PartitionSight, int] | None:
+        movable: Sequence[PartitionView], load: Mapping[int, float], counts: Mapping[int, int], limits: HotLimits
+    ) -> tuple[PartitionView, int] | None:
         """Choose a partition to move from the most to the least loaded worker; None if no move is needed or helps."""
         if len(load) < 2:
             return None
@@ -179,7 +179,7 @@ class LeaveAlone:
     """Hot-spot policy that never splits or moves a partition; a baseline for comparisons."""
 
     def relieve(
-        self, partitions: Sequence[PartitionSight], workers: Sequence[WorkerSight], limits: HotLimits
+        self, partitions: Sequence[PartitionView], workers: Sequence[WorkerView], limits: HotLimits
     ) -> list[Step]:
         """Return an empty list of steps."""
         return []

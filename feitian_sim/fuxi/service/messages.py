@@ -104,7 +104,7 @@ class Renewed:
 
 
 @dataclass(frozen=True, slots=True)
-class AskMiddle:
+class GetSplitKey:
     """ServiceMaster to worker: at which key can this partition be split? Answered by :class:`Middle`."""
 
     app: str

@@ -22,7 +22,7 @@ from feitian_sim.fuxi.service.messages import (
     NEVER,
     NOT_HERE,
     Answered,
-    AskMiddle,
+    GetSplitKey,
     Hold,
     Middle,
     PartitionLoad,
@@ -396,7 +396,7 @@ class PartitionServer:
 
     def middle(self, call: IncomingCall) -> None:
         """Answer the master's query for a partition's split key."""
-        message: AskMiddle = call.message
+        message: GetSplitKey = call.message
         held = self.partitions.get(message.partition)
         serves = held is not None and held.state == SERVING and held.row.token == message.token
         call.reply(Middle(held.loaded.middle() if serves and held is not None and held.loaded is not None else b""))

@@ -10,9 +10,9 @@ from typing import Any
 
 from feitian_sim.fuxi.appmaster.machine_calls import MachineCalls
 from feitian_sim.fuxi.ports import workers_at
-from feitian_sim.fuxi.service.messages import AskMiddle, Hold, Holds, Middle
+from feitian_sim.fuxi.service.messages import GetSplitKey, Hold, Holds, Middle
 from feitian_sim.fuxi.service.table import Partition
-from feitian_sim.fuxi.service.worker_pool import HoldOrder
+from feitian_sim.fuxi.service.worker_pool import HoldCommand
 from feitian_sim.fuxi.worker_messages import Assign
 from feitian_sim.kernel import noop
 from feitian_sim.kuafu import CallError
@@ -26,7 +26,7 @@ class ServiceCalls(MachineCalls):
         message = Assign(self._app, self._attempt, self._host.endpoint.address, tuple(work))
         self._call(machine, workers_at(machine), message)
 
-    def hold(self, order: HoldOrder, received: Callable[[Holds], object], failed: Callable[[], object]) -> None:
+    def hold(self, order: HoldCommand, received: Callable[[Holds], object], failed: Callable[[], object]) -> None:
         """Send a worker its partition assignment.
 
         The call is not retried, since the partitions may have changed by then; ``failed`` is called instead.
@@ -41,5 +41,5 @@ class ServiceCalls(MachineCalls):
 
     def query_split_key(self, row: Partition, received: Callable[[Middle], object]) -> None:
         """Query a partition's owner for a split key. If unanswered, it is retried while the partition stays hot."""
-        message = AskMiddle(self._app, row.worker, row.number, row.token)
+        message = GetSplitKey(self._app, row.worker, row.number, row.token)
         self._host.endpoint.call(workers_at(row.machine), message, self._host.config.call, received, noop)

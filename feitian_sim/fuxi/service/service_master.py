@@ -16,11 +16,11 @@ from itertools import pairwise
 from feitian_sim.fuxi.config.services import ServiceConfig
 from feitian_sim.fuxi.service.description import ServiceDescription
 from feitian_sim.fuxi.service.failures import Failures
-from feitian_sim.fuxi.service.hotspot import HotspotPolicy, Merge, Move, PartitionSight, Split, WorkerSight
+from feitian_sim.fuxi.service.hotspot import HotspotPolicy, Merge, Move, PartitionView, Split, WorkerView
 from feitian_sim.fuxi.service.messages import Holds, Renew, Renewed
 from feitian_sim.fuxi.service.partition_assignment import PartitionAssignment
 from feitian_sim.fuxi.service.table import NO_WORKER, Partition, Table
-from feitian_sim.fuxi.service.worker_pool import Effects, HoldOrder, Moved, WasMerged, WasSplit, Worker, WorkerPool
+from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand, Moved, WasMerged, WasSplit, Worker, WorkerPool
 from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
@@ -393,8 +393,8 @@ class ServiceMaster:
                 following = other.number if other is not None and not row.parents and not other.parents else 0
                 can_split = not row.parents and row.number not in self._whole
                 size_bytes = self._sizes.get(row.number, 0)
-                partitions.append(PartitionSight(row.number, row.worker, rate, size_bytes, can_split, following))
-        workers = [WorkerSight(number, load[number], counts.get(number, 0)) for number in candidates]
+                partitions.append(PartitionView(row.number, row.worker, rate, size_bytes, can_split, following))
+        workers = [WorkerView(number, load[number], counts.get(number, 0)) for number in candidates]
         steps = self._policy.relieve(partitions, workers, self._limits)
         self._is_stable = not (steps or self._settling or self._whole)
         for step in steps:
@@ -465,4 +465,4 @@ class ServiceMaster:
                 worker.dirty = worker.is_behind = False
                 worker.sent += 1
                 rows = self.assignment.for_worker(worker.number)
-                self.pool.effects.holds.append(HoldOrder(worker.number, worker.machine, worker.sent, rows))
+                self.pool.effects.holds.append(HoldCommand(worker.number, worker.machine, worker.sent, rows))

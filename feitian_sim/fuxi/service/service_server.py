@@ -26,8 +26,8 @@ from feitian_sim.fuxi.service.service_master import ServiceMaster
 from feitian_sim.fuxi.service.shared import ServiceCell
 from feitian_sim.fuxi.service.table import Partition, Table, new_table
 from feitian_sim.fuxi.service.table_file import TableFile
-from feitian_sim.fuxi.service.worker_pool import Effects, HoldOrder
-from feitian_sim.fuxi.worker_messages import WorkersAre, WorkerSpec
+from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand
+from feitian_sim.fuxi.worker_messages import WorkerList, WorkerSpec
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client import PanguClient
 
@@ -114,7 +114,7 @@ class ServiceServer(AppMasterServer):
             self._folders.sweep(core.assignment.is_named)
         self._recover_workers()
 
-    def _adopt(self, machine: str, reply: WorkersAre) -> None:
+    def _adopt(self, machine: str, reply: WorkerList) -> None:
         self.update_core("adopt", machine, reply.workers)
 
     def _emit_started(self) -> None:
@@ -140,7 +140,7 @@ class ServiceServer(AppMasterServer):
             known = [worker.number for worker in there if worker.ready]
             self.calls.query(machine, partial(self._reconciled, machine, known))
 
-    def _reconciled(self, machine: str, known: list[int], reply: WorkersAre) -> None:
+    def _reconciled(self, machine: str, known: list[int], reply: WorkerList) -> None:
         """Reconcile with a machine's worker list: remove ready workers that the machine no longer runs."""
         there = {state.worker for state in reply.workers}
         self.update_core("workers_gone", machine, [number for number in known if number not in there], "vanished")
@@ -168,7 +168,7 @@ class ServiceServer(AppMasterServer):
             call.reply(answer)
         self._act()
 
-    def _received(self, order: HoldOrder, holds: Holds) -> None:
+    def _received(self, order: HoldCommand, holds: Holds) -> None:
         self.update_core("partitions_reported", order.worker, holds)
 
     # Decisions of the core

@@ -8,7 +8,7 @@ from typing import Protocol
 from feitian_sim.fuxi.config.services import ServiceConfig
 from feitian_sim.fuxi.permissions import NOTIFY_WORKERS, READ_PARTITION, WRITE_PARTITION
 from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotspotPolicy
-from feitian_sim.fuxi.service.messages import NOT_HERE, AskMiddle, Hold, Middle, ReadRequest, Request
+from feitian_sim.fuxi.service.messages import NOT_HERE, GetSplitKey, Hold, Middle, ReadRequest, Request
 from feitian_sim.fuxi.service.program import PartitionProgram, WorkerProgram
 from feitian_sim.kernel import Owner, ScenarioError
 from feitian_sim.kuafu import Endpoint, IncomingCall
@@ -31,7 +31,7 @@ class ServingProcess(Protocol):
         ...
 
     def middle(self, call: IncomingCall) -> None:
-        """Answer an :class:`~feitian_sim.fuxi.service.messages.AskMiddle`."""
+        """Answer an :class:`~feitian_sim.fuxi.service.messages.GetSplitKey`."""
         ...
 
 
@@ -45,7 +45,7 @@ class RequestDispatcher:
         self.endpoint = endpoint
         self._serving: dict[tuple[str, int], ServingProcess] = {}
         endpoint.serve(Hold, self._hold, NOTIFY_WORKERS)
-        endpoint.serve(AskMiddle, self._middle, NOTIFY_WORKERS)
+        endpoint.serve(GetSplitKey, self._middle, NOTIFY_WORKERS)
         endpoint.serve(Request, self._request, WRITE_PARTITION)
         endpoint.serve(ReadRequest, self._request, READ_PARTITION)
 
@@ -66,7 +66,7 @@ class RequestDispatcher:
             serving.owner.run(serving.hold, call)
 
     def _middle(self, call: IncomingCall) -> None:
-        message: AskMiddle = call.message
+        message: GetSplitKey = call.message
         serving = self._serving.get((message.app, message.worker))
         if serving is None:
             call.reply(Middle(b""))

@@ -48,7 +48,7 @@ class TableFile:
         self._lock = Lock(sim, owner, client, self._folders[-1], self._held, replaced)
         self._then: Callable[[], object] = replaced
         self._file = VersionedFile(client, table_path(app))
-        client.on_over.append(replaced)
+        client.on_session_end.append(replaced)
 
     @property
     def is_certain(self) -> bool:

@@ -39,7 +39,7 @@ class Worker:
 
 
 @dataclass(frozen=True, slots=True)
-class HoldOrder:
+class HoldCommand:
     """Send a worker the list of its partitions."""
 
     worker: int
@@ -86,7 +86,7 @@ class Effects(WorkerEffects[str]):
     wants: list[tuple[int, int]] = field(default_factory=list)
     #: Workers that are to start serving.
     assigns: list[tuple[str, int, int]] = field(default_factory=list)
-    holds: list[HoldOrder] = field(default_factory=list)
+    holds: list[HoldCommand] = field(default_factory=list)
     moved: list[Moved] = field(default_factory=list)
     #: Partitions whose owners are to be queried for a split key.
     middles: list[Partition] = field(default_factory=list)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.fuxi.process_table import LocalApp
-from feitian_sim.fuxi.trace_facts import EndUnheard
+from feitian_sim.fuxi.trace_facts import ExitUnreported
 from feitian_sim.fuxi.worker_messages import WorkersGone
 from feitian_sim.kuafu import CallError, Endpoint
 
@@ -54,7 +54,7 @@ class ExitNotifier:
         def failed(_: CallError) -> None:
             del self._in_flight[number]
             app.gone += ends
-            self._endpoint.sim.trace(EndUnheard, self._machine, app.name, "application")
+            self._endpoint.sim.trace(ExitUnreported, self._machine, app.name, "application")
             self._endpoint.owner.call_later(self._retry_ns, self.notify, app)
 
         if app.address:

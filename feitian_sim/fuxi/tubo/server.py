@@ -12,7 +12,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.facts import Allowed, TuboAdopted, WorkerReady
-from feitian_sim.fuxi.messages import Allow, Beat, EndApp, EndMaster, Heard, Hello, News, StartMaster, Welcome
+from feitian_sim.fuxi.messages import Ack, Allow, Beat, EndApp, EndMaster, Hello, MachineUpdates, StartMaster, Welcome
 from feitian_sim.fuxi.packages.pangu_source import PanguSource
 from feitian_sim.fuxi.packages.settings import cache_settings
 from feitian_sim.fuxi.permissions import NOTIFY_TUBO
@@ -27,11 +27,11 @@ from feitian_sim.fuxi.process_table import (
     WorkerProcess,
 )
 from feitian_sim.fuxi.trace_facts import (
-    BooksAudited,
-    EndUnheard,
+    AccountingAudited,
+    ExitUnreported,
     MachineOffered,
     MemoryOverused,
-    WorkerOrdered,
+    WorkerCommand,
     amounts_of,
 )
 from feitian_sim.fuxi.tubo.effects import AllowanceApplied, Effect, Kill, NotifyApp, Start
@@ -136,7 +136,7 @@ class TuboServer:
                 self._emit_overuse(process)
         unreaped, self.table.unreaped = self.table.unreaped, []
         for process in unreaped:
-            self._sim.trace(EndUnheard, self.machine.name, process.app.name, "tubo")
+            self._sim.trace(ExitUnreported, self.machine.name, process.app.name, "tubo")
             self._died(process)
         for app in self.table.apps.values():
             if app.gone:
@@ -181,7 +181,7 @@ class TuboServer:
         self._run(effects)
 
     def _order(
-        self, decide: Callable[[Tubo, Any, int], tuple[Heard | str, list[Effect]]]
+        self, decide: Callable[[Tubo, Any, int], tuple[Ack | str, list[Effect]]]
     ) -> Callable[[IncomingCall], None]:
         def ordered(call: IncomingCall) -> None:
             answer, effects = decide(self.core, call.message, self._sim.now)
@@ -189,7 +189,7 @@ class TuboServer:
                 call.fail(answer)
             else:
                 call.reply(answer)
-                if self._sim.facts.wants(WorkerOrdered):
+                if self._sim.facts.wants(WorkerCommand):
                     self._emit_command(call.message)
             self._run(effects)
 
@@ -198,7 +198,7 @@ class TuboServer:
     def _emit_command(self, order: object) -> None:
         if isinstance(order, (StartWorkers, StopWorkers)):
             for worker in order.workers:
-                self._sim.emit(WorkerOrdered(self.machine.name, order.app, worker, isinstance(order, StopWorkers)))
+                self._sim.emit(WorkerCommand(self.machine.name, order.app, worker, isinstance(order, StopWorkers)))
 
     # Effects of the core
 
@@ -237,8 +237,8 @@ class TuboServer:
     def _woken(self) -> None:
         self._wake = None
         self._run(self.core.wake(self._sim.now))
-        if self._sim.facts.wants(BooksAudited):
-            self._sim.emit(BooksAudited(f"{TUBO_ROLE}@{self.machine.name}", self.table.audit()))
+        if self._sim.facts.wants(AccountingAudited):
+            self._sim.emit(AccountingAudited(f"{TUBO_ROLE}@{self.machine.name}", self.table.audit()))
 
     # Processes
 
@@ -308,7 +308,7 @@ class TuboServer:
         self._health = self.core.health(*self._disks())
         return Beat(self.machine.name, self._incarnation, self._health)
 
-    def epoch_in(self, reply: Heard) -> int:
+    def epoch_in(self, reply: Ack) -> int:
         """The FuxiMaster's epoch, or 0 if it requests a new registration."""
         return 0 if reply.resync else reply.epoch
 
@@ -324,7 +324,7 @@ class TuboServer:
             answered = partial(self._reported, updates)
             self._registration.finder.call(updates, self._config.call, answered, self._not_reported)
 
-    def _reported(self, updates: News, reply: Heard) -> None:
+    def _reported(self, updates: MachineUpdates, reply: Ack) -> None:
         self._reporting = False
         if reply.resync or reply.epoch != self._registration.known_to:
             self._registration.register()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, cast
 
-from feitian_sim.fuxi.messages import Freed, MasterProcess, News
+from feitian_sim.fuxi.messages import Freed, MachineUpdates, MasterProcess
 from feitian_sim.fuxi.process_table import LocalMaster, LocalUnit, Process
 
 
@@ -21,7 +21,7 @@ class StatusReports:
         self._ended: list[tuple[str, int, str]] = []
         self._started: list[MasterProcess] = []
         #: The message that was sent and not answered.
-        self.in_flight: News | None = None
+        self.in_flight: MachineUpdates | None = None
 
     def start(self, epoch: int) -> None:
         """Restart the sequence numbers for a new FuxiMaster."""
@@ -57,7 +57,7 @@ class StatusReports:
         """Whether any updates have not been put into a message yet."""
         return bool(self._freed or self._ended or self._started)
 
-    def next(self) -> News | None:
+    def next(self) -> MachineUpdates | None:
         """The message to send now, the same until it is answered; None when there is nothing to report."""
         if self.in_flight is None and self.pending:
             self.seq += 1
@@ -66,7 +66,7 @@ class StatusReports:
             )
             ended, started = tuple(self._ended), tuple(self._started)
             self._freed, self._ended, self._started = {}, [], []
-            self.in_flight = News(
+            self.in_flight = MachineUpdates(
                 self._machine,
                 self._incarnation,
                 self._epoch,
@@ -77,7 +77,7 @@ class StatusReports:
             )
         return self.in_flight
 
-    def acknowledge(self, message: News) -> None:
+    def acknowledge(self, message: MachineUpdates) -> None:
         """Clear the in-flight message once it has been acknowledged."""
         if message is self.in_flight:
             self.in_flight = None

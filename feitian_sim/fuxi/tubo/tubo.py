@@ -8,7 +8,7 @@ process. Commands from a superseded FuxiMaster or application master are rejecte
 from __future__ import annotations
 
 from feitian_sim.fuxi.config import TuboConfig
-from feitian_sim.fuxi.messages import Allow, Allowance, EndApp, EndMaster, Heard, Hello, StartMaster, Welcome
+from feitian_sim.fuxi.messages import Ack, Allow, Allowance, EndApp, EndMaster, Hello, StartMaster, Welcome
 from feitian_sim.fuxi.process_table import WAITING, LocalApp, LocalMaster, LocalUnit, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.tubo.effects import AllowanceApplied, Effect
@@ -85,17 +85,17 @@ class Tubo(Processes):
                 self._end(here, now_ns)
         return self._take()
 
-    def allow(self, message: Allow, now_ns: int) -> tuple[Heard, list[Effect]]:
+    def allow(self, message: Allow, now_ns: int) -> tuple[Ack, list[Effect]]:
         """Apply grant changes. The reply sets ``resync`` if the FuxiMaster is unknown or a message is missing."""
         table = self.table
         if message.epoch < table.epoch or (message.epoch == table.epoch and message.seq <= table.received):
-            return Heard(table.epoch), []
+            return Ack(table.epoch), []
         if message.epoch > table.epoch or message.seq > table.received + 1:
-            return Heard(table.epoch, resync=True), []
+            return Ack(table.epoch, resync=True), []
         table.received = message.seq
         for change in message.changes:
             self._changed(change, now_ns, message.grace_ns)
-        return Heard(table.epoch), self._take()
+        return Ack(table.epoch), self._take()
 
     def _changed(self, change: Allowance, now_ns: int, grace_ns: int) -> None:
         app = self.table.app(change.app)
@@ -116,14 +116,14 @@ class Tubo(Processes):
         self._return_unused(unit, unit.revoke(-change.delta, now_ns + grace_ns))
         self.due.of_unit(unit)
 
-    def start_master(self, message: StartMaster, now_ns: int) -> tuple[Heard | str, list[Effect]]:
+    def start_master(self, message: StartMaster, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Start an application master as soon as its resource grant has arrived."""
         if message.epoch < self.table.epoch:
-            return Heard(self.table.epoch), []
+            return Ack(self.table.epoch), []
         app = self.table.app(message.app)
         present = app.master
         if app.ended or (present is not None and present.number >= message.attempt):
-            return Heard(self.table.epoch), []
+            return Ack(self.table.epoch), []
         if present is not None:
             self._end_process(present, "replaced")
             return f"attempt {present.number} of {app.name} is being ended", self._take()
@@ -131,23 +131,23 @@ class Tubo(Processes):
         app.master = LocalMaster(app, unit, message, now_ns)
         unit.waiting.append(app.master)
         self._serve(unit, now_ns)
-        return Heard(self.table.epoch), self._take()
+        return Ack(self.table.epoch), self._take()
 
-    def end_master(self, message: EndMaster) -> tuple[Heard, list[Effect]]:
+    def end_master(self, message: EndMaster) -> tuple[Ack, list[Effect]]:
         """End an application master whose successor runs elsewhere; the workers stay."""
         app = self.table.apps.get(message.app)
         if message.epoch >= self.table.epoch and app is not None:
             master = app.master
             if master is not None and master.number <= message.attempt:
                 self._end_process(master, "replaced")
-        return Heard(self.table.epoch), self._take()
+        return Ack(self.table.epoch), self._take()
 
-    def end_app(self, message: EndApp, now_ns: int) -> tuple[Heard, list[Effect]]:
+    def end_app(self, message: EndApp, now_ns: int) -> tuple[Ack, list[Effect]]:
         """Stop all processes of an ended application, and return its unused resource grants."""
         app = self.table.apps.get(message.app)
         if message.epoch >= self.table.epoch and app is not None:
             self._end(app, now_ns)
-        return Heard(self.table.epoch), self._take()
+        return Ack(self.table.epoch), self._take()
 
     def _end(self, app: LocalApp, now_ns: int) -> None:
         app.ended = True
@@ -162,7 +162,7 @@ class Tubo(Processes):
 
     # Applications' masters
 
-    def start_workers(self, message: StartWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
+    def start_workers(self, message: StartWorkers, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Start workers once their resources are granted. A string reply is the reason for a rejection."""
         app = self.table.app(message.app)
         rejected = self._rejected(app, message.attempt)
@@ -180,9 +180,9 @@ class Tubo(Processes):
             if first is not None and first.state == WAITING and not first.queue:
                 first.queue[work.piece] = work
         self._serve(unit, now_ns)
-        return Heard(self.table.epoch), self._take()
+        return Ack(self.table.epoch), self._take()
 
-    def stop_workers(self, message: StopWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
+    def stop_workers(self, message: StopWorkers, now_ns: int) -> tuple[Ack | str, list[Effect]]:
         """Stop workers, and return their unused resource grants to the FuxiMaster."""
         app = self.table.app(message.app)
         rejected = self._rejected(app, message.attempt)
@@ -204,7 +204,7 @@ class Tubo(Processes):
                 given = min(count, unit.unused)
                 self._return_unused(unit, given)
                 self._forgo(unit, count - given, now_ns)
-        return Heard(self.table.epoch), self._take()
+        return Ack(self.table.epoch), self._take()
 
     def _rejected(self, app: LocalApp, attempt: int) -> str:
         if app.ended:

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.messages import Heard
+from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.process_table import RUNNING, LocalApp, WorkerProcess
 from feitian_sim.fuxi.worker_messages import Assign, Result, Results, WorkersReady
 from feitian_sim.kuafu import CallError, Endpoint
@@ -28,7 +28,7 @@ class Reporter:
         "_ready",
         "_results",
         "_take",
-        "_unbegun",
+        "_unstarted",
         "address",
         "app",
     )  # fmt: skip
@@ -44,7 +44,7 @@ class Reporter:
         self.address = app.address
         self._ready: list[WorkerProcess] = []
         self._results: list[Result] = []
-        self._unbegun: list[tuple[int, Any]] = []
+        self._unstarted: list[tuple[int, Any]] = []
         # The report that is in flight or will be retried.
         self._in_flight: WorkersReady | Results | None = None
         self._is_stopped = False
@@ -59,20 +59,20 @@ class Reporter:
         if self._in_flight is None:
             self._report()
 
-    def ended(self, results: Iterable[Result], unbegun: Iterable[tuple[int, Any]] = ()) -> None:
-        """Report finished work. ``unbegun``: (worker, work item id) pairs that are handed back unstarted."""
+    def ended(self, results: Iterable[Result], unstarted: Iterable[tuple[int, Any]] = ()) -> None:
+        """Report finished work. ``unstarted``: (worker, work item id) pairs that are handed back unstarted."""
         self._results += results
-        self._unbegun += unbegun
+        self._unstarted += unstarted
         if self._in_flight is None:
             self._report()
 
     def _report(self) -> None:
         """Send the pending updates: results first, then the ready workers of one resource request."""
         name, machine = self.app.name, self._endpoint.machine.name
-        if self._results or self._unbegun:
+        if self._results or self._unstarted:
             results, self._results = tuple(self._results), []
-            unbegun, self._unbegun = tuple(self._unbegun), []
-            self._in_flight = Results(name, machine, results, unbegun)
+            unstarted, self._unstarted = tuple(self._unstarted), []
+            self._in_flight = Results(name, machine, results, unstarted)
             self._send()
             return
         ready = [worker for worker in self._ready if worker.state == RUNNING]
@@ -105,10 +105,10 @@ class Reporter:
             self._in_flight = replace(report, workers=left)
         self._send()
 
-    def _answered(self, answer: Assign | Heard) -> None:
+    def _answered(self, answer: Assign | Ack) -> None:
         self._in_flight = None
         # A later master gives the workers work itself.
         if type(answer) is Assign and not self.app.ended and answer.attempt >= self.app.attempt:
             self._take(self.app, answer)
-        if self._in_flight is None and (self._results or self._unbegun or self._ready):
+        if self._in_flight is None and (self._results or self._unstarted or self._ready):
             self._report()

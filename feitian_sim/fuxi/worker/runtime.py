@@ -15,21 +15,21 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.messages import Heard
+from feitian_sim.fuxi.messages import Ack
 from feitian_sim.fuxi.permissions import NOTIFY_WORKERS
 from feitian_sim.fuxi.ports import WORKER_PORT, WORKER_ROLE
 from feitian_sim.fuxi.process_table import RUNNING, LocalApp, ProcessTable, WorkerProcess
-from feitian_sim.fuxi.trace_facts import WorkBegun, WorkDone
+from feitian_sim.fuxi.trace_facts import WorkDone, WorkStarted
 from feitian_sim.fuxi.worker.computing import Computing, WorkerCores
 from feitian_sim.fuxi.worker.reporter import Reporter
 from feitian_sim.fuxi.worker.work import Work
 from feitian_sim.fuxi.worker_messages import (
-    AskWorkers,
     Assign,
     Forget,
+    ListWorkers,
     Recall,
     Result,
-    WorkersAre,
+    WorkerList,
     WorkerState,
 )
 from feitian_sim.hardware import Daemon, DataCenter, Machine, TrafficClass
@@ -80,7 +80,7 @@ class WorkerRuntime:
         self.endpoint: Endpoint = self._kuafu.endpoint(
             owner, self.machine, WORKER_PORT, self._identities.module(WORKER_ROLE, self.machine.name)
         )
-        handlers = {Assign: self._assign, Forget: self._forget, Recall: self._recall, AskWorkers: self._request}
+        handlers = {Assign: self._assign, Forget: self._forget, Recall: self._recall, ListWorkers: self._request}
         for message, handler in handlers.items():
             self.endpoint.serve(message, handler, NOTIFY_WORKERS)
         owner.on_death(self._died)
@@ -127,7 +127,7 @@ class WorkerRuntime:
         The call fails if the application is unknown or has ended, or if a newer incarnation of its master has already
         called.
         """
-        message: Assign | Forget | Recall | AskWorkers = call.message
+        message: Assign | Forget | Recall | ListWorkers = call.message
         app = self._table.apps.get(message.app)
         if app is None or app.ended:
             call.fail(f"there is nothing of {message.app} here")
@@ -142,7 +142,7 @@ class WorkerRuntime:
         app = self._app_of(call)
         if app is None:
             return
-        call.reply(Heard(self._table.epoch))
+        call.reply(Ack(self._table.epoch))
         self._take(app, call.message)
 
     def _take(self, app: LocalApp, message: Assign) -> None:
@@ -174,8 +174,8 @@ class WorkerRuntime:
     def _start(self, worker: WorkerProcess, work: Work) -> None:
         worker.piece = piece = work.piece
         worker.started_ns = self.sim.now
-        if self.sim.facts.wants(WorkBegun):
-            self.sim.emit(WorkBegun(*self._names(worker), _named(piece)))
+        if self.sim.facts.wants(WorkStarted):
+            self.sim.emit(WorkStarted(*self._names(worker), _named(piece)))
         if worker.context is None:
             worker.context = RunningWorker(self, worker)
         work.start(worker.context, partial(self._done, worker, piece))
@@ -201,13 +201,13 @@ class WorkerRuntime:
         if worker.batch is not None:
             worker.batch.cancel()
             worker.batch = None
-        unbegun = [(worker.number, piece) for piece in worker.queue] if worker.queue else ()
+        unstarted = [(worker.number, piece) for piece in worker.queue] if worker.queue else ()
         worker.queue.clear()
-        self._report(worker, unbegun)
+        self._report(worker, unstarted)
 
-    def _report(self, worker: WorkerProcess, unbegun: Sequence[tuple[int, Any]]) -> None:
+    def _report(self, worker: WorkerProcess, unstarted: Sequence[tuple[int, Any]]) -> None:
         results, worker.ended = worker.ended, []
-        self._reporter_of(worker.app).ended(results, unbegun)
+        self._reporter_of(worker.app).ended(results, unstarted)
 
     def _names(self, worker: WorkerProcess) -> tuple[str, str, int, int]:
         return self.machine.name, worker.app.name, worker.unit.number, worker.number
@@ -216,14 +216,14 @@ class WorkerRuntime:
         app = self._app_of(call)
         if app is None:
             return
-        call.reply(Heard(self._table.epoch))
+        call.reply(Ack(self._table.epoch))
         self._drop_results(app, call.message.pieces)
 
     def _recall(self, call: IncomingCall) -> None:
         app = self._app_of(call)
         if app is None:
             return
-        call.reply(Heard(self._table.epoch))
+        call.reply(Ack(self._table.epoch))
         for number in call.message.workers:
             worker = app.workers.get(number)
             if worker is not None and worker.batch is not None:
@@ -237,13 +237,13 @@ class WorkerRuntime:
                     kept.pop(piece, None)
 
     def _request(self, call: IncomingCall) -> None:
-        message: AskWorkers = call.message
+        message: ListWorkers = call.message
         app = self._table.apps.get(message.app)
         if app is not None and message.attempt < app.attempt:
             call.fail(f"attempt {app.attempt} of {app.name} has spoken here")
             return
         if app is None or app.ended:
-            call.reply(WorkersAre(message.app, self.machine.name, ()))
+            call.reply(WorkerList(message.app, self.machine.name, ()))
             return
         is_new = message.attempt > app.attempt
         app.attempt, app.address = message.attempt, message.address
@@ -262,7 +262,7 @@ class WorkerRuntime:
         if app.name in self._reporters and self._reporters[app.name].address != message.address:
             # The answer contains everything that has not reached the earlier master.
             self._reporters.pop(app.name).stop()
-        call.reply(WorkersAre(app.name, self.machine.name, states, kept))
+        call.reply(WorkerList(app.name, self.machine.name, states, kept))
 
     def _reporter_of(self, app: LocalApp) -> Reporter:
         reporter = self._reporters.get(app.name)

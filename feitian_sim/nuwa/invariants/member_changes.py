@@ -31,7 +31,7 @@ class ChangesOfMembersEnd(BoundedLiveness):
     def _lost(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         self._able.discard(fact.disk.rpartition("/")[0])
 
-    @on("nuwa.change_begun")
+    @on("nuwa.change_started")
     def _on_started(self, now_ns: int, fact: facts.MemberChangeStarted) -> None:
         self._open = (now_ns, fact)
 

@@ -23,16 +23,16 @@ _ENOUGH = 10
 _TOLERANCE = 3
 
 
-class _ServerBegan(Protocol):
-    """The fields of the fact ``kuafu.server_began``."""
+class _ServerStarted(Protocol):
+    """The fields of the fact ``kuafu.server_started``."""
 
     service: str
     address: str
     balance: str
 
 
-class _ServerOver(Protocol):
-    """The fields of the fact ``kuafu.server_over``."""
+class _ServerStopped(Protocol):
+    """The fields of the fact ``kuafu.server_stopped``."""
 
     service: str
     address: str
@@ -66,12 +66,12 @@ class _Names(BoundedLiveness):
         # By machine and service: the addresses that it read last.
         self._known: dict[tuple[str, str], tuple[str, ...]] = {}
 
-    @on("kuafu.server_began")
-    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
+    @on("kuafu.server_started")
+    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
         self._servers[fact.service, fact.address] = Server(now_ns)
 
-    @on("kuafu.server_over")
-    def _over(self, now_ns: int, fact: _ServerOver) -> None:
+    @on("kuafu.server_stopped")
+    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
         server = self._servers[fact.service, fact.address]
         if server.ended_ns < 0:
             server.ended_ns = now_ns
@@ -123,13 +123,13 @@ class FoundAgain(_Names):
         self._even: dict[str, None] = {}
         self._agreed = False
 
-    def _on_started(self, now_ns: int, fact: _ServerBegan) -> None:
+    def _on_started(self, now_ns: int, fact: _ServerStarted) -> None:
         super()._on_started(now_ns, fact)
         if fact.balance == "round-robin":
             self._even[fact.service] = None
         self._restart(now_ns)
 
-    def _over(self, now_ns: int, fact: _ServerOver) -> None:
+    def _over(self, now_ns: int, fact: _ServerStopped) -> None:
         self._evaluate_spread(now_ns)
         self._evaluate_listed(now_ns, fact.service, fact.address)
         super()._over(now_ns, fact)

@@ -309,7 +309,7 @@ class Respreading(_Lane):
         sim.emit(Misplaced(0))
 
     def note(self, groups: Numbers) -> None:
-        """Judge these chunks or stripes again once their present copies have ended."""
+        """Evaluate these chunks or stripes again once their present copies have ended."""
         self._changed.append(groups.copy())
         if len(self._is_misplaced) < len(self._table):
             self._is_misplaced = np.pad(self._is_misplaced, (0, len(self._table) * 5 // 4 - len(self._is_misplaced)))
@@ -328,7 +328,7 @@ class Respreading(_Lane):
         if self._changed:
             groups = np.unique(np.concatenate(self._changed))
             for first in range(0, len(groups), BATCH):
-                self._judge(groups[first : first + BATCH])
+                self._evaluate(groups[first : first + BATCH])
             copied = groups[self._table.arrays.states[groups] & a.PLACE_BITS >= a.PLANNED]
             self._changed = [copied] if len(copied) else []
         if self.misplaced != before:
@@ -340,7 +340,7 @@ class Respreading(_Lane):
             delay_ns = self._scheduler.clock_ns + self._config.retry_after - self._sim.now
             self._timer = self._sim.timer(delay_ns, self._start_round)
 
-    def _judge(self, groups: Numbers) -> None:
+    def _evaluate(self, groups: Numbers) -> None:
         holders, found = self._scheduler.described(groups, np.full(len(groups), -2))
         counts, breaks = found[:, 0], np.zeros(len(groups), dtype=np.bool_)
         for count in np.unique(counts[counts > 1]).tolist():

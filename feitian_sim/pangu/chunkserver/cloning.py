@@ -96,7 +96,7 @@ class Cloning:
         if self._blocks.is_joining(order.chunk):
             self._blocks.copy(call)
             return
-        rejected = "a clone of it is under way here" if order.chunk in self._rooms else ""
+        rejected = "a clone of it is in progress here" if order.chunk in self._rooms else ""
         self._replicas.note_pieces(order.members, order.members)
         disk = reserve_space(call, self._fence, self._replicas, rejected, self._replicas.disks_of_stripe(order.chunk))
         if disk is None:

@@ -31,7 +31,7 @@ from feitian_sim.pangu.chunk_messages import (
 )
 from feitian_sim.pangu.chunkserver.replica_writes import ReplicaWrites, WriteImpossible
 from feitian_sim.pangu.permissions import WRITE_CHUNK
-from feitian_sim.pangu.trace_facts import TurnGiven, WriteAcknowledged
+from feitian_sim.pangu.trace_facts import WriteAcknowledged, WriteSessionStarted
 
 
 @dataclass(slots=True)
@@ -117,8 +117,8 @@ class Primary:
         session = WriteSession(self._last_number, call, request, offset_bytes, disks)
         self._sessions[request.chunk] = session
         self._by_number[session.number] = session
-        if self._endpoint.sim.facts.wants(TurnGiven):
-            self._endpoint.sim.emit(TurnGiven(self._endpoint.machine.name, request.chunk, request.version))
+        if self._endpoint.sim.facts.wants(WriteSessionStarted):
+            self._endpoint.sim.emit(WriteSessionStarted(self._endpoint.machine.name, request.chunk, request.version))
         if self._request_ns:
             owner = self._endpoint.owner
             cost_ns = self._endpoint.machine.cpu.paced_ns(self._request_ns, owner)
@@ -166,7 +166,7 @@ class Primary:
     def _committed(self, session: WriteSession) -> None:
         if session.failed:
             session.call.reply(
-                self._end(session, WriteRefused("a replica lacks the write", failed=tuple(session.failed)))
+                self._end(session, WriteRefused("a replica is missing the write", failed=tuple(session.failed)))
             )
         else:
             length_bytes = session.offset_bytes + session.request.length_bytes

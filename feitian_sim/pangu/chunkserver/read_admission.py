@@ -1,6 +1,6 @@
 """Admission control of a chunk server's reads (``pangu.admission``).
 
-A rejected reader tries the next replica. Writes are exempt, since a replica that refuses one is removed from its chunk.
+A rejected reader tries the next replica. Writes are exempt, since a replica that rejects one is removed from its chunk.
 So are background reads, such as those of repair, which have their own limits.
 """
 
@@ -19,7 +19,7 @@ class ReadAdmission(HandlerAdmission):
     """The read threads of one chunk-server process. Create it after the read handlers are registered."""
 
     def __init__(self, endpoint: Endpoint, config: HandlerAdmissionConfig) -> None:
-        super().__init__(endpoint, config, _refuse)
+        super().__init__(endpoint, config, _reject)
         endpoint.decorate(PullChunk, self)
         endpoint.decorate(ReadBlocks, self)
 
@@ -41,5 +41,5 @@ class ReadAdmission(HandlerAdmission):
             self.release(call)
 
 
-def _refuse(call: IncomingCall) -> None:
+def _reject(call: IncomingCall) -> None:
     call.reply(PullRefused(OVERLOADED) if isinstance(call.message, PullChunk) else BlocksRefused(OVERLOADED))

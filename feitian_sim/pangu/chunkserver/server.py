@@ -54,7 +54,7 @@ from feitian_sim.pangu.messages import (
 )
 from feitian_sim.pangu.permissions import BE_SERVER
 from feitian_sim.pangu.rebalance.rebalancer import DiskBalance
-from feitian_sim.pangu.trace_facts import DamageNoticed, LeaseTaken, ReportMade, ScrubBegun
+from feitian_sim.pangu.trace_facts import DamageNoticed, LeaseTaken, ReportMade, ScrubStarted
 from feitian_sim.runtime.fencing import Fence
 from feitian_sim.runtime.heartbeats import Heartbeats
 from feitian_sim.runtime.leader_election import LeaderDirectory
@@ -185,8 +185,8 @@ class ChunkServer:
         if config.scrub is not None:
             name = self._machine.name
             scrubber = Scrubber(self._sim, owner, name, config.scrub.every, self._check)
-            if self._sim.facts.wants(ScrubBegun):
-                self._sim.emit(ScrubBegun(name, config.scrub.every))
+            if self._sim.facts.wants(ScrubStarted):
+                self._sim.emit(ScrubStarted(name, config.scrub.every))
             replicas.on_damage = scrubber.damaged
             for chunk in replicas.damaged_chunks():
                 scrubber.damaged(chunk)

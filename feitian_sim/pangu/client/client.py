@@ -353,7 +353,7 @@ class PanguClient:
         """Query the master without emitting a ``pangu.operation`` fact."""
         with self._retry_policy() as retry:
             if not self._policy.allows(self._sim.now):
-                yield from retry.refuse()
+                yield from retry.fail_fast()
             return (yield from self._master.query(message, retry))
 
     def _operation(
@@ -367,7 +367,7 @@ class PanguClient:
         try:
             with retry:
                 if not self._policy.allows(start_ns):
-                    yield from retry.refuse()
+                    yield from retry.fail_fast()
                 result = yield from steps(retry)
         except PanguError as failure:
             self._ended(op, path, size_bytes, start_ns, str(failure), retry)

@@ -80,7 +80,7 @@ class RetryPolicy:
         """The current simulated time."""
         return self._sim.now
 
-    def refuse(self) -> Steps:
+    def fail_fast(self) -> Steps:
         """Fail an operation that the policy does not allow. This takes time, so that a loop cannot stop the clock."""
         yield self._sim.timeout(self.left_ns(FAIL_FAST_NS))
         raise PanguError(_OPEN)

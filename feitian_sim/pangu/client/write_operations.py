@@ -22,7 +22,7 @@ from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, RetryPolicy
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, total_bytes
-from feitian_sim.pangu.messages import AddChunk, BeginFile, CreateFile, Leased, LeaseLast, SealChunk
+from feitian_sim.pangu.messages import AddChunk, CreateFile, CreateFileWithChunk, Leased, LeaseLast, SealChunk
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, content_of
 
@@ -104,7 +104,7 @@ class WriteOperations:
 
     def _write_chunks(self, path: str, chunks: Sequence[Sequence[Extents]], retry: RetryPolicy) -> Steps:
         """Create a file of these chunks. Each chunk is given as its sequence of write requests."""
-        request: BeginFile | AddChunk = BeginFile(path, self._token, self._writer)
+        request: CreateFileWithChunk | AddChunk = CreateFileWithChunk(path, self._token, self._writer)
         safe: list[tuple[int, Extents]] = []
         for position, requests in enumerate(chunks):
             extents = tuple([extent for each in requests for extent in each])
@@ -117,7 +117,7 @@ class WriteOperations:
             self._acknowledge(path, chunk, 0, extents)
 
     def _write_chunk(
-        self, request: BeginFile | AddChunk, requests: Sequence[Extents], retry: RetryPolicy
+        self, request: CreateFileWithChunk | AddChunk, requests: Sequence[Extents], retry: RetryPolicy
     ) -> Generator[Any, Any, int]:
         """Allocate a new chunk with ``request`` and write it; returns the chunk, which is not sealed yet."""
         has_failed = False
@@ -126,7 +126,7 @@ class WriteOperations:
             preferred = replace(request, exclude=self._suspects.avoided(since_ns))
             target: Leased = yield from self._master.query(preferred, retry, request)
             if not has_failed:
-                if isinstance(request, BeginFile):
+                if isinstance(request, CreateFileWithChunk):
                     retry.reset_backoff()
                     self._acknowledged.created(request.path, since_ns)
                 else:

@@ -187,7 +187,7 @@ class BlockedRepair:
                 times_s = np.array(source.times_s[:: -(-len(source.times_s) // _TIMES)])
                 met = float(self._deficit_at(times_s, for_any_group=True)[:, 1:].sum(axis=1).mean()) * len(source.times_s)
                 if met > _TOLERATED * total.incidents.value:
-                    raise Degenerate(f"{source.name} strikes at a fixed time while repairs may wait for a replacement")
+                    raise Degenerate(f"{source.name} occurs at a fixed time while repairs may wait for a replacement")
         return total
 
     def _incidents_per_episode(self, deficit: int, throughout: float) -> float:

@@ -45,8 +45,8 @@ class OnePrimary(Invariant):
             )
         self._until[key] = max(fact.until_ns, self._until.get(key, 0))
 
-    @on("pangu.turn_given")
-    def _turn(self, now_ns: int, fact: trace_facts.TurnGiven) -> None:
+    @on("pangu.write_session_started")
+    def _turn(self, now_ns: int, fact: trace_facts.WriteSessionStarted) -> None:
         self.evaluated += 1
         until_ns = self._until.get((fact.chunk, fact.version), 0)
         if now_ns >= until_ns:
@@ -156,8 +156,8 @@ class RepairKeepsItsPlace(Invariant):
         "shorter than a second, or add a machine-crash that lasts longer than both, with check.keep_faults: true"
     )
 
-    @on("pangu.clone_ordered")
-    def _ordered(self, now_ns: int, fact: trace_facts.CloneOrdered) -> None:
+    @on("pangu.clone_requested")
+    def _requested(self, now_ns: int, fact: trace_facts.CloneRequested) -> None:
         self.evaluated += 1
         if fact.from_source > fact.max_from_source:
             self.violate(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.max_from_source}")
@@ -218,8 +218,8 @@ class ScrubFindsDamage(Invariant):
             # Replicas that were set aside stay so on the disk.
             self._rounds.pop(fact.machine, None)
 
-    @on("pangu.scrub_begun")
-    def _on_started(self, now_ns: int, fact: trace_facts.ScrubBegun) -> None:
+    @on("pangu.scrub_started")
+    def _on_started(self, now_ns: int, fact: trace_facts.ScrubStarted) -> None:
         self._rounds[fact.server] = (now_ns, fact.every_ns)
 
     @on("pangu.damage_noticed")

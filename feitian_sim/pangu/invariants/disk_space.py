@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 _WORK = (
     "pangu.bytes_sent",
     "pangu.record_chosen",
-    "pangu.clone_ordered",
+    "pangu.clone_requested",
     "pangu.coding_failed",
     "pangu.move",
     "pangu.move_failed",
@@ -53,8 +53,8 @@ class ReservedSpaceComesBack(Invariant):
     def _planned(self, now_ns: int, fact: Fact) -> None:
         self._has_jobs = True
 
-    @on("pangu.space_told")
-    def _on_report(self, now_ns: int, fact: trace_facts.SpaceTold) -> None:
+    @on("pangu.space_status")
+    def _on_report(self, now_ns: int, fact: trace_facts.SpaceStatus) -> None:
         if self._has_jobs or fact.server not in self._core or now_ns < self._last_ns + self._rest_ns:
             return
         self.evaluated += 1

@@ -65,8 +65,8 @@ class _Drops(Invariant):
             for known in (self._gone, self._reported, self._condemned):
                 known.pop((fact.server, fact.chunk), None)
 
-    @on("pangu.master_heard")
-    def _on_received(self, now_ns: int, fact: trace_facts.MasterHeard) -> None:
+    @on("pangu.master_notified")
+    def _on_received(self, now_ns: int, fact: trace_facts.MasterNotified) -> None:
         for replica in ((fact.server, int(chunk)) for chunk in fact.chunks.split()):
             if fact.are_lost:
                 self._reported.setdefault(replica, {})[fact.epoch] = None
@@ -80,8 +80,8 @@ class _Drops(Invariant):
     def _moved(self, now_ns: int, fact: move_facts.ReplicaMoved) -> None:
         self._move = now_ns, fact
 
-    @on("pangu.drop_ordered")
-    def _ordered(self, now_ns: int, fact: trace_facts.DropOrdered) -> None:
+    @on("pangu.drop_requested")
+    def _requested(self, now_ns: int, fact: trace_facts.DropRequested) -> None:
         self._order = fact
 
     @on("pangu.drop_surveyed")
@@ -104,7 +104,7 @@ class _Drops(Invariant):
             text = f"the master commands {order.server} to drop a good copy of chunk {order.chunk}"
             self.violate(now_ns, f"{text}, with {left} of {order.wanted} left on live servers: {kept}")
 
-    def _flaw(self, server: str, order: trace_facts.DropOrdered, disks: trace_facts.DropSurveyed) -> str:
+    def _flaw(self, server: str, order: trace_facts.DropRequested, disks: trace_facts.DropSurveyed) -> str:
         """Return why the master should not count the replica on ``server``, or "" if the replica counts."""
         replica = server, order.chunk
         if order.epoch in self._condemned.get(replica, ()):

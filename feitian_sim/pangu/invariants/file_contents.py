@@ -147,8 +147,8 @@ class TreeIsTheLog(Invariant):
         if wrong:
             self.violate(now_ns, f"record {fact.index} of {fact.member} is {reported}: {wrong}")
 
-    @on("pangu.tree_told")
-    def _on_report(self, now_ns: int, fact: trace_facts.TreeTold) -> None:
+    @on("pangu.tree_status")
+    def _on_report(self, now_ns: int, fact: trace_facts.TreeStatus) -> None:
         # The tree of a master also has its decisions that are not chosen yet. Those are in no log.
         expected = self._model.sums.get(fact.records)
         if expected is None:
@@ -187,8 +187,8 @@ class NothingIsLeftOver(Invariant):
     def _given_up(self, now_ns: int, fact: stripe_facts.CodingFailed) -> None:
         self._last_ns = now_ns
 
-    @on("pangu.replicas_told")
-    def _on_report(self, now_ns: int, fact: trace_facts.ReplicasTold) -> None:
+    @on("pangu.replicas_status")
+    def _on_report(self, now_ns: int, fact: trace_facts.ReplicasStatus) -> None:
         if fact.server not in self._core or now_ns < self._last_ns + _IN_FLIGHT_NS:
             return
         self.evaluated += 1

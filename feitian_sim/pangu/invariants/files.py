@@ -86,12 +86,12 @@ class NothingAcknowledgedIsLost(Invariant):
     def _back(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
         self._reported.pop(fact.chunk, None)
 
-    @on("pangu.promises")
-    def _evaluate(self, now_ns: int, fact: facts.Promises) -> None:
+    @on("pangu.acknowledged_files")
+    def _evaluate(self, now_ns: int, fact: facts.AcknowledgedFiles) -> None:
         self.evaluated += 1
 
-    @on("pangu.promise_broken")
-    def _broken(self, now_ns: int, fact: trace_facts.PromiseBroken) -> None:
+    @on("pangu.acknowledged_loss")
+    def _broken(self, now_ns: int, fact: trace_facts.AcknowledgedLoss) -> None:
         disks, chunks = fact.log_disks.split(), [*map(int, fact.chunks.split())]
         lost_logs = sum(disk in self._lost_logs for disk in disks)
         # Without an active master, the lost disk may have been that of the only one that knew a record to be chosen.
@@ -167,13 +167,13 @@ class ReplicasComeBack(Invariant):
         self._closed_ns[fact.chunk] = now_ns
         self._empty_on[fact.chunk] = [] if fact.length_bytes else fact.servers.split()
 
-    @on("pangu.chunk_told")
-    def _on_report(self, now_ns: int, fact: facts.ChunkTold) -> None:
+    @on("pangu.chunk_status")
+    def _on_report(self, now_ns: int, fact: facts.ChunkStatus) -> None:
         if now_ns - self._closed_ns.get(fact.chunk, 0) < self._bound_ns:
             return
         self.evaluated += 1
         holders = fact.holders.split()
-        missing = min(self._wanted, fact.living_servers) - len(holders)
+        missing = min(self._wanted, fact.live_servers) - len(holders)
         if missing <= 0:
             return
         local_replicas = holders or self._empty_on.get(fact.chunk)
@@ -189,7 +189,7 @@ class ReplicasComeBack(Invariant):
         ]
         if not self.excuse("damage-unnoticed", min(len(unnoticed), self._damaged[fact.chunk]) >= missing):
             where = " ".join(holders) or "no server"
-            self.violate(now_ns, f"chunk {fact.chunk} is held by {where} alone, with {fact.living_servers} servers up")
+            self.violate(now_ns, f"chunk {fact.chunk} is held by {where} alone, with {fact.live_servers} servers up")
 
 
 class ReplicasAreSpread(Invariant):
@@ -219,8 +219,8 @@ class ReplicasAreSpread(Invariant):
     def _was_down(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOn) -> None:
         self._was_absent[fact.machine] = None
 
-    @on("pangu.chunk_told")
-    def _on_report(self, now_ns: int, fact: facts.ChunkTold) -> None:
+    @on("pangu.chunk_status")
+    def _on_report(self, now_ns: int, fact: facts.ChunkStatus) -> None:
         self.evaluated += 1
         believed = fact.believed.split()
         if len({*believed}) < len(believed):
@@ -272,8 +272,8 @@ class MastersKnowTheTruth(Invariant):
     claim = "with a healthy core, a chunk is on at least one of the servers that the master lists for it"
     when: ClassVar[When] = "liveness"
 
-    @on("pangu.chunk_told")
-    def _on_report(self, now_ns: int, fact: facts.ChunkTold) -> None:
+    @on("pangu.chunk_status")
+    def _on_report(self, now_ns: int, fact: facts.ChunkStatus) -> None:
         self.evaluated += 1
         holders = {*fact.holders.split()}
         wrong = [name for name in fact.believed.split() if name not in holders]

@@ -53,8 +53,8 @@ class LostCopiesAreReplaced(Invariant):
         core = self._core
         return now_ns - max(since_ns, self._changed_ns) >= core.bound_ns and core.is_healthy and core.has_racks(width)
 
-    @on("pangu.chunk_told")
-    def _chunk(self, now_ns: int, fact: facts.ChunkTold) -> None:
+    @on("pangu.chunk_status")
+    def _chunk(self, now_ns: int, fact: facts.ChunkStatus) -> None:
         core, holders = self._core, fact.holders.split()
         if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.among(fact.believed):
             self.evaluated += 1
@@ -63,8 +63,8 @@ class LostCopiesAreReplaced(Invariant):
                     now_ns, f"of the replicas of chunk {fact.chunk} on {fact.holders} only {fact.believed} serve"
                 )
 
-    @on("pangu.stripe_told")
-    def _stripe(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
+    @on("pangu.stripe_status")
+    def _stripe(self, now_ns: int, fact: stripe_facts.StripeStatus) -> None:
         if self._is_due(now_ns, 0, fact.pieces) and not fact.missing:
             self.evaluated += 1
             is_short = len(fact.servers.split()) < min(fact.pieces, len(self._core.running("pangu.chunkserver")))

@@ -51,8 +51,8 @@ class StripesDecode(Invariant):
     remedy = _REMEDY
     when: ClassVar[When] = "end"
 
-    @on("pangu.stripe_told")
-    def _on_report(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
+    @on("pangu.stripe_status")
+    def _on_report(self, now_ns: int, fact: stripe_facts.StripeStatus) -> None:
         self.evaluated += 1
         if fact.wrong:
             self.violate(now_ns, f"chunks {fact.wrong} of stripe {fact.stripe} are not what the other pieces decode to")
@@ -71,8 +71,8 @@ class PiecesComeBack(Invariant):
     remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
-    @on("pangu.stripe_told")
-    def _on_report(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
+    @on("pangu.stripe_status")
+    def _on_report(self, now_ns: int, fact: stripe_facts.StripeStatus) -> None:
         self.evaluated += 1
         servers = fact.servers.split()
         if fact.mislisted:
@@ -81,7 +81,7 @@ class PiecesComeBack(Invariant):
             return
         elif fact.missing:
             self.violate(
-                now_ns, f"stripe {fact.stripe} is missing chunks {fact.missing}, with {fact.living_servers} servers up"
+                now_ns, f"stripe {fact.stripe} is missing chunks {fact.missing}, with {fact.live_servers} servers up"
             )
         elif (most := max(map(servers.count, servers), default=0)) > fact.per_machine:
             self.violate(now_ns, f"{most} pieces of stripe {fact.stripe} are on one machine: {fact.servers}")

@@ -10,7 +10,7 @@ from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
 
 _BLOCK_BYTES = 4096
 #: More than any cluster holds.
@@ -64,7 +64,7 @@ class PanguTenant(Tenant):
             sizes_bytes.append(size_bytes)
         return str((names, sizes_bytes))
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         client, directory = self._client, self._directory
         file, log, blocks, missing = (directory + name for name in ("file", "log", "blocks", "missing"))

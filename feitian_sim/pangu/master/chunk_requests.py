@@ -412,7 +412,7 @@ class ChunkRequests:
             grant.servers = took
             return self._seal_and_continue(chunk, grant, took, now_ns)
         if grant.in_doubt or not self._may_have_nothing(chunk, now_ns):
-            failed = Failed(f"nobody is known to have chunk {chunk}", final=False)
+            failed = Failed(f"no server is known to have chunk {chunk}", final=False)
             return [Reply(ticket, failed) for ticket, _ in grant.tickets]
         return self._context.log(ChunkAbandoned(grant.path, chunk)) + self._handle_all_again(grant, now_ns)
 
@@ -501,11 +501,11 @@ class ChunkRequests:
                     raise
                 servers = self._chosen(request, request.exclude)
         except PlacementImpossible as error:
-            refusal = Reply(ticket, Failed(str(error), final=False))
+            rejection = Reply(ticket, Failed(str(error), final=False))
             if self._was_full or not (counts := full_servers(context.view, context.config.chunk_size))[0]:
-                return [refusal]
+                return [rejection]
             self._was_full = True
-            return [refusal, Emit(ClusterFull(*counts))]
+            return [rejection, Emit(ClusterFull(*counts))]
         chunk = context.state.chunks.count
         effects = context.log(ChunkAdded(request.path, chunk))
         context.on_placed("write", chunk, servers, (*request.exclude, *silent))

@@ -16,10 +16,10 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.master.commit_log import CommitLog
 from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.master.trace import clone_ordered, drops_ordered, master_report_fact
+from feitian_sim.pangu.master.trace import clone_requested, drops_requested, master_report_fact
 from feitian_sim.pangu.messages import CloneChunk, DropReplicas, HoldingsRead
 from feitian_sim.pangu.stripe_messages import RebuildPiece
-from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard
+from feitian_sim.pangu.trace_facts import CloneRequested, DropRequested, MasterNotified
 
 #: The error returned by a master that is not the active one.
 NOT_ACTIVE = "this master is not the active one"
@@ -44,13 +44,13 @@ class LeaderTerm:
         self._address_of = address_of
         self._after_decision = after_decision
         # It ends before its process does when another master is elected.
-        self._owner = endpoint.owner.part(f"pangu.reign@{endpoint.machine.name}#{core.context.incarnation}")
+        self._owner = endpoint.owner.part(f"pangu.term@{endpoint.machine.name}#{core.context.incarnation}")
         self._owner.on_resume(core.context.detector.discount_pause)
         self._calls: dict[int, IncomingCall] = {}
         self._tickets = 0
         self._wake: Timer | None = None
         self._wakes_ns = 0
-        self._is_traced = sim.facts.wants(DropOrdered) or sim.facts.wants(MasterHeard)
+        self._is_traced = sim.facts.wants(DropRequested) or sim.facts.wants(MasterNotified)
 
     @property
     def epoch(self) -> int:
@@ -103,11 +103,11 @@ class LeaderTerm:
                     self._log.when_durable(partial(self._hold, effect))
 
     def _emit_clone(self, order: CloneChunk | RebuildPiece, target: int) -> None:
-        if self._sim.facts.wants(CloneOrdered):
-            self._sim.emit(clone_ordered(self.core.context, order, target))
+        if self._sim.facts.wants(CloneRequested):
+            self._sim.emit(clone_requested(self.core.context, order, target))
 
     def _emit_drops(self, server: int, chunks: Iterable[int], cause: Send | None) -> None:
-        for ordered in drops_ordered(self.core.context, server, chunks, cause):
+        for ordered in drops_requested(self.core.context, server, chunks, cause):
             self._sim.emit(ordered)
 
     def _reply(self, effect: Reply) -> None:

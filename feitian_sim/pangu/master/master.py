@@ -38,7 +38,6 @@ from feitian_sim.pangu.messages import (
     AddChunk,
     AwaitRetirement,
     BadReplica,
-    BeginFile,
     ChangeMembership,
     CloneChunk,
     Cloned,
@@ -46,6 +45,7 @@ from feitian_sim.pangu.messages import (
     CloseFile,
     CopyHot,
     CreateFile,
+    CreateFileWithChunk,
     CreateLog,
     DeleteFile,
     Done,
@@ -179,7 +179,7 @@ class Master:
             case LeaseLast():
                 self._files.check_writer(message.path, message.client, now_ns)
                 return self._chunks.lease_last(ticket, message, now_ns)
-            case BeginFile():
+            case CreateFileWithChunk():
                 # Both records, or neither, are in the log: they are proposed together.
                 made = self._files.made(message.path, message.token)
                 first = AddChunk(message.path, 0, message.writer, message.exclude)

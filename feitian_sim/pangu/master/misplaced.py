@@ -49,11 +49,11 @@ class MisplacedChunks:
         return len(self._chunks)
 
     def update(self, now_ns: int) -> bool:
-        """Judge the chunks whose replicas have changed; return whether a move may have become possible."""
+        """Evaluate the chunks whose replicas have changed; return whether a move may have become possible."""
         context, view = self._context, self._context.view
         changed, context.locations.unchecked = context.locations.unchecked, []
         if changed:
-            self._judge(np.unique(changed))
+            self._evaluate(np.unique(changed))
         if not self._chunks:
             self.next_ns = None
             return False
@@ -66,7 +66,7 @@ class MisplacedChunks:
         self._chunks, self._queue = dict.fromkeys(self._chunks, True), deque(self._chunks)
         return True
 
-    def _judge(self, chunks: Ints) -> None:
+    def _evaluate(self, chunks: Ints) -> None:
         context = self._context
         coded = context.state.chunks.coded[chunks]
         for chunk in chunks.tolist():
@@ -77,7 +77,7 @@ class MisplacedChunks:
         self._note(firsts, list(map(context.group, firsts)))
 
     def _note(self, chunks: list[int], groups: list[tuple[int, ...]]) -> None:
-        """Judge chunks that have the same rule, in one step for each number of replicas."""
+        """Evaluate chunks that have the same rule, in one step for each number of replicas."""
         for width in dict.fromkeys(map(len, groups)):
             rule, rows = self._context.policy_of(chunks[0]).rule, [row for row in groups if len(row) == width]
             holds = rule.holds(self._context.view, np.array(rows)).tolist() if rule and width else [True] * len(rows)

@@ -40,7 +40,7 @@ from feitian_sim.pangu.permissions import (
     START_FILE,
     WRITE_FILE,
 )
-from feitian_sim.pangu.trace_facts import RecordChosen, TreeTold
+from feitian_sim.pangu.trace_facts import RecordChosen, TreeStatus
 from feitian_sim.replog import Group, ReplicatedLog
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
@@ -58,7 +58,7 @@ REQUESTS: dict[type, Need] = {
     messages.SealChunk: WRITE_FILE,
     messages.LeaseLast: WRITE_FILE,
     messages.CreateFile: CREATE_FILE,
-    messages.BeginFile: START_FILE,
+    messages.CreateFileWithChunk: START_FILE,
     messages.DeleteFile: DELETE_FILE,
     messages.RenameFile: RENAME_FILE,
     messages.TruncateFile: WRITE_FILE,
@@ -244,7 +244,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         parts = self._parts
         assert self.records is not None
         state = self.records.fresh_state()
-        if self._sim.facts.wants(TreeTold):
+        if self._sim.facts.wants(TreeStatus):
             self._sim.emit(tree_fact(self.machine.name, state, "became leader"))
         config = with_parameters(parts.config, self.process.daemon.running)
         core = parts.core_of(config, state, epoch, self._sim.now)

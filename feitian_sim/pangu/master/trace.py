@@ -28,7 +28,7 @@ from feitian_sim.pangu.master.log_records import (
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.messages import BadReplica, CloneChunk, Holdings, ReplicasGone
 from feitian_sim.pangu.stripe_messages import EncodeStripe, RebuildPiece
-from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard, RecordChosen, TreeTold
+from feitian_sim.pangu.trace_facts import CloneRequested, DropRequested, MasterNotified, RecordChosen, TreeStatus
 
 
 def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
@@ -67,7 +67,7 @@ def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
     return RecordChosen(member, index, *reported)
 
 
-def tree_fact(member: str, state: MasterState, reason: str) -> TreeTold:
+def tree_fact(member: str, state: MasterState, reason: str) -> TreeStatus:
     """Return a trace fact with a hash of a master's namespace and chunks."""
     total, chunks = 0, state.chunks
     for directory, files in state.namespace.made():
@@ -80,10 +80,10 @@ def tree_fact(member: str, state: MasterState, reason: str) -> TreeTold:
             for chunk in filter(chunks.knows, held):
                 length_bytes = int(chunks.lengths[chunk]) if chunks.sealed[chunk] else -1
                 total ^= _hash(f"c {chunk} {int(chunks.versions[chunk])} {length_bytes}")
-    return TreeTold(member, state.records_applied, total, reason)
+    return TreeStatus(member, state.records_applied, total, reason)
 
 
-def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, target: int) -> CloneOrdered:
+def clone_requested(context: MasterContext, command: CloneChunk | RebuildPiece, target: int) -> CloneRequested:
     """Return a trace fact for a repair command, with the concurrency counts and limits that checkers verify."""
     view, maximum = context.view, context.repair.max_clones
     clone = context.repair.running(command.chunk)
@@ -94,7 +94,7 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
         # Of several sources the one that is nearest to its limit.
         sources = [command.stripe.servers[piece] for piece in command.reads]
         source, instead = max(sources, key=lambda server: view.clones_out[server] - maximum[server], default=target), -1
-    return CloneOrdered(
+    return CloneRequested(
         epoch=context.incarnation,
         chunk=command.chunk,
         copies_left=copies,
@@ -134,9 +134,9 @@ def _instead(context: MasterContext, command: CloneChunk, copies: int, target: i
     return -1
 
 
-def drops_ordered(
+def drops_requested(
     context: MasterContext, server: int, chunks: Iterable[int], cause: Send | None
-) -> Iterator[DropOrdered]:
+) -> Iterator[DropRequested]:
     """Yield a trace fact for each sealed, still needed chunk in a drop command.
 
     A retired server is skipped: it may be switched off at any time, so its replicas do not count. ``cause`` is the
@@ -147,7 +147,7 @@ def drops_ordered(
         if not table.knows(chunk) or not table.sealed[chunk]:
             continue
         is_coded = table.is_coded(chunk)
-        yield DropOrdered(
+        yield DropRequested(
             epoch=context.incarnation,
             server=view.names[server],
             chunk=chunk,
@@ -171,15 +171,15 @@ def _copies_of(sent: Send) -> list[tuple[int, int]]:
     return []
 
 
-def master_report_fact(context: MasterContext, message: object) -> MasterHeard | None:
+def master_report_fact(context: MasterContext, message: object) -> MasterNotified | None:
     """Return a trace fact for a chunk server's report about its own replicas; None for other messages."""
     names = context.view.names
     match message:
         case Holdings() | ReplicasGone():
             chunks = " ".join(map(str, message.chunks.tolist()))
-            return MasterHeard(context.incarnation, names[message.server], chunks, isinstance(message, ReplicasGone))
+            return MasterNotified(context.incarnation, names[message.server], chunks, isinstance(message, ReplicasGone))
         case BadReplica() if message.by == names[message.server]:
-            return MasterHeard(context.incarnation, message.by, str(message.chunk), True)
+            return MasterNotified(context.incarnation, message.by, str(message.chunk), True)
     return None
 
 

@@ -24,8 +24,8 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedFile, AcknowledgedWrites
 from feitian_sim.pangu.content import Extent, total_bytes
 from feitian_sim.pangu.facts import (
-    ChunkTold,
-    Promises,
+    AcknowledgedFiles,
+    ChunkStatus,
     Redundancy,
     RepairQueue,
     Shortage,
@@ -46,11 +46,11 @@ from feitian_sim.pangu.observer.stripe_truth import StripeOnDisks
 from feitian_sim.pangu.stripe_facts import PieceDropped, Space
 from feitian_sim.pangu.stripe_messages import NONE
 from feitian_sim.pangu.trace_facts import (
+    AcknowledgedLoss,
     DamageSurveyed,
-    PromiseBroken,
     ReplicaDropped,
-    ReplicasTold,
-    SpaceTold,
+    ReplicasStatus,
+    SpaceStatus,
     damaged_chunks,
 )
 
@@ -178,10 +178,10 @@ class GroundTruth:
         """Publish, at the end of the run, whether all stored chunks and acknowledged writes have survived."""
         if self._sim.facts.wants(Survival):
             self._sim.emit(self.survival())
-        for broken in self._broken_promises() if self._sim.facts.wants(PromiseBroken) else ():
+        for broken in self._acknowledged_losses() if self._sim.facts.wants(AcknowledgedLoss) else ():
             self._sim.emit(broken)
-        if self._sim.facts.wants(Promises):
-            self._sim.emit(self.promises())
+        if self._sim.facts.wants(AcknowledgedFiles):
+            self._sim.emit(self.acknowledged_files())
         if self._reports_exposure and self._sim.facts.wants(Space):
             self._sim.emit(self.space())
 
@@ -217,12 +217,12 @@ class GroundTruth:
         core = self._masters.core
         return core.context.state if core is not None else self._durable.state()
 
-    def promises(self) -> Promises:
+    def acknowledged_files(self) -> AcknowledgedFiles:
         """Count the files whose acknowledged data is missing from the disks or from the durable log."""
-        files = Counter(lost for lost, _ in {(broken.lost, broken.path) for broken in self._broken_promises()})
-        return Promises(len(self._acknowledged.files), files["metadata"], files["bytes"])
+        files = Counter(lost for lost, _ in {(broken.lost, broken.path) for broken in self._acknowledged_losses()})
+        return AcknowledgedFiles(len(self._acknowledged.files), files["metadata"], files["bytes"])
 
-    def _broken_promises(self) -> Iterator[PromiseBroken]:
+    def _acknowledged_losses(self) -> Iterator[AcknowledgedLoss]:
         files = self._acknowledged.files
         if not files:
             return
@@ -231,12 +231,12 @@ class GroundTruth:
         for file in files:
             unlogged = _unlogged(state, file)
             if unlogged is None:
-                yield PromiseBroken(file.path, "metadata", "", False, *masters)
+                yield AcknowledgedLoss(file.path, "metadata", "", False, *masters)
             unsafe = [chunk for chunk, extents in file.chunks.items() if not self._chunk_is_safe(chunk, extents)]
             for lost, chunks in (("metadata", unlogged or []), ("bytes", unsafe)):
                 for chunk in chunks:
                     stripe = " ".join(map(str, _with_stripe(state.chunks, chunk)))
-                    yield PromiseBroken(file.path, lost, stripe, chunk in state.chunks.blocks, *masters)
+                    yield AcknowledgedLoss(file.path, lost, stripe, chunk in state.chunks.blocks, *masters)
 
     def _note_damage(self, _time_ns: int, fact: DiskDamaged) -> None:
         self._damaged.update(dict.fromkeys(damaged_chunks(fact.what)))
@@ -265,7 +265,7 @@ class GroundTruth:
     def emit_chunks(self) -> None:
         """Publish for checkers which servers hold each sealed chunk."""
         core = self._masters.core
-        if core is None or not self._sim.facts.wants(ChunkTold):
+        if core is None or not self._sim.facts.wants(ChunkStatus):
             return
         context = core.context
         chunks = context.state.chunks
@@ -289,7 +289,7 @@ class GroundTruth:
                 and chunks.counts_on(chunk, server)
             ]
             alternatives = _alternatives(context, chunk, length_bytes)
-            reported = ChunkTold(
+            reported = ChunkStatus(
                 chunk, version, " ".join(believed), " ".join(holders), living, chunk in promised, alternatives
             )
             self._sim.emit(reported)
@@ -297,7 +297,7 @@ class GroundTruth:
     def emit_masters(self) -> None:
         """Publish for checkers the active master's state, and the orphaned replicas on the servers that it knows."""
         term, facts = self._masters.term, self._sim.facts
-        if term is None or self._masters.machine is None or not facts.wants(ReplicasTold):
+        if term is None or self._masters.machine is None or not facts.wants(ReplicasStatus):
             return
         context = term.core.context
         self._sim.emit(tree_fact(self._masters.machine.name, context.state, "in the end"))
@@ -311,16 +311,16 @@ class GroundTruth:
                 chunk for chunk in orphans if context.locations.copies(chunk) or not context.state.chunks.knows(chunk)
             ]
             if replicas.machine.up:
-                self._sim.emit(ReplicasTold(replicas.machine.name, len(held), " ".join(map(str, orphans))))
+                self._sim.emit(ReplicasStatus(replicas.machine.name, len(held), " ".join(map(str, orphans))))
 
     def emit_space(self) -> None:
         """Publish for checkers the space that each running server uses, and the size of its replicas."""
-        if not self._sim.facts.wants(SpaceTold):
+        if not self._sim.facts.wants(SpaceStatus):
             return
         for replicas in self._local_replicas.values():
             if replicas.machine.up:
                 used_bytes = sum(disk.used_bytes for disk in replicas.machine.disks if not disk.failed)
-                self._sim.emit(SpaceTold(replicas.machine.name, used_bytes, int(replicas.store.holdings()[2].sum())))
+                self._sim.emit(SpaceStatus(replicas.machine.name, used_bytes, int(replicas.store.holdings()[2].sum())))
 
     def _emit_removed(self, _time_ns: int, fact: MachineSwitchedOff) -> None:
         """Publish the replicas of a permanently switched-off machine as dropped."""
@@ -435,7 +435,7 @@ def _unlogged(state: MasterState, file: AcknowledgedFile) -> list[int] | None:
 
 
 def _alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:
-    """Return the ``alternatives`` field of :class:`ChunkTold`: servers that could fix the chunk's placement."""
+    """Return the ``alternatives`` field of :class:`ChunkStatus`: servers that could fix the chunk's placement."""
     view, servers = context.view, context.locations.servers(chunk)
     if not servers or context.policy.satisfied(view, servers):
         return ""

@@ -21,7 +21,7 @@ from feitian_sim.pangu.trace_facts import (
     BlocksFlushed,
     BlocksHeld,
     ChunkClosed,
-    DropOrdered,
+    DropRequested,
     DropSurveyed,
     ReplicaHeld,
     ReplicasVanished,
@@ -49,7 +49,7 @@ class ReplicaWitness:
             for replicas in local_replicas.values():
                 replicas.on_loss = partial(self._vanished, replicas)
         if facts.wants(DropSurveyed):
-            facts.subscribe(DropOrdered, self._survey)
+            facts.subscribe(DropRequested, self._survey)
         if facts.wants(BlocksHeld):
             facts.subscribe(BlocksFlushed, lambda _time_ns, fact: self._emit_blocks(fact.path))
 
@@ -76,7 +76,7 @@ class ReplicaWitness:
     def _vanished(self, replicas: LocalReplicas, chunks: Ints) -> None:
         self._sim.emit(ReplicasVanished(replicas.machine.name, " ".join(map(str, chunks.tolist()))))
 
-    def _survey(self, _time_ns: int, order: DropOrdered) -> None:
+    def _survey(self, _time_ns: int, order: DropRequested) -> None:
         found: dict[str, list[str]] = {"good": [], "damaged": [], "stale": []}
         for replicas, replica in self._replicas(order.chunk):
             self._emit(replicas, order.chunk, "dropped")

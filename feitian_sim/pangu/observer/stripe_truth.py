@@ -8,7 +8,7 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.content import Extent
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Locations
 from feitian_sim.pangu.stripe_content import decoded, sealed_part
-from feitian_sim.pangu.stripe_facts import StripeTold
+from feitian_sim.pangu.stripe_facts import StripeStatus
 from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 
 
@@ -52,7 +52,7 @@ class StripeOnDisks:
         read = {source_piece: self._copies[source_piece][self._place.servers[source_piece]] for source_piece in reads}
         return decoded(self._code, self._place, piece, read)
 
-    def as_fact(self, locations: Locations, names: Sequence[str], per_machine: int) -> StripeTold:
+    def as_fact(self, locations: Locations, names: Sequence[str], per_machine: int) -> StripeStatus:
         """Return a trace fact that compares the stripe's fragments on disk with the master's ``locations``."""
         chunks = self._place.chunks
         listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}
@@ -65,7 +65,7 @@ class StripeOnDisks:
             return " ".join(str(chunks[piece]) for piece in pieces)
 
         pieces = self._copies.items()
-        return StripeTold(
+        return StripeStatus(
             stripe=self._number,
             pieces=len(pieces),
             missing=named([piece for piece, copies in pieces if not copies]),
@@ -81,7 +81,7 @@ class StripeOnDisks:
             ),
             servers=" ".join(names[server] for servers in listed.values() for server in servers),
             readable=not self._code.is_fatal(self.missing),
-            living_servers=len(self._local_replicas),
+            live_servers=len(self._local_replicas),
             per_machine=per_machine,
             places=sum(min(per_machine, replicas.working_disks) for replicas in self._local_replicas.values()),
             chunks=named(list(self._copies)),

@@ -130,7 +130,7 @@ class _UnderRule(PlacementPolicy):
         space[list(exclude)] = 0
         choose = self._inner.chooser(view, existing, stream, writer, size_bytes)
         servers = rule.completed(view, space, existing, replicas, choose, relaxed=bool(len(existing)))
-        if len(servers) < replicas and not len(existing) and not self._is_code and self._lacks(view, replicas, exclude):
+        if len(servers) < replicas and not len(existing) and not self._is_code and self._too_few(view, replicas, exclude):
             servers += rule.completed(
                 view, _without(space, servers), servers, replicas - len(servers), choose, relaxed=True
             )
@@ -143,7 +143,7 @@ class _UnderRule(PlacementPolicy):
 
     def place_many(self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: Ints) -> Servers:
         inner, rule = self._inner, self._rule
-        if rule.even and self._lacks(view, replicas, ()):
+        if rule.even and self._too_few(view, replicas, ()):
             # Machines are still to be added: the dataset gets the most even spread over those that are there.
             if rule.machine == 1 and (alive := int(view.alive.sum())) < replicas:
                 raise PlacementImpossible(f"{replicas} replicas or pieces need as many servers; {alive} are there")
@@ -207,7 +207,7 @@ class _UnderRule(PlacementPolicy):
         found: Ints = targets[group_of.ravel()]
         return found
 
-    def _lacks(self, view: ClusterView, width: int, exclude: Sequence[int]) -> bool:
+    def _too_few(self, view: ClusterView, width: int, exclude: Sequence[int]) -> bool:
         """Return whether the rule cannot be kept on the servers that are up, however much space they have."""
         space = (view.alive & view.accepting) * width
         space[list(exclude)] = 0

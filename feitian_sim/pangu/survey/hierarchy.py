@@ -55,7 +55,7 @@ class Hierarchy:
     def _by_node(self, of_disks: Floats) -> Floats:
         return np.bincount(self._nodes[0], of_disks).astype(np.float64)
 
-    def _most(self, limits: Limits, width: int, capacity: Floats) -> float:
+    def _max_stored_bytes(self, limits: Limits, width: int, capacity: Floats) -> float:
         """The most stored bytes in legal groups of ``width`` pieces, to one part in a million of the capacity."""
         capacity = self._by_node(capacity)
         if self._taken(limits, capacity, 1.0)[-1].sum() < width:
@@ -75,11 +75,11 @@ class Hierarchy:
     def remaining_ratios(self, limits: Limits, width: int, capacity_bytes: Ints) -> list[float]:
         """For each kind of domain, the share of the legal capacity that remains without one; 0 without a legal place."""
         capacity = capacity_bytes.astype(np.float64)
-        whole, lost = self._most(limits, width, capacity), self._nodes[self._depth]
+        whole, lost = self._max_stored_bytes(limits, width, capacity), self._nodes[self._depth]
         # Domains are interchangeable if they, and the domains above them, are equal in capacity and in disks.
         sizes = [np.bincount(nodes, by)[nodes] for nodes in self._nodes[self._depth :] for by in (capacity, None)]
         kinds = np.unique(lost[np.unique(np.column_stack(sizes), axis=0, return_index=True)[1]])
-        return [self._most(limits, width, capacity * (lost != kind)) / max(whole, 1.0) for kind in kinds]
+        return [self._max_stored_bytes(limits, width, capacity * (lost != kind)) / max(whole, 1.0) for kind in kinds]
 
     def blocking_losses(self, limits: Limits, width: int, most: int) -> list[tuple[int, npt.NDArray[np.bool_]]]:
         """For 1 to ``most`` lost domains, the worst choice if it leaves no legal place: its size and its disks."""

@@ -102,7 +102,7 @@ class Survey:
             usable=self.usable_ratio,
             copysets=self.copysets,
             scatter_width=mean_width,
-            least_scatter_width=min_width,
+            min_scatter_width=min_width,
             rack_loss=rack.one_lost.any_loss_ratio,
             rack_chunks=rack.one_lost.expected_chunks,
             two_rack_loss=rack.two_lost.any_loss_ratio,

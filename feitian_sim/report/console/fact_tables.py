@@ -21,7 +21,7 @@ from feitian_sim.report.stored_run import StoredRun, failed, is_routine
 #: Kinds of facts that always indicate trouble.
 _TROUBLE = re.compile(
     r"faults\.started|shennong\.alarm_fired|run\.stalled|pangu\.(wrong_bytes|corruption_found)|hardware\.out_of_memory"
-    r"|.*_(lost|crashed|failed|dead|damaged|unavailable|expired|refused|down|away|absent|stopped|disabled|blocked)"
+    r"|.*_(lost|crashed|failed|dead|damaged|unavailable|expired|rejected|down|offline|absent|stopped|disabled|blocked)"
 )
 #: Fields that are instants, and not durations.
 _INSTANTS = ("start_s", "started_s", "queued_s", "since_s", "fired_s", "arrived_s", "finish_s", "written_s")

@@ -16,14 +16,14 @@ from feitian_sim.report.machine_views import Category, View, listed_changes
 from feitian_sim.report.stored_run import StoredRun
 
 _STEP_CATEGORIES = (
-    Category("waits", "calm"),
+    Category("waits", "neutral"),
     Category("in this step", "yellow", "▶"),
     Category("has more steps", "sky", "◐"),
     Category("done", "green", "✓"),
     Category("rolled back", "purple", "↩"),
 )
 _WAITS, _IN_STEP, _HAS_MORE, _DONE, _BACK = range(len(_STEP_CATEGORIES))
-_TONES = {"done": "good", "rolled-back": "bad", "stopped": "bad", "refused": "bad"}
+_TONES = {"done": "good", "rolled-back": "bad", "stopped": "bad", "rejected": "bad"}
 _MAX_NAMES = 8
 
 
@@ -34,8 +34,8 @@ def gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, An
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, started_s=0, ended_s=None, outcome="")
     # Package installs restart nothing, and have a gate only if they fail.
     started = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
-    to_come = [] if last.ended_s is not None else _to_come(plan, started)
-    found = document(run, more_views=[_step_view(run, last, started, to_come)])
+    remaining = [] if last.ended_s is not None else _remaining(plan, started)
+    found = document(run, more_views=[_step_view(run, last, started, remaining)])
     if kept.gate is not None:
         # Expectations cover the whole run, which has not ended.
         found["expectations"] = []
@@ -45,15 +45,17 @@ def gate_document(steered: RolloutResult, plan: Sequence[Batch]) -> dict[str, An
         "found": kept.gate is not None and bool(kept.gate.found),
         "tone": _TONES.get(last.outcome, ""),
         "summary": _summary(kept, last, found["alarms"]),
-        "offers": [{"answer": answer, "refusal": rejection} for answer, rejection in offered_answers(kept).items()],
-        "steps": [*map(_started_step, started), *map(_planned_step, to_come)],
+        "offers": [
+            {"answer": answer, "rejection_reason": rejection} for answer, rejection in offered_answers(kept).items()
+        ],
+        "steps": [*map(_started_step, started), *map(_planned_step, remaining)],
     }
     return found | {"rollout": rollout, "firstView": "step" if kept.gate is not None else "version"}
 
 
-def _to_come(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Batch]:
+def _remaining(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Batch]:
     """Return the planned rollout batches not issued yet. Each role's batches are issued in plan order."""
-    ordered = Counter(batch.role for batch in started if not batch.is_back)
+    ordered = Counter(batch.role for batch in started if not batch.is_rollback)
     found = []
     for batch in plan:
         ordered[batch.role] -= 1
@@ -63,19 +65,21 @@ def _to_come(plan: Sequence[Batch], started: Sequence[BatchHistory]) -> list[Bat
 
 
 def _step_view(
-    run: StoredRun, rollout: RolloutHistory, started: Sequence[BatchHistory], to_come: Sequence[Batch]
+    run: StoredRun, rollout: RolloutHistory, started: Sequence[BatchHistory], remaining: Sequence[Batch]
 ) -> View:
-    left = Counter(name for batch in started if not batch.is_back for name in batch.machines)
+    left = Counter(name for batch in started if not batch.is_rollback for name in batch.machines)
     # The controller chooses which server of a group is next, so the plan lists all of them in each batch.
     had = {(batch.role, name) for batch in started for name in batch.machines}
-    left.update(name for _, name in {(batch.role, name) for batch in to_come for name in batch.machines} - had)
+    left.update(name for _, name in {(batch.role, name) for batch in remaining for name in batch.machines} - had)
     rows = [(run.machines[name], 0.0, _WAITS) for name in left]
     for batch, end_s in zip(started, [*(batch.ordered_s for batch in started[1:]), rollout.ended_s], strict=False):
         for name in batch.machines:
             left[name] -= 1
             rows.append((run.machines[name], batch.ordered_s, _IN_STEP))
             if end_s is not None:
-                rows.append((run.machines[name], end_s, _BACK if batch.is_back else _HAS_MORE if left[name] else _DONE))
+                rows.append(
+                    (run.machines[name], end_s, _BACK if batch.is_rollback else _HAS_MORE if left[name] else _DONE)
+                )
     about = "Progress of each machine in the plan of the last rollout."
     return View("step", "Step", about, {"": listed_changes(rows)}, _STEP_CATEGORIES)
 
@@ -88,7 +92,7 @@ def _summary(kept: RolloutState, rollout: RolloutHistory, alarms: Sequence[Seque
         lines = [
             ("Gate", f"at {format_seconds(gate.at_s)}: {batch.role} {batch.version} runs on {_some(batch.machines)}"),
             ("Found", gate.found or "no alarm, and every process serves"),
-            ("Away", _some(gate.away)),
+            ("Offline", _some(gate.offline)),
         ]
     firing = [f"{rule} about {subject}" for rule, subject, _, end_s in alarms if end_s is None]
     return [*lines, ("Alarms", _some(firing) or "none fires"), ("Answers", ", ".join(kept.answers))]
@@ -100,13 +104,13 @@ def _some(names: Sequence[str]) -> str:
 
 
 def _started_step(batch: BatchHistory) -> dict[str, Any]:
-    missing = f"reached {reached([batch])}" if batch.got < len(batch.machines) else ""
+    missing = f"reached {reached([batch])}" if batch.installed < len(batch.machines) else ""
     return {
-        "role": batch.role + (", back" if batch.is_back else ", canary" if batch.is_canary else ""),
+        "role": batch.role + (", back" if batch.is_rollback else ", canary" if batch.is_canary else ""),
         "version": batch.version,
         "machines": batch.machines,
         "count": len(batch.machines),
-        "ordered": batch.ordered_s,
+        "started": batch.ordered_s,
         "gate": ", ".join(filter(None, (batch.verdict, "found trouble" if batch.found else "", missing))),
         "found": batch.found,
         "state": "open" if batch.verdict == "waits" else "",
@@ -119,7 +123,7 @@ def _planned_step(batch: Batch) -> dict[str, Any]:
         "version": batch.version,
         "machines": batch.machines,
         "count": batch.count,
-        "ordered": None,
+        "started": None,
         "gate": "",
         "found": "",
         "state": "planned",

@@ -56,9 +56,9 @@ class Packer:
         """Dictionary-encoded strings: the list of distinct values, and the index of each value in it."""
         listed = values.tolist()
         places = {value: place for place, value in enumerate(dict.fromkeys(listed))}
-        words = json.dumps([str(value) for value in places], separators=(",", ":")).encode()
+        dictionary = json.dumps([str(value) for value in places], separators=(",", ":")).encode()
         codes = np.fromiter(map(places.__getitem__, listed), np.int64, len(listed))
-        return self.integers(codes) | {"words": [self._add(words), len(words)]}
+        return self.integers(codes) | {"dictionary": [self._add(dictionary), len(dictionary)]}
 
     def column(self, values: Column) -> Packed:
         """Pack a column with the encoding that suits its type."""

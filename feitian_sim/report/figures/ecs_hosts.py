@@ -98,7 +98,7 @@ def _down(run: Tables, windows: Floats) -> Floats:
 
 
 def _rejected(run: Tables, windows: Floats) -> Floats:
-    return counts(rows(run.columns("ecs.refused"), request="RunInstance").get("time_s", np.zeros(0)), windows)
+    return counts(rows(run.columns("ecs.rejected"), request="RunInstance").get("time_s", np.zeros(0)), windows)
 
 
 _CAPTION = (

@@ -25,7 +25,7 @@ _PARTS: Mapping[str, tuple[tuple[str, ...], str, float]] = MappingProxyType(
         "GPUs": (("gpus",), "gpus", 1.0),
         "disk space": (("disk_bytes",), "disk_bytes", 1.0),
         # A NIC is full duplex.
-        "NIC": (("card_sent_bytes_per_s", "card_received_bytes_per_s"), "card_bytes_per_s", 2.0),
+        "NIC": (("nic_sent_bytes_per_s", "nic_received_bytes_per_s"), "nic_bytes_per_s", 2.0),
     }
 )
 #: Maximum number of kinds with their own line; the remaining, rarest kinds share one more line.

@@ -24,7 +24,7 @@ _SHOWN = {"get": ("get", False), "put": ("put", False), "large get": ("get", Tru
 _PANELS = 3
 _BYTES = {
     "stored": ("stored_bytes", SeriesStyle(BLUE, SOLID)),
-    "of living objects": ("living_bytes", SeriesStyle(VERMILLION, DASHED)),
+    "of live objects": ("live_bytes", SeriesStyle(VERMILLION, DASHED)),
 }
 
 

@@ -59,12 +59,12 @@ _Running = Mapping[str, tuple[Floats, Floats]]
 def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing | Omitted:
     """Each module's processes by version, users' maximum latency, offline machines, and failed operations."""
     run, windows = data.runs[0], edges(data.duration_s, round_window_s(data.duration_s, _WINDOWS))
-    if not run.count("dayu.rollout_begun"):
-        return Omitted("no version was rolled out: there is no dayu.rollout_begun")
+    if not run.count("dayu.rollout_started"):
+        return Omitted("no version was rolled out: there is no dayu.rollout_started")
     modules = _modules(run)
     waits = {name: _waits(data, name, windows) for name in _USERS}
     waits = {name: series for name, series in waits.items() if np.isfinite(series.y).any()}
-    few = {"machines\naway": _away(run), "failed\noperations": _failures(data, windows)}
+    few = {"machines\noffline": _offline(run), "failed\noperations": _failures(data, windows)}
     few = {label: series for label, series in few.items() if series.largest}
     builder = FigureBuilder([0.15 + _ROW_IN * max(3, len(modules)), *[1.5] * bool(waits), *[0.7] * len(few)], width_in)
     with paper_style():
@@ -79,7 +79,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
             panel.line(panel.name, series, CYCLE[0], steps=True)
             panel.axes.set_ylim(0, 1.15 * series.largest)
     draw_timeline(builder, data)
-    evaluated = fact_rows(run, "dayu.gate_judged")
+    evaluated = fact_rows(run, "dayu.gate_evaluated")
     for verdict, (marker, colour) in _GATES.items():
         times_s = [gate["time_s"] for gate in evaluated if gate["verdict"] == verdict]
         draw_instants(builder, f"gate: {verdict}", times_s, marker, colour)
@@ -143,9 +143,9 @@ def _versions_panel(builder: FigureBuilder, data: RunData, modules: Mapping[str,
     panel.axes.set_ylim(_FILLED - 1, len(modules))
 
 
-def _away(run: Tables) -> Series:
+def _offline(run: Tables) -> Series:
     """The number of offline machines, which rollouts skip."""
-    changes = [(row["time_s"], 1) for row in fact_rows(run, "dayu.node_away")]
+    changes = [(row["time_s"], 1) for row in fact_rows(run, "dayu.node_offline")]
     changes += [(row["time_s"], -1) for row in fact_rows(run, "dayu.node_back")]
     return Series(*_summed([(0.0, 0), *sorted(changes), (run.duration_s, 0)]))
 

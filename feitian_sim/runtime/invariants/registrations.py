@@ -13,8 +13,8 @@ if TYPE_CHECKING:
     from feitian_sim.runtime import status_facts
 
 
-class _NodeAway(Protocol):
-    """The fields of the ``dayu.node_away`` fact that are read here."""
+class _NodeOffline(Protocol):
+    """The fields of the ``dayu.node_offline`` fact that are read here."""
 
     machine: str
 
@@ -172,8 +172,8 @@ class NodesComeBack(EventualInvariant):
         # By offline machine: the number of its installations since it went offline.
         self._away: dict[str, int] = {}
 
-    @on("dayu.node_away")
-    def _lost(self, now_ns: int, fact: _NodeAway) -> None:
+    @on("dayu.node_offline")
+    def _lost(self, now_ns: int, fact: _NodeOffline) -> None:
         self._away[fact.machine] = 0
 
     @on("dayu.installed")

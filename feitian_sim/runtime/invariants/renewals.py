@@ -40,7 +40,7 @@ class _RenewalDue(Protocol):
 
 
 class _KeyUpdatesReceived(Protocol):
-    """The fields of the ``zhongkui.news_heard`` fact that are read here."""
+    """The fields of the ``zhongkui.key_updates_received`` fact that are read here."""
 
     machine: str
     version: int
@@ -126,7 +126,7 @@ class KeyUpdatesArrive(EventualInvariant):
     def _changed(self, now_ns: int, fact: Fact) -> None:
         self._made_ns.append(now_ns)
 
-    @on("zhongkui.news_heard")
+    @on("zhongkui.key_updates_received")
     def _on_received(self, now_ns: int, fact: _KeyUpdatesReceived) -> None:
         self.evaluated += 1
         self._known[fact.machine] = fact.version

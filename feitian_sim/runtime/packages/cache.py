@@ -52,9 +52,9 @@ class PackageCache:
     def _forget(self) -> None:
         """Mark all pending downloads as ended, because the process has died."""
         for name in list(self._coming):
-            self._came(name)
+            self._arrived(name)
 
-    def _came(self, name: str) -> None:
+    def _arrived(self, name: str) -> None:
         """Remove a package from the simulation's unfinished work once its download succeeds or fails."""
         number = self._coming.pop(name, None)
         if number is not None:
@@ -106,7 +106,7 @@ class PackageCache:
         Download(name, size_bytes, place, context, requested_ns, then).start()
 
     def _fetched(self, name: str, place: Deposit, size_bytes: int, ok: bool) -> None:
-        self._came(name)
+        self._arrived(name)
         unpack, pieces = self._settings.unpack, self._settings.pieces_in(size_bytes)
         unpacked_bytes = int(size_bytes * unpack.ratio)
         if not ok or not unpacked_bytes:
@@ -134,6 +134,6 @@ class PackageCache:
             self._ended(name, "no-disk")
 
     def _ended(self, name: str, reason: Reason) -> None:
-        self._came(name)
+        self._arrived(name)
         for then in self._waiting.pop(name, ()):
             then(reason)

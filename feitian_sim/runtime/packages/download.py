@@ -122,11 +122,11 @@ class Download:
             ended, failed = place.piece, ""
             comes = self._has | self._coming
             is_new = ended >= 0 and not comes >> ended & 1
-            came = is_new and (yield from self._fetch(place))
+            arrived = is_new and (yield from self._fetch(place))
             self._context.slots.release()
             if not is_new and comes == self._all:
                 return
-            if not came:
+            if not arrived:
                 # There may be more pieces at other machines meanwhile.
                 failed = place.source if is_new else ""
                 yield self._sim.timeout(self._settings.retry_ns)
@@ -165,15 +165,15 @@ class Download:
                 self._peers_bytes += size_bytes
             else:
                 yield from self._context.source.fetch(self._package, first_byte, size_bytes, self._disk)
-            came = True
+            arrived = True
         except (CallFailed, PackageMissing, SourceUnavailable):
-            came = False
+            arrived = False
         self._coming &= ~bit
         if not self._deposit.is_there:
             self._end(False)
-        elif came:
+        elif arrived:
             self._arrived(place.piece)
-        return came
+        return arrived
 
     def _arrived(self, piece: int) -> None:
         """Store a received package block, making it available to peers. End the download if it is complete."""

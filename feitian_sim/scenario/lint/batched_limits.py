@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import math
 import os
 from pathlib import Path
 from typing import Any
 
-import numpy as np
-
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.lint import builtin_rebalancer, chunk_count
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import changed_keys
-from feitian_sim.scenario.lint.ineffective_options import builtin_rebalancer
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 
@@ -23,8 +20,6 @@ from feitian_sim.scenario.model import Scenario
 _PROCESS_BYTES = 500 << 20
 _DISK_BYTES = 8_000
 _EXPLICIT_PIECE_BYTES = 50
-#: Quantiles of the file sizes from which the number of chunks is estimated.
-_QUANTILES = 4096
 #: The kinds of faults that stop servers, cut them off, slow their links or disks down, or destroy data.
 _SIMULATED = (
     "machine-crash", "machine-loss", "process-kill", "process-pause", "process-restart-storm", "rack-power-loss",
@@ -49,15 +44,6 @@ IGNORED_KEYS = (
     "pangu.snapshot_bytes_per_chunk", "cluster.sharing", "cluster.network.latency", "cluster.network.rate_delay",
     "cluster.network.stall_timeout", "cluster.sample_machines", "kuafu", "zhongkui",
 )  # fmt: skip
-
-
-def chunk_count(config: PanguConfig) -> int:
-    """The expected number of chunks of data in the dataset."""
-    if config.dataset is None:
-        return 0
-    sizes = np.maximum(config.dataset.file_size.quantiles((np.arange(_QUANTILES) + 0.5) / _QUANTILES), 1.0)
-    sizes = np.minimum(sizes, config.dataset.bytes)
-    return math.ceil(config.dataset.bytes * float(np.ceil(sizes / config.chunk_size).sum() / sizes.sum()))
 
 
 def batched_bytes(scenario: Scenario, tables: int = 1) -> int:

@@ -34,7 +34,7 @@ _SYMPTOMS = {
 def releases_are_possible(draft: PartialScenario) -> Iterator[Problem]:
     """Check that each release names a configured module and changes only keys read at process start."""
     config = draft.scenario.dayu
-    if config is None or not _is_sound(draft):
+    if config is None or not _sections_are_valid(draft):
         return
     modules = dict.fromkeys(role.module for role in dayu_roles(draft.scenario))
     configs = draft.scenario.configured()
@@ -62,7 +62,7 @@ def releases_are_possible(draft: PartialScenario) -> Iterator[Problem]:
 def strategy_names_roles(draft: PartialScenario) -> Iterator[Problem]:
     """Check that ``max_unavailable`` names only roles that Dayu installs."""
     config = draft.scenario.dayu
-    if config is None or not config.strategy.max_unavailable or not _is_sound(draft):
+    if config is None or not config.strategy.max_unavailable or not _sections_are_valid(draft):
         return
     names = [role.name for role in dayu_roles(draft.scenario)]
     for name in config.strategy.max_unavailable:
@@ -118,12 +118,12 @@ def gates_can_see_defects(draft: PartialScenario) -> Iterator[Problem]:
         if not batches:
             continue
         path, name = ("dayu", "releases", place), f"{release.module} {release.version}"
-        figures = [figure for key, shown_by in _SYMPTOMS.items() if _has_defect(release, key) for figure in shown_by]
-        seeing = [rule for rule in rules if _can_see(rule, figures, batches)]
+        metrics = [metric for key, shown_by in _SYMPTOMS.items() if _has_defect(release, key) for metric in shown_by]
+        seeing = [rule for rule in rules if _can_see(rule, metrics, batches)]
         if shennong is None or not seeing:
             message = (
                 f"no gate can see an alarm for the defect of {name}, so dayu.strategy.on_alarm will not stop it: "
-                f"add a rule to shennong.rules that watches {figures[0]} of {release.role or batches[-1].role}"
+                f"add a rule to shennong.rules that watches {metrics[0]} of {release.role or batches[-1].role}"
             )
             yield draft.problem(path, message)
             continue
@@ -142,11 +142,11 @@ def _has_defect(release: PackageConfig, key: str) -> bool:
     return release.compatible_with is not None if key == "compatible_with" else bool(getattr(release, key))
 
 
-def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batch]) -> bool:
-    """Return whether ``rule`` could detect, in ``batches``, a defect that shows in the metrics ``figures``."""
+def _can_see(rule: RuleOptions, metrics: Collection[str], batches: Sequence[Batch]) -> bool:
+    """Return whether ``rule`` could detect, in ``batches``, a defect that shows in ``metrics``."""
     if rule.group == "rack":
         return False
-    if any(figure not in METRICS or figure == "process.failed_calls_ratio" for figure in rule.figures):
+    if any(metric not in METRICS or metric == "process.failed_calls_ratio" for metric in rule.metrics):
         # These may show the defect in other processes of the same machine.
         return True
     subjects = (
@@ -154,22 +154,22 @@ def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batc
         for batch in batches
         for machine in batch.machines
     )
-    return any(figure in figures for figure in rule.figures) and any(selects(rule.where, name) for name in subjects)
+    return any(metric in metrics for metric in rule.metrics) and any(selects(rule.where, name) for name in subjects)
 
 
 def _plans(draft: PartialScenario) -> RolloutPlans | None:
     config = draft.scenario.dayu
-    return planned(draft.scenario, config) if config is not None and _is_sound(draft) else None
+    return planned(draft.scenario, config) if config is not None and _sections_are_valid(draft) else None
 
 
-def _is_sound(draft: PartialScenario) -> bool:
+def _sections_are_valid(draft: PartialScenario) -> bool:
     return draft.is_valid(("cluster",), ("kuafu",), *((subsystem.name,) for subsystem in draft.scenario.subsystems))
 
 
 def _place(draft: PartialScenario, order: int, rejected: PlanRejected) -> KeyPath:
     """Return the key path that caused a rejection, or the command's path if that key is not in the scenario."""
     config, ordered = draft.scenario.dayu, ("dayu", "commands", order)
-    assert config is not None, "there are orders"
+    assert config is not None, "there are commands"
     where, *rest = rejected.key
     path: KeyPath = (*ordered, *rejected.key)
     if where == "strategy":

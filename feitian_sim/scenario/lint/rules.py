@@ -20,22 +20,13 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left, removed_servers
-from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
-from feitian_sim.pangu.loads.config import FileHistoryLoad
-from feitian_sim.pangu.loads.online_config import OnlineLoad
+from feitian_sim.pangu.spread_lint import rule_can_be_kept, rule_of, wants_racks, widest_group
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.runtime.lint import KeyPath, LintRule, Problem, shortened
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.lint.batched_limits import chunk_count
 from feitian_sim.scenario.lint.check_section import check_is_possible
-from feitian_sim.scenario.lint.ineffective_options import (
-    builtin_rebalancer,
-    options_have_an_effect,
-    replicas_are_not_overridden,
-)
-from feitian_sim.scenario.lint.initial_fill import fill_is_reproduced
+from feitian_sim.scenario.lint.ineffective_options import options_have_an_effect
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.members import members_can_change
 from feitian_sim.scenario.lint.run_time import batched_model_would_be_faster
@@ -44,7 +35,6 @@ from feitian_sim.scenario.lint.sizes import (
     requests_fit_their_files,
     sizes_are_within_limits,
 )
-from feitian_sim.scenario.lint.spread import rule_can_be_kept, rule_of, rule_survives_a_domain
 from feitian_sim.scenario.lint.stalls import (
     first_machines_hold_replicas,
     readers_have_files,
@@ -54,7 +44,7 @@ from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.lint.zones import quorums_survive_a_zone
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
+from feitian_sim.scenario.policy_choice import policies_are_known
 from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, bare_machines, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -156,23 +146,6 @@ def replicas_fit(draft: PartialScenario) -> Iterator[Problem]:
     yield from () if _is_absurd(draft) else rule_can_be_kept(draft)
 
 
-def spread_is_safe(draft: PartialScenario) -> Iterator[Problem]:
-    """Warn if the spread of the pieces is weaker than the user may expect."""
-    yield from () if _is_absurd(draft) else rule_survives_a_domain(draft)
-
-
-def added_kind_exists(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that ``pangu.survey.kind_added`` names an existing kind of machine that has disks."""
-    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
-    requested = pangu.survey.kind_added if pangu is not None and pangu.survey is not None else None
-    if requested is None or not draft.is_valid(("pangu", "survey"), ("cluster",)):
-        return
-    kinds = [kind.name for kind in cluster.kinds if kind.name and kind.machine.disk_count]
-    if requested not in kinds:
-        known = f"those with disks are {shortened(kinds)}" if kinds else "cluster.machines has none with disks"
-        yield draft.problem(("pangu", "survey", "kind_added"), f"there is no kind of machine {requested!r}: {known}")
-
-
 def surveyed_disks_are_filled(draft: PartialScenario) -> Iterator[Problem]:
     """Warn if ``pangu.survey`` would report the risks of a nearly empty cluster. Validations are exempt."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
@@ -182,26 +155,6 @@ def surveyed_disks_are_filled(draft: PartialScenario) -> Iterator[Problem]:
         return
     if warning := low_fill_warning(pangu, cluster, "loss probabilities, copysets, imbalance and repair times"):
         yield draft.problem(("pangu", "survey"), warning)
-
-
-def dataset_fits(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that the preloaded dataset with all its replicas fits on the disks."""
-    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
-    if (
-        pangu is None
-        or pangu.dataset is None
-        or not draft.is_valid(("pangu", "dataset"), ("pangu", "replicas"), ("cluster",))
-    ):
-        return
-    scheme = pangu.scheme
-    needed, there = pangu.dataset.bytes * scheme.width // scheme.data_count, cluster.capacity_bytes
-    kept_as = f"stripes of {scheme.name}" if scheme.is_code else f"{scheme.width} replicas"
-    if needed > there:
-        yield draft.problem(
-            ("pangu", "dataset", "bytes"),
-            f"the dataset is larger than the cluster: {rounded_size(pangu.dataset.bytes)} in "
-            f"{kept_as} need {rounded_size(needed)}, the disks hold {rounded_size(there)}",
-        )
 
 
 def new_masters_have_no_dataset(draft: PartialScenario) -> Iterator[Problem]:
@@ -335,7 +288,7 @@ def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
     scenario = draft.scenario
     if not draft.is_valid(*_MACHINES, *_MADE_OF, ("pangu",)) or _is_absurd(draft):
         return
-    sound = []
+    valid = []
     for path, operation in draft.items("operations"):
         if scenario.pangu is None:
             yield draft.problem(path, "there is no file system whose machines could be added or drained: add pangu:")
@@ -344,12 +297,12 @@ def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
         for message in messages:
             yield draft.problem(_target_path(draft, path, message), message)
         if not messages:
-            sound.append((path, operation))
-    if sound and draft.is_valid(("operations",), *((system.name,) for system in scenario.subsystems)):
-        where, operations = places(scenario.cluster, roles(scenario)), [operation for _, operation in sound]
+            valid.append((path, operation))
+    if valid and draft.is_valid(("operations",), *((system.name,) for system in scenario.subsystems)):
+        where, operations = places(scenario.cluster, roles(scenario)), [operation for _, operation in valid]
         for role, needed in _servers_needed(draft).items():
             for position, message in removed_servers(operations, where, role, needed):
-                yield draft.problem((*sound[position][0], "target"), message)
+                yield draft.problem((*valid[position][0], "target"), message)
 
 
 def _servers_needed(draft: PartialScenario) -> dict[str, int]:
@@ -362,12 +315,6 @@ def _servers_needed(draft: PartialScenario) -> dict[str, int]:
     return needed
 
 
-def _widest_group(pangu: PanguConfig) -> tuple[int, str]:
-    """Return the most servers that one chunk or stripe spans, and the noun for its parts in messages."""
-    code = pangu.code
-    return (code.width, "pieces") if code is not None and code.width > pangu.replicas else (pangu.replicas, "replicas")
-
-
 def drains_can_end(draft: PartialScenario) -> Iterator[Problem]:
     """Warn if drains leave too few machines or racks, so that they can never finish."""
     scenario, pangu = draft.scenario, draft.scenario.pangu
@@ -376,7 +323,7 @@ def drains_can_end(draft: PartialScenario) -> Iterator[Problem]:
     operations = [operation for _, operation in draft.items("operations")]
     machines, racks = racks_left(operations, scenario.cluster, roles(scenario))
     needs_racks = wants_racks(pangu.placement)
-    width, pieces = _widest_group(pangu)
+    width, pieces = widest_group(pangu)
     rule = rule_of(pangu, scenario.cluster, pangu.scheme) if operations and draft.is_valid(("cluster",)) else None
     on_machine, on_rack = (rule.machine, rule.rack or width) if rule else (1, 1 if needs_racks else width)
     few_machines = machines * on_machine < width or machines < pangu.replicas
@@ -522,28 +469,6 @@ def classes_have_an_effect(draft: PartialScenario) -> Iterator[Problem]:
             yield draft.problem((*path, "class"), message)
 
 
-def recorded_files_fit_a_chunk(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that the files of a file-history load fit in one chunk, since only such reads are atomic."""
-    pangu = draft.scenario.pangu
-    if pangu is None or not draft.is_valid(("pangu",)):
-        return
-    for path, load in draft.items("load"):
-        if isinstance(load, FileHistoryLoad) and load.ratios.write and load.file_size > pangu.chunk_size:
-            message = f"a recorded file is at most a chunk, which is {rounded_size(pangu.chunk_size)} (pangu.chunk_size)"
-            yield draft.problem((*path, "file_size"), message)
-
-
-def blocks_divide_chunks(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that the block size divides the chunk size, so that no block spans two chunks."""
-    pangu = draft.scenario.pangu
-    if pangu is None or not draft.is_valid(("pangu",)):
-        return
-    for path, load in draft.items("load"):
-        if isinstance(load, OnlineLoad | BlockHistoryLoad) and pangu.chunk_size % load.block_size:
-            message = f"blocks must divide a chunk, which has {pangu.chunk_size} bytes (pangu.chunk_size): write 4KiB"
-            yield draft.problem((*path, "block_size"), message)
-
-
 def loads_start_in_time(draft: PartialScenario) -> Iterator[Problem]:
     """Warn if a workload starts after the end of the run, and so sends no requests."""
     duration = draft.scenario.duration
@@ -565,36 +490,12 @@ def ramps_end_in_time(draft: PartialScenario) -> Iterator[Problem]:
             yield draft.problem((*path, "ramp"), message)
 
 
-def racks_are_to_spare(draft: PartialScenario) -> Iterator[Problem]:
-    """Warn if there is no spare rack, so that copies cannot stay on separate racks after a rack is lost."""
-    pangu, racks = draft.scenario.pangu, draft.scenario.cluster.racks
-    if pangu is None or pangu.placement == "random" or _widest_group(pangu)[0] == 1:
-        return
-    if not draft.is_valid(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
-        return
-    width, pieces = _widest_group(pangu)
-    if pangu.spread is not None:
-        return
-    if racks == width:
-        yield draft.problem(
-            ("cluster", "racks"),
-            f"no spare failure domain: {racks} racks for {racks} {pieces}; after the loss of one no chunk can have "
-            "its copies on different racks; add a rack",
-        )
-    elif racks < width and not wants_racks(pangu.placement) and not draft.scenario.cluster.zone_names:
-        # The other policies get the most even spread, which has a warning of its own.
-        yield draft.problem(
-            ("cluster", "racks"),
-            f"fewer racks ({racks}) than {pieces} ({width}): no placement can keep copies on different racks",
-        )
-
-
 def power_domains_are_not_zones(draft: PartialScenario) -> Iterator[Problem]:
     """Warn if a fault takes whole power domains, and nothing limits the pieces in one of them."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if pangu is None or cluster.zone_names or (pangu.spread is not None and pangu.spread.power_domain is not None):
         return
-    (width, pieces), domains = _widest_group(pangu), cluster.power_domain_count
+    (width, pieces), domains = widest_group(pangu), cluster.power_domain_count
     for path, fault in draft.items("faults") if 1 < domains < width else ():
         if fault.kind == "rack-power-loss" and fault.by == "power-domain":
             even = -(-width // domains)
@@ -604,6 +505,14 @@ def power_domains_are_not_zones(draft: PartialScenario) -> Iterator[Problem]:
                 f"so placement may put more than {even} into one; if they are sites, write cluster.zones: {domains} and "
                 f"the fault zone-loss, or set pangu.spread: {{power_domain: {even}}}",
             )
+
+
+def fill_has_a_dataset(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if the machine list states a fill, but there is no Pangu to store it."""
+    cluster, pangu = draft.scenario.cluster, draft.scenario.pangu
+    is_filled = cluster.initial_fill is not None and any(cluster.initial_used_bytes or ())
+    if is_filled and (pangu is None or pangu.dataset is None):
+        yield draft.problem(("cluster", "machine_list"), "the column fill has no effect without the section pangu")
 
 
 def files_are_there(draft: PartialScenario) -> Iterator[Problem]:
@@ -617,23 +526,6 @@ def files_are_there(draft: PartialScenario) -> Iterator[Problem]:
         key = (*path, "trace", "file") if (*path, "trace", "file") in draft.source.values else (*path, "trace")
         for message in check_trace(trace, base_dir, data_dirs) if trace is not None else ():
             yield draft.problem(key, message)
-
-
-def move_slots_can_be_filled(draft: PartialScenario) -> Iterator[Problem]:
-    """Warn if a server's limit on concurrent chunk moves exceeds its chunk count, which wastes bandwidth."""
-    pangu = draft.scenario.pangu
-    if pangu is None or pangu.dataset is None:
-        return
-    held = chunk_count(pangu) * pangu.scheme.width / pangu.scheme.data_count / draft.scenario.cluster.server_count
-    for key, limits in (("drain", pangu.drain), ("rebalance", builtin_rebalancer(pangu))):
-        if limits is not None and (limits.per_server or 0) > max(
-            held, type(limits).model_fields["per_server"].default or 2
-        ):
-            yield draft.problem(
-                ("pangu", key, "per_server"),
-                f"each move gets 1/{limits.per_server} of pangu.{key}.bandwidth, and a server holds only about "
-                f"{held:.0f} chunks, so part of the bandwidth stays unused: lower pangu.{key}.per_server",
-            )
 
 
 def _if_configured(section: str, reference: str) -> Check:
@@ -654,13 +546,9 @@ CHECKS: tuple[Check, ...] = (
     cluster_is_not_absurd,
     policies_are_known,
     replicas_fit,
-    added_kind_exists,
-    dataset_fits,
     new_masters_have_no_dataset,
     loads_make_sense,
     classes_have_an_effect,
-    recorded_files_fit_a_chunk,
-    blocks_divide_chunks,
     sizes_are_within_limits,
     times_are_long_enough,
     fault_names_are_unique,
@@ -669,7 +557,7 @@ CHECKS: tuple[Check, ...] = (
     triggers_exist,
     operations_make_sense,
     members_can_change,
-    _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:ERRORS"),
+    _if_configured("fuxi", "feitian_sim.scenario.lint.quota_groups:ERRORS"),
     _if_configured("shennong", "feitian_sim.scenario.lint.alarms:ERRORS"),
     _if_configured("dayu", "feitian_sim.scenario.lint.rollouts:ERRORS"),
     check_is_possible,
@@ -683,15 +571,13 @@ WARNINGS: tuple[Check, ...] = (
     faults_start_in_time,
     loads_start_in_time,
     ramps_end_in_time,
-    racks_are_to_spare,
-    spread_is_safe,
     surveyed_disks_are_filled,
     power_domains_are_not_zones,
     drains_can_end,
     worker_faults_hit_workers,
     quorums_survive_a_zone,
-    fill_is_reproduced,
-    _if_configured("fuxi", "feitian_sim.scenario.lint.fuxi_room:WARNINGS"),
+    fill_has_a_dataset,
+    _if_configured("fuxi", "feitian_sim.scenario.lint.quota_groups:WARNINGS"),
     drawn_sizes_are_within_limits,
     requests_fit_their_files,
     requests_start_in_time,
@@ -699,8 +585,6 @@ WARNINGS: tuple[Check, ...] = (
     first_machines_hold_replicas,
     _if_configured("dayu", "feitian_sim.scenario.lint.rollouts:WARNINGS"),
     options_have_an_effect,
-    replicas_are_not_overridden,
-    move_slots_can_be_filled,
     files_are_there,
     batched_model_would_be_faster,
 )

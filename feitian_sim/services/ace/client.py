@@ -14,7 +14,7 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import CallError, ServiceCaller
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.errors import NO_ROUTER, OK, TIMED_OUT
-from feitian_sim.services.ace.facts import PageAsked, PageEnded, RequestEnded
+from feitian_sim.services.ace.facts import PageEnded, PageRequested, RequestEnded
 from feitian_sim.services.ace.ports import ROUTERS
 
 _ROUTERS = f"nuwa://cell/{ROUTERS}"
@@ -60,7 +60,7 @@ class Browser:
         request = f"{self._name}~{self._requests}"
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         is_safe, until_ns = page not in self._writing, start_ns + self._timeout_ns
-        self._sim.trace(PageAsked, request, self._application, page, not is_safe, until_ns)
+        self._sim.trace(PageRequested, request, self._application, page, not is_safe, until_ns)
         number = unfinished.start(start_ns, PageEnded.kind, page, self._load)
 
         def ended(error: str, answer: m.Answer) -> None:

@@ -235,7 +235,7 @@ class VersionConfig(StrictModel):
     )
 
 
-class ReleaseOrder(StrictModel):
+class ReleaseCommand(StrictModel):
     """The developer's command to release a version. It may also name an earlier version."""
 
     at: Duration = Field(description="When it is given, as a time since the start of the run.")
@@ -272,7 +272,7 @@ class ApplicationConfig(StrictModel):
         min_length=1,
         description="Its versions; it starts with the first; default one, 1.0.",
     )
-    releases: tuple[ReleaseOrder, ...] = Field(
+    releases: tuple[ReleaseCommand, ...] = Field(
         default=(), description="When other versions are released, or the one before again; default never."
     )
     rollout: RolloutConfig = Field(default_factory=RolloutConfig, description="How versions are released.")

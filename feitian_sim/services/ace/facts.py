@@ -22,8 +22,8 @@ class PageEnded(Fact):
     tries: int
 
 
-@fact("ace.instance_ordered")
-class InstanceOrdered(Fact):
+@fact("ace.instance_requested")
+class InstanceRequested(Fact):
     """The control server has requested another instance. ``maximum``: the maximum number of instances at a time."""
 
     application: str
@@ -61,8 +61,8 @@ class InstanceGone(Fact):
     version: str
 
 
-@fact("ace.instance_refused", canonical=False)
-class InstanceRefused(Fact):
+@fact("ace.instance_rejected", canonical=False)
+class InstanceRejected(Fact):
     """ECS rejected the request for an instance. It is retried; only the first rejection is emitted."""
 
     application: str
@@ -79,8 +79,8 @@ class Scaled(Fact):
     after: int
 
 
-@fact("ace.release_began")
-class ReleaseBegan(Fact):
+@fact("ace.release_started")
+class ReleaseStarted(Fact):
     """The release of a new version has started."""
 
     application: str
@@ -125,8 +125,8 @@ class InstanceStillLeaving(Fact):
     instance: str
 
 
-@fact("ace.asked", canonical=False, detail=True)
-class PageAsked(Fact):
+@fact("ace.page_requested", canonical=False, detail=True)
+class PageRequested(Fact):
     """A user has requested the page ``op`` of the application ``key``.
 
     The request must end by ``until_ns``. ``writes``: whether the page has side effects.
@@ -149,8 +149,8 @@ class RequestEnded(Fact):
     via: str
 
 
-@fact("ace.page_began", canonical=False, detail=True)
-class PageBegan(Fact):
+@fact("ace.page_started", canonical=False, detail=True)
+class PageStarted(Fact):
     """An instance has started to execute a page request. ``writes``: whether the page has side effects."""
 
     address: str
@@ -158,8 +158,8 @@ class PageBegan(Fact):
     writes: bool
 
 
-@fact("ace.page_over", canonical=False, detail=True)
-class PageOver(Fact):
+@fact("ace.page_finished", canonical=False, detail=True)
+class PageFinished(Fact):
     """An instance has finished executing a page, with or without success."""
 
     address: str

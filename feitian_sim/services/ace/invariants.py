@@ -41,8 +41,8 @@ class WritingPagesRunOnce(Invariant):
         # The instance that started each request.
         self._started: dict[str, str] = {}
 
-    @on("ace.page_began")
-    def _on_started(self, now_ns: int, fact: facts.PageBegan) -> None:
+    @on("ace.page_started")
+    def _on_started(self, now_ns: int, fact: facts.PageStarted) -> None:
         if not fact.writes:
             return
         self.evaluated += 1
@@ -100,7 +100,7 @@ class HealthyInstancesReturn(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # By router, application and instance: the router's intervals that have begun since the last check.
+        # By router, application and instance: the router's intervals that have started since the last check.
         self._unchecked: dict[str, dict[str, dict[str, int]]] = {}
         # By router and instance: consecutive passed checks after which it was not used.
         self._passed: Counter[tuple[str, str]] = Counter()
@@ -171,12 +171,12 @@ class NothingIsCutOff(Invariant):
         super().__init__()
         self._open: Counter[str] = Counter()
 
-    @on("ace.page_began")
-    def _on_started(self, now_ns: int, fact: facts.PageBegan) -> None:
+    @on("ace.page_started")
+    def _on_started(self, now_ns: int, fact: facts.PageStarted) -> None:
         self._open[fact.address] += 1
 
-    @on("ace.page_over")
-    def _over(self, now_ns: int, fact: facts.PageOver) -> None:
+    @on("ace.page_finished")
+    def _over(self, now_ns: int, fact: facts.PageFinished) -> None:
         self._open[fact.address] -= 1
 
     @on("ace.closed")
@@ -199,8 +199,8 @@ class InstancesAreLimited(Invariant):
         self._there: dict[str, dict[str, None]] = {}
         self._names: dict[str, None] = {}
 
-    @on("ace.instance_ordered")
-    def _ordered(self, now_ns: int, fact: facts.InstanceOrdered) -> None:
+    @on("ace.instance_requested")
+    def _ordered(self, now_ns: int, fact: facts.InstanceRequested) -> None:
         self.evaluated += 1
         there = self._there.setdefault(fact.application, {})
         there[fact.instance] = None
@@ -233,8 +233,8 @@ class OldLeavesAfterNewServes(Invariant):
         self._staying: dict[str, dict[str, str]] = {}
         self._served: dict[str, None] = {}
 
-    @on("ace.instance_ordered")
-    def _ordered(self, now_ns: int, fact: facts.InstanceOrdered | facts.InstanceServing) -> None:
+    @on("ace.instance_requested")
+    def _ordered(self, now_ns: int, fact: facts.InstanceRequested | facts.InstanceServing) -> None:
         self._staying.setdefault(fact.application, {})[fact.instance] = fact.version
 
     @on("ace.instance_serving")
@@ -269,8 +269,8 @@ class RequestsEndOnce(Invariant):
         super().__init__()
         self._open: dict[str, int] = {}
 
-    @on("ace.asked")
-    def _on_request(self, now_ns: int, fact: facts.PageAsked) -> None:
+    @on("ace.page_requested")
+    def _on_request(self, now_ns: int, fact: facts.PageRequested) -> None:
         self._open[fact.request] = fact.until_ns
 
     @on("ace.ended")
@@ -309,9 +309,9 @@ class PagesAreServedAgain(AnsweredAgain):
 
     def subscriptions(self) -> Mapping[str, Handler]:
         """Subscribe to the browsers' request facts instead of a client operation history."""
-        return {"ace.asked": self._on_request, "ace.sent": self._sent, "ace.ended": self._ended}
+        return {"ace.page_requested": self._on_request, "ace.sent": self._sent, "ace.ended": self._ended}
 
-    def _on_request(self, now_ns: int, fact: facts.PageAsked) -> None:
+    def _on_request(self, now_ns: int, fact: facts.PageRequested) -> None:
         self._open[fact.request, 0] = now_ns, SimpleNamespace(op=fact.op, key=fact.key)
         if fact.writes:
             self._writes[fact.request] = []

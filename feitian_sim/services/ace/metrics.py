@@ -23,12 +23,12 @@ from feitian_sim.kernel.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.incident import Incident, Span, counted, waves
 from feitian_sim.runtime.overload_metrics import overload_metrics
 
-_PAGE, _ORDERED, _SERVING = "ace.page", "ace.instance_ordered", "ace.instance_serving"
+_PAGE, _REQUESTED, _SERVING = "ace.page", "ace.instance_requested", "ace.instance_serving"
 #: Number of evenly spaced instants at which instances are counted: each lifetime is exact to 0.01 % of the run.
 _INSTANTS = 10_000
 #: Minimum time in flight, in seconds, before a request counts as overdue. Source: own choice.
 _OVERDUE_S = 1.0
-_STARTED, _ENDED = "ace.release_began", "ace.release_ended"
+_STARTED, _ENDED = "ace.release_started", "ace.release_ended"
 
 
 def _per_s(tables: Tables) -> Measured:
@@ -94,7 +94,7 @@ def _left_s(tables: Tables) -> dict[tuple[str, str], float]:
 
 
 def _instances(tables: Tables) -> Measured:
-    ordered_s = _first_s(tables, _ORDERED, _SERVING)
+    ordered_s = _first_s(tables, _REQUESTED, _SERVING)
     if not ordered_s:
         return None
     left_s = [time_s for instance, time_s in _left_s(tables).items() if instance in ordered_s]
@@ -105,7 +105,7 @@ def _instances(tables: Tables) -> Measured:
 
 def _starts(tables: Tables) -> Measured:
     over = _first_s(tables, _SERVING) | _left_s(tables)
-    found = [(time_s, math.inf) for instance, time_s in _first_s(tables, _ORDERED).items() if instance not in over]
+    found = [(time_s, math.inf) for instance, time_s in _first_s(tables, _REQUESTED).items() if instance not in over]
     found += zip(tables.column(_SERVING, "start_s").tolist(), tables.column(_SERVING, "time_s").tolist(), strict=True)
     return lengths(found, tables) if found else None
 
@@ -173,7 +173,7 @@ METRICS: tuple[Metric, ...] = (
         "ace.instances_count",
         "",
         "Instances of all applications over the time after the warm-up, from their request until they start to drain "
-        "(ace.instance_ordered, ace.instance_leaving), counted at 10,000 evenly spaced instants.",
+        "(ace.instance_requested, ace.instance_leaving), counted at 10,000 evenly spaced instants.",
         _instances,
         statistics=True,
         label="application instances",
@@ -223,7 +223,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ace.release_s",
         "s",
-        "Time of each release, until all instances have the version, or have the old one again (ace.release_began, "
+        "Time of each release, until all instances have the version, or have the old one again (ace.release_started, "
         "ace.release_ended). One that is in progress at the end of the run counts with the time until then.",
         _releases,
         statistics=True,

@@ -20,7 +20,7 @@ from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.errors import NOT_FOUND, OK, PAGE_FAILED, UNAVAILABLE
-from feitian_sim.services.ace.facts import InstanceClosed, PageBegan, PageOver
+from feitian_sim.services.ace.facts import InstanceClosed, PageFinished, PageStarted
 from feitian_sim.services.ace.page_steps import Backends, PageSteps
 from feitian_sim.services.ace.permissions import ENGINE
 from feitian_sim.services.ace.ports import PAGE_PORT
@@ -133,9 +133,9 @@ class ApplicationServer:
         visit: m.Visit = call.message.visit
         page, sim = self._pages.get(visit.page), self._sim
         started_ns = sim.now
-        is_reported = sim.facts.wants(PageBegan)
+        is_reported = sim.facts.wants(PageStarted)
         if is_reported:
-            sim.emit(PageBegan(self._endpoint.address, visit.request, page is not None and page.writes))
+            sim.emit(PageStarted(self._endpoint.address, visit.request, page is not None and page.writes))
         status, size_bytes = OK, _ERROR_BYTES
         if page is None:
             status = NOT_FOUND
@@ -149,7 +149,7 @@ class ApplicationServer:
         if self._version.errors and self._errors.uniform() < self._version.errors:
             status, size_bytes = PAGE_FAILED, _ERROR_BYTES
         if is_reported:
-            sim.emit(PageOver(self._endpoint.address, visit.request))
+            sim.emit(PageFinished(self._endpoint.address, visit.request))
         call.reply(m.Page(status, self._version.version, size_bytes))
         self._threads.change(-1)
         self._admission.done(started_ns, visit.page)

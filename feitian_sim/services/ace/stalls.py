@@ -10,7 +10,7 @@ from feitian_sim.kernel.metric import Tables, rows
 
 def stalled(tables: Tables) -> Iterator[Stalled]:
     """Yield the applications that have had no healthy instance for a long time."""
-    ordered, before_s = tables.columns("ace.instance_ordered"), silent_since_s(tables)
+    ordered, before_s = tables.columns("ace.instance_requested"), silent_since_s(tables)
     for name in dict.fromkeys(ordered["application"].tolist()) if ordered else ():
         sampled = rows(tables.columns("ace.sampled"), application=name)
         if not sampled:
@@ -20,7 +20,7 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
         present = sampled["time_s"] == sampled["time_s"][-1]
         is_wanted = bool((sampled["starting"][present] + sampled["unhealthy"][present]).any())
         if is_wanted and last_s < before_s:
-            rejected = rows(tables.columns("ace.instance_refused"), application=name)
+            rejected = rows(tables.columns("ace.instance_rejected"), application=name)
             has_served = tables.count("ace.instance_serving", application=name)
             reason = "its instances do not pass their health checks" if has_served else "no instance of it has started"
             if rejected and len(rejected["text"]) and not has_served:

@@ -20,7 +20,7 @@ from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.backends import CellBackends, Content
 from feitian_sim.services.ace.client import Browser
-from feitian_sim.services.ace.config import AceConfig, ApplicationConfig, ReleaseOrder
+from feitian_sim.services.ace.config import AceConfig, ApplicationConfig, ReleaseCommand
 from feitian_sim.services.ace.control.fleet import Instances
 from feitian_sim.services.ace.control.server import RECORDS, ControlContext, ControlServer
 from feitian_sim.services.ace.page_steps import Backends
@@ -95,7 +95,7 @@ class AceCell:
         #: Whether the objects that pages fetch have been written.
         self.has_content = True
         context.vacating[ROUTER_ROLE] = _vacate
-        context.at_start.append(self._order_releases)
+        context.at_start.append(self._schedule_releases)
 
     def _router(self, machine: Machine, cores: Mapping[str, int]) -> Router:
         router = Router(
@@ -132,7 +132,7 @@ class AceCell:
 
     # Releases
 
-    def _order_releases(self) -> None:
+    def _schedule_releases(self) -> None:
         """Schedule the developer's request for each release."""
         machine = self._context.datacenter.setup_machine
         owner, credential = self._sim.owner("ace.developer"), self._context.identities.user(_USER)
@@ -144,7 +144,7 @@ class AceCell:
                     self._sim.call_at(order.at, self._release, endpoint, finder, application, order)
 
     def _release(
-        self, endpoint: Endpoint, finder: LeaderFinder, application: ApplicationConfig, order: ReleaseOrder
+        self, endpoint: Endpoint, finder: LeaderFinder, application: ApplicationConfig, order: ReleaseCommand
     ) -> None:
         message = m.ReleaseVersion(application.name, order.version)
         send_until_answered(endpoint.owner, partial(finder.call, message, _CALL_NS), SECOND)

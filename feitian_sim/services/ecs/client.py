@@ -18,11 +18,11 @@ from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.errors import FORBIDDEN, NO_SNAPSHOT, THROTTLING, TIMEOUT, EcsError
 from feitian_sim.services.ecs.facts import (
-    DiskMade,
+    DiskCreated,
     InstanceRequested,
     InstanceWanted,
     Operation,
-    OperationBegan,
+    OperationStarted,
     SnapshotTaken,
 )
 from feitian_sim.services.ecs.placement import PlacementGroup
@@ -151,7 +151,7 @@ class InstanceClient:
         request = m.CreateDisk(self._token(), self.user, size_bytes, snapshot)
         created = yield from self._operation("create-disk", self.query(request))
         name: str = created.id
-        self._sim.trace(DiskMade, name, snapshot)
+        self._sim.trace(DiskCreated, name, snapshot)
         return name
 
     def attach(self, disk: str, instance: str) -> Steps:
@@ -196,7 +196,7 @@ class InstanceClient:
         usual_ns = _MOVE_NS if isinstance(message, m.MigrateInstance) else 0
         is_patient = m.is_long(message) or (isinstance(message, m.ChangeInstance) and message.change == "reboot")
         answer = yield from self._caller.query(message, until_ns, usual_ns, is_patient=is_patient)
-        if isinstance(answer, m.Refused):
+        if isinstance(answer, m.Rejected):
             raise EcsError(answer.code, answer.text)
         return answer
 
@@ -204,7 +204,7 @@ class InstanceClient:
         """Execute an operation and emit its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         number = unfinished.start(start_ns, Operation.kind, op if self.load else f"internal {op}", self.load or self.name)
-        self._sim.trace(OperationBegan, self.name, op)
+        self._sim.trace(OperationStarted, self.name, op)
         try:
             answer = yield from steps
         except EcsError as error:

@@ -20,8 +20,8 @@ class InstancePlaced(Fact):
     reason: str
 
 
-@fact("ecs.refused")
-class RequestRefused(Fact):
+@fact("ecs.rejected")
+class RequestRejected(Fact):
     """The master rejected a request. ``code``: as in :mod:`.errors`."""
 
     request: str
@@ -215,8 +215,8 @@ class HostReachability(Fact):
 # Details
 
 
-@fact("ecs.boot_began", canonical=False, detail=True)
-class BootBegan(Fact):
+@fact("ecs.boot_started", canonical=False, detail=True)
+class BootStarted(Fact):
     """A host starts running an instance, which can now use CPU time and write to its disks."""
 
     instance: str
@@ -271,8 +271,8 @@ class HostOpened(Fact):
     memory_bytes: int
 
 
-@fact("ecs.operation_began", canonical=False, detail=True)
-class OperationBegan(Fact):
+@fact("ecs.operation_started", canonical=False, detail=True)
+class OperationStarted(Fact):
     """A client starts a request; :class:`Operation` reports its end."""
 
     client: str
@@ -307,8 +307,8 @@ class SnapshotCut(Fact):
     disk: str
 
 
-@fact("ecs.disk_made", canonical=False, detail=True)
-class DiskMade(Fact):
+@fact("ecs.disk_created", canonical=False, detail=True)
+class DiskCreated(Fact):
     """A client has created a disk. ``snapshot``: the source snapshot; empty for a blank disk."""
 
     disk: str
@@ -370,8 +370,8 @@ class DiskRead(Fact):
     contents: str
 
 
-@fact("ecs.host_told", canonical=False)
-class HostTold(Fact):
+@fact("ecs.host_status", canonical=False)
+class HostStatus(Fact):
     """The VMs allocated on a host at the end of the run, according to the active master.
 
     Both fields are space-separated VM ids. ``needed``: the VMs that should run there or are migrating there.

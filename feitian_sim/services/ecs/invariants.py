@@ -71,21 +71,21 @@ class OneBootRuns(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._there: dict[tuple[str, str, int], facts.BootBegan] = {}
+        self._there: dict[tuple[str, str, int], facts.BootStarted] = {}
         self._pauses: Counter[str] = Counter()
         self._resumed: dict[str, int] = {}
 
     @property
     def running(self) -> list[Any]:
-        """The ``BootBegan`` facts of the VMs that are running now, excluding those on paused hosts."""
+        """The ``BootStarted`` facts of the VMs that are running now, excluding those on paused hosts."""
         return [boot for boot in self._there.values() if not self._pauses[boot.host]]
 
-    @on("ecs.boot_began")
-    def _on_started(self, now_ns: int, fact: facts.BootBegan) -> None:
+    @on("ecs.boot_started")
+    def _on_started(self, now_ns: int, fact: facts.BootStarted) -> None:
         self._there[fact.host, fact.instance, fact.boot] = fact
         self._evaluate(now_ns, fact)
 
-    def _evaluate(self, now_ns: int, fact: facts.BootBegan) -> None:
+    def _evaluate(self, now_ns: int, fact: facts.BootStarted) -> None:
         self.evaluated += 1
         for other in self.running:
             if other.instance == fact.instance and other is not fact:
@@ -172,8 +172,8 @@ class HostsHoldWhatFits(Invariant):
         self._offers[fact.host] = fact
         self._evaluate_host(now_ns, fact.host)
 
-    @on("ecs.boot_began")
-    def _on_started(self, now_ns: int, fact: facts.BootBegan) -> None:
+    @on("ecs.boot_started")
+    def _on_started(self, now_ns: int, fact: facts.BootStarted) -> None:
         self._evaluate_host(now_ns, fact.host)
         if not fact.group:
             return
@@ -219,8 +219,8 @@ class DisksAreAsWritten(BlocksAreAsWritten):
             kind.replace("pangu.blocks", "ecs.disk"): subscribe for kind, subscribe in super().subscriptions().items()
         }
 
-    @on("ecs.disk_made")
-    def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
+    @on("ecs.disk_created")
+    def _made(self, now_ns: int, fact: facts.DiskCreated) -> None:
         if fact.snapshot:
             self._copies[fact.disk] = None
 
@@ -279,7 +279,7 @@ class SnapshotsAreOfOneInstant(Invariant):
         self._snapshots: dict[str, tuple[str, int, int, int]] = {}
         self._copies: dict[str, _Copy] = {}
         self._crashes_ns: list[int] = []
-        # By disk: when its last copying began. By holder: when it sent its last acknowledged write.
+        # By disk: when its last copying started. By holder: when it sent its last acknowledged write.
         self._cut_ns: dict[str, int] = {}
         self._alive_ns: dict[str, int] = {}
 
@@ -314,8 +314,8 @@ class SnapshotsAreOfOneInstant(Invariant):
         cut_ns = self._cut_ns.get(fact.disk, -1)
         self._snapshots[fact.snapshot] = fact.disk, fact.start_ns, cut_ns if cut_ns >= fact.start_ns else now_ns, now_ns
 
-    @on("ecs.disk_made")
-    def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
+    @on("ecs.disk_created")
+    def _made(self, now_ns: int, fact: facts.DiskCreated) -> None:
         if fact.snapshot in self._snapshots:
             self._copies[fact.disk] = _Copy(*self._snapshots[fact.snapshot])
 
@@ -423,8 +423,8 @@ class InstanceRequestsEnd(InstancesInTime):
         super().__init__(config, recoverable)
         self._open: dict[tuple[str, str, int], int] = {}
 
-    @on("ecs.operation_began")
-    def _on_started(self, now_ns: int, fact: facts.OperationBegan) -> None:
+    @on("ecs.operation_started")
+    def _on_started(self, now_ns: int, fact: facts.OperationStarted) -> None:
         key = fact.client, fact.op, now_ns
         self._open[key] = self._open.get(key, 0) + 1
 
@@ -468,8 +468,8 @@ class PlacesAreGivenBack(Invariant):
     remedy = _REMEDY
     when: ClassVar[When] = "end"
 
-    @on("ecs.host_told")
-    def _on_report(self, now_ns: int, fact: facts.HostTold) -> None:
+    @on("ecs.host_status")
+    def _on_report(self, now_ns: int, fact: facts.HostStatus) -> None:
         self.evaluated += 1
         if fact.placed != fact.needed:
             text = f"{fact.placed} have places on {fact.host}; to run or to move there are {fact.needed or 'none'}"
@@ -497,8 +497,8 @@ class BootsAreInTheLog(Invariant):
     def _kept(self, now_ns: int, fact: facts.InstanceRecorded) -> None:
         self._recorded[fact.instance, fact.boot, fact.host] = None
 
-    @on("ecs.boot_began")
-    def _on_started(self, now_ns: int, fact: facts.BootBegan) -> None:
+    @on("ecs.boot_started")
+    def _on_started(self, now_ns: int, fact: facts.BootStarted) -> None:
         self.evaluated += 1
         if (fact.instance, fact.boot, fact.host) not in self._recorded:
             self.violate(now_ns, f"boot {fact.boot} of {fact.instance} runs on {fact.host}, which no log has")

@@ -16,7 +16,7 @@ from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
 
 
 @record
-class Refused:
+class Rejected:
     """Master to client: the request is rejected; ``code`` as in :mod:`.errors`."""
 
     code: str
@@ -208,7 +208,7 @@ class Welcome:
 
 @record
 class BeatHost:
-    """Host to master: heartbeat. Answered by :class:`Heard`."""
+    """Host to master: heartbeat. Answered by :class:`HeartbeatAck`."""
 
     machine: str
     session: int
@@ -216,7 +216,7 @@ class BeatHost:
 
 
 @record
-class Heard:
+class HeartbeatAck:
     """Master to host: reply to a heartbeat.
 
     ``epoch``: the master's epoch, or 0 if the host must register again. ``sent_ns``: the heartbeat's send time.
@@ -378,4 +378,4 @@ def is_long(request: object) -> bool:
 
 def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ECS; none for any other answer."""
-    return (answer.code,) if isinstance(answer, Refused) else ()
+    return (answer.code,) if isinstance(answer, Rejected) else ()

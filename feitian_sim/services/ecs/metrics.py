@@ -202,7 +202,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.start_s",
         "s",
-        "Time from a load's request for an instance until its program runs (ecs.operation: run, unless refused). One "
+        "Time from a load's request for an instance until its program runs (ecs.operation: run, unless rejected). One "
         "that had not started by the end of the run counts with the time until then. Those of web applications are in "
         "ace.start_s. " + FAILURES_COUNT,
         _starts,

@@ -12,7 +12,7 @@ from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.runtime.active_leader import ActiveLeader
 from feitian_sim.runtime.status_facts import CapacityStatus, WorkersStatus
 from feitian_sim.services.ecs.config import HostsConfig
-from feitian_sim.services.ecs.facts import CpuTime, HostReachability, HostsSampled, HostTold, WorkUnfinished
+from feitian_sim.services.ecs.facts import CpuTime, HostReachability, HostsSampled, HostStatus, WorkUnfinished
 from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.server import Term
 from feitian_sim.services.ecs.placement.hosts import CPU, MEMORY
@@ -78,12 +78,12 @@ class ActiveMaster(ActiveLeader[Term]):
 
     def emit_places(self, sim: Simulation) -> None:
         """Emit the VMs that the master has allocated on each host, for the invariant checkers."""
-        if self.term is None or not sim.facts.wants(HostTold):
+        if self.term is None or not sim.facts.wants(HostStatus):
             return
         controller = self.term.controller
         for host, placed in controller.registry.places().items():
             needed = [name for name in placed if controller.needs_place(name, host)]
-            sim.emit(HostTold(host, " ".join(placed), " ".join(needed)))
+            sim.emit(HostStatus(host, " ".join(placed), " ".join(needed)))
 
     def sample(self, sim: Simulation) -> None:
         """Emit the utilisation of the hosts."""
@@ -99,7 +99,7 @@ class ActiveMaster(ActiveLeader[Term]):
         stranded = np.zeros(len(free), dtype=np.int64)
         usual = table.expected.most_frequent()
         for need, count in zip(usual.needs, usual.rows[3].tolist(), strict=True):
-            stranded += count * free[:, ~table.can_bear(need)[there]].sum(axis=1)
+            stranded += count * free[:, ~table.can_fit(need)[there]].sum(axis=1)
         stranded //= usual.requests
         racks = term.controller.registry.rack_sizes
         sim.emit(

@@ -20,7 +20,7 @@ from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.services.common.requests import MasterCaller, MasterClientConfig, MasterErrors
 from feitian_sim.services.odps import messages as m
 from feitian_sim.services.odps.errors import FAILED, FORBIDDEN, TIMEOUT, UNAVAILABLE, OdpsError
-from feitian_sim.services.odps.facts import RowsRead, StatementBegan, StatementEnded
+from feitian_sim.services.odps.facts import RowsRead, StatementEnded, StatementStarted
 from feitian_sim.services.odps.records import Partition, Query, Table
 from feitian_sim.services.odps.rows import as_csv
 from feitian_sim.services.odps.sql.types import arrow_type
@@ -75,7 +75,7 @@ class OdpsClient:
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         self._tokens += 1
         token = f"{self.name}-{self._tokens}"
-        self._sim.trace(StatementBegan, token, text)
+        self._sim.trace(StatementStarted, token, text)
         number = unfinished.start(start_ns, StatementEnded.kind, name or token, self.load or self.name)
         ended = partial(StatementEnded, self.project, self.load or self.name, name or token, token, start_ns)
         try:
@@ -94,14 +94,14 @@ class OdpsClient:
     def execute(self, request: m.RunStatement) -> Generator[Any, Any, Answer]:
         """Send a statement, wait for its end and read its answer; emits no fact. Raises :class:`OdpsError`."""
         until_ns = self._config.end_ns(self._sim.now)
-        reported: m.StatementIs = yield from self.query(request, until_ns)
+        reported: m.StatementStatus = yield from self.query(request, until_ns)
         query = reported.query
         if query is None:
             columns = [pa.array([row[at] for row in reported.rows], pa.string()) for at in range(len(reported.names))]
             return Answer("", pa.table(columns, names=list(reported.names)) if reported.names else None)
         while query.state in ("waiting", "running"):
             try:
-                reported = yield from self.query(m.AskQuery(self.user, self.project, query.id), until_ns)
+                reported = yield from self.query(m.PollQuery(self.user, self.project, query.id), until_ns)
             except OdpsError as error:
                 # The statement was accepted, so "nothing was done" would be wrong.
                 raise OdpsError(TIMEOUT if error.code == UNAVAILABLE else error.code, error.text) from None
@@ -138,9 +138,9 @@ class OdpsClient:
 
     def query(self, message: object, until_ns: int | None = None) -> Steps:
         """Send a request to the master, and return its answer by the time ``until_ns``. Raises :class:`OdpsError`."""
-        is_poll = isinstance(message, m.AskQuery)
+        is_poll = isinstance(message, m.PollQuery)
         usual_ns = max(self._config.request_deadline, _WATCH_NS) if is_poll else 0
         answer = yield from self._caller.query(message, until_ns, usual_ns, is_patient=is_poll)
-        if isinstance(answer, m.Refused):
+        if isinstance(answer, m.Rejected):
             raise OdpsError(answer.code, answer.text)
         return answer

@@ -36,8 +36,8 @@ class AnswerRead(Fact):
     text: str
 
 
-@fact("odps.query_begun", canonical=False)
-class QueryBegun(Fact):
+@fact("odps.query_started", canonical=False)
+class QueryStarted(Fact):
     """A compiled query has been admitted under its project's quota, and its job is submitted.
 
     ``by_size``: whether the query runs on statistics alone.
@@ -86,8 +86,8 @@ class ProjectSampled(Fact):
     size_bytes: int
 
 
-@fact("odps.table_told", canonical=False, detail=True)
-class TableTold(Fact):
+@fact("odps.table_preloaded", canonical=False, detail=True)
+class TablePreloaded(Fact):
     """An initial table of the scenario with all its rows, for checkers.
 
     ``columns``: as in CREATE TABLE; ``text``: the rows as a CSV file.
@@ -98,8 +98,8 @@ class TableTold(Fact):
     text: str
 
 
-@fact("odps.statement_began", canonical=False, detail=True)
-class StatementBegan(Fact):
+@fact("odps.statement_started", canonical=False, detail=True)
+class StatementStarted(Fact):
     """A client is sending a SQL statement. Emitted for the invariant checkers."""
 
     query: str
@@ -122,8 +122,8 @@ class FilesCommitted(Fact):
     files: str
 
 
-@fact("odps.quota_stands", canonical=False, detail=True)
-class QuotaStands(Fact):
+@fact("odps.quota_status", canonical=False, detail=True)
+class QuotaStatus(Fact):
     """A project's usage after a change, and its quota, for checkers. ``max_bytes`` is -1 if unlimited."""
 
     project: str

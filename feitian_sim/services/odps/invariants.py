@@ -130,12 +130,12 @@ class AnswersAreRight(Invariant):
         self._committed: set[str] = set()
         self._failed: set[str] = set()
 
-    @on("odps.table_told")
-    def _on_report(self, now_ns: int, fact: facts.TableTold) -> None:
+    @on("odps.table_preloaded")
+    def _on_report(self, now_ns: int, fact: facts.TablePreloaded) -> None:
         self._states[fact.table] = [(now_ns, _table(fact.columns, fact.text))]
 
-    @on("odps.statement_began")
-    def _on_started(self, now_ns: int, fact: facts.StatementBegan) -> None:
+    @on("odps.statement_started")
+    def _on_started(self, now_ns: int, fact: facts.StatementStarted) -> None:
         self._requested[fact.query] = now_ns, fact.text
 
     @on("odps.query_ended")
@@ -260,8 +260,8 @@ class QuotasHold(Invariant):
     claim = "a project runs no more queries, and has no more bytes in its tables, than its quota"
     remedy = _REMEDY
 
-    @on("odps.quota_stands")
-    def _on_quota(self, now_ns: int, fact: facts.QuotaStands) -> None:
+    @on("odps.quota_status")
+    def _on_quota(self, now_ns: int, fact: facts.QuotaStatus) -> None:
         self.evaluated += 1
         if fact.running > fact.max_queries:
             self.violate(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.max_queries} may")
@@ -289,8 +289,8 @@ class StatementsEnd(Invariant):
         self._bound_ns = config.converge
         self._open: dict[str, int] = {}
 
-    @on("odps.statement_began")
-    def _on_started(self, now_ns: int, fact: facts.StatementBegan) -> None:
+    @on("odps.statement_started")
+    def _on_started(self, now_ns: int, fact: facts.StatementStarted) -> None:
         self._open[fact.query] = now_ns
 
     @on("odps.statement")

@@ -15,7 +15,7 @@ import pyarrow as pa
 
 from feitian_sim.fuxi.job.data_program import DataOutput
 from feitian_sim.fuxi.job.description import Pattern
-from feitian_sim.fuxi.job.program import InstanceSight, place_of
+from feitian_sim.fuxi.job.program import InstanceView, place_of
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.services.odps import errors
@@ -66,7 +66,7 @@ class ProgramStage(DataStage):
         super().__init__(*stage)
         self._own = own
 
-    def run(self, instance: InstanceSight, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
+    def run(self, instance: InstanceView, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
         """See :class:`~feitian_sim.fuxi.job.data_program.DataProgram`."""
         (source,) = self.stage.inputs
         taken_bytes = sum(part.size_bytes for parts in taken.values() for part in parts)

@@ -76,7 +76,7 @@ class OdpsMaster(ElectedServer[Term]):
         self._calls: deque[IncomingCall] = deque()
         handlers: dict[type, Handler] = {
             m.RunStatement: lambda term, call: term.admit(call),
-            m.AskQuery: lambda term, call: term.queries.query(call),
+            m.PollQuery: lambda term, call: term.queries.query(call),
             m.CommitQuery: lambda term, call: term.queries.commit(call),
             m.UploadTable: lambda term, call: term.statements.upload(call),
         }
@@ -133,4 +133,4 @@ class OdpsMaster(ElectedServer[Term]):
 
 
 def _reject(call: IncomingCall) -> None:
-    call.reply(m.Refused(UNAVAILABLE, "the master is overloaded"))
+    call.reply(m.Rejected(UNAVAILABLE, "the master is overloaded"))

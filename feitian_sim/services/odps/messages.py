@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import record
-from feitian_sim.services.odps.records import ColumnFigures, Partition, Query, Table
+from feitian_sim.services.odps.records import ColumnSummary, Partition, Query, Table
 
 
 @record
-class Refused:
+class Rejected:
     """Master to client: the request is rejected; ``code`` as in :mod:`.errors`."""
 
     code: str
@@ -16,7 +16,7 @@ class Refused:
 
 @record
 class RunStatement:
-    """Client to master: execute one statement. Answered by :class:`StatementIs`.
+    """Client to master: execute one statement. Answered by :class:`StatementStatus`.
 
     ``token``: idempotency token; a statement that is sent again is executed once. ``wants_rows``: whether the client
     needs the result rows; if so, the statement is rejected when a table that it reads has only statistics.
@@ -35,8 +35,8 @@ class RunStatement:
 
 
 @record
-class AskQuery:
-    """Client to master: long poll for a query. Answered by :class:`StatementIs` when it has ended."""
+class PollQuery:
+    """Client to master: long poll for a query. Answered by :class:`StatementStatus` when it has ended."""
 
     user: str
     project: str
@@ -44,7 +44,7 @@ class AskQuery:
 
 
 @record
-class StatementIs:
+class StatementStatus:
     """Master to client: the state of a statement.
 
     For a statement that needs no job, ``rows`` holds the result as strings.
@@ -77,7 +77,7 @@ class CommitQuery:
     project: str
     query: str
     files: tuple[WrittenFile, ...]
-    figures: tuple[ColumnFigures, ...] = ()
+    figures: tuple[ColumnSummary, ...] = ()
 
     @property
     def wire_bytes(self) -> int:
@@ -108,6 +108,6 @@ class UploadTable:
 
 def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of ODPS; none for any other answer."""
-    if isinstance(answer, StatementIs) and answer.query is not None and answer.query.code:
+    if isinstance(answer, StatementStatus) and answer.query is not None and answer.query.code:
         return (answer.query.code,)
-    return (answer.code,) if isinstance(answer, Refused) else ()
+    return (answer.code,) if isinstance(answer, Rejected) else ()

@@ -11,7 +11,7 @@ from feitian_sim.runtime.load_requests import LoadRequests, measured
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.odps.errors import FAILED, TIMEOUT, UNAVAILABLE
 
-_STATEMENT, _STARTED, _PROJECTS = "odps.statement", "odps.query_begun", "odps.projects"
+_STATEMENT, _STARTED, _PROJECTS = "odps.statement", "odps.query_started", "odps.projects"
 
 
 def load_requests(tables: Tables) -> LoadRequests | None:
@@ -127,8 +127,8 @@ METRICS: tuple[Metric, ...] = (
         "odps.quota_wait_s",
         "s",
         "Time that queries have waited for others of their project before their jobs started, after the warm-up "
-        "(odps.query_begun). One that still waits counts with the time until the end of the run. The wait for resources "
-        "of Fuxi comes after it.",
+        "(odps.query_started). One that still waits counts with the time until the end of the run. The wait for "
+        "resources of Fuxi comes after it.",
         _waited,
         label="ODPS quota wait",
         category="duration",
@@ -138,7 +138,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "odps.read_bytes",
         "B",
-        "Bytes of tables that the queries started after the warm-up had to read (odps.query_begun); a lower bound if "
+        "Bytes of tables that the queries started after the warm-up had to read (odps.query_started); a lower bound if "
         "queries still wait for their project's quota.",
         _read,
         label="ODPS query input",

@@ -21,7 +21,7 @@ def _commits(message: Any) -> str:
 
 NEEDS: dict[type, Need] = {
     m.RunStatement: Need("write", _project),
-    m.AskQuery: Need("read", _project),
+    m.PollQuery: Need("read", _project),
     m.UploadTable: Need("create", _project),
     m.CommitQuery: Need("write", _commits),
 }

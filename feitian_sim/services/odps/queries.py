@@ -22,7 +22,7 @@ from feitian_sim.services.odps.committer import QueryCommitter
 from feitian_sim.services.odps.compiler import Compiled, Compiler
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.errors import OdpsError
-from feitian_sim.services.odps.facts import FilesCommitted, QueryBegun, QueryEnded, QuotaStands
+from feitian_sim.services.odps.facts import FilesCommitted, QueryEnded, QueryStarted, QuotaStatus
 from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.records import Partition, Query, Table, partition_id
 from feitian_sim.services.odps.sql import statements as s
@@ -102,7 +102,7 @@ class Queries:
         """Record a query; once that is durable, answer the call and start the query."""
 
         def durable() -> None:
-            call.reply(m.StatementIs(query))
+            call.reply(m.StatementStatus(query))
             self._admit(query, is_new=True)
 
         self._compiled[query.id] = compiled
@@ -143,7 +143,7 @@ class Queries:
         )
         read_bytes = self._parts.builder.read_bytes(compiled.plan, compiled.tables)
         waited_ns = 0 if is_new else self._sim.now - query.started_ns
-        started = QueryBegun(query.id, project, len(job.tasks), read_bytes, waited_ns, not compiled.has_rows)
+        started = QueryStarted(query.id, project, len(job.tasks), read_bytes, waited_ns, not compiled.has_rows)
         self._sim.emit(started)
         self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)
 
@@ -206,18 +206,18 @@ class Queries:
                 self._admit(self._log.all(Query)[self._waiting[project].popleft()])
         self._emit_end(query)
         for call in self._requested.pop(query.id, ()):
-            call.reply(m.StatementIs(query))
+            call.reply(m.StatementStatus(query))
 
     def query(self, call: IncomingCall) -> None:
         """Handle a long poll for a query: reply when the query has ended."""
-        requested: m.AskQuery = call.message
+        requested: m.PollQuery = call.message
         query = self._log.all(Query).get(requested.query)
         if query is None or query.project != requested.project:
-            call.reply(m.Refused(errors.FAILED, f"there is no query {requested.query} in project {requested.project}"))
+            call.reply(m.Rejected(errors.FAILED, f"there is no query {requested.query} in project {requested.project}"))
         elif query.state in ("waiting", "running"):
             self._requested.setdefault(query.id, []).append(call)
         else:
-            self._log.write((), lambda: call.reply(m.StatementIs(query)))
+            self._log.write((), lambda: call.reply(m.StatementStatus(query)))
 
     # The result
 
@@ -313,7 +313,7 @@ class Queries:
     def _emit_quota(self, project: str) -> None:
         config = self._parts.config.projects[project]
         self._sim.trace(
-            QuotaStands,
+            QuotaStatus,
             project,
             len(self._running[project]),
             config.queries,

@@ -7,7 +7,7 @@ from typing import Any, Literal
 from feitian_sim.kernel import record
 
 #: (column, distinct values, mean width in bytes, share of NULL, lowest, highest); None where it is not known.
-ColumnFigures = tuple[str, float | None, float | None, float, float | None, float | None]
+ColumnSummary = tuple[str, float | None, float | None, float, float | None, float | None]
 QueryState = Literal["waiting", "running", "finished", "failed"]
 
 
@@ -23,7 +23,7 @@ class Table:
     partitioned_by: tuple[tuple[str, str], ...] = ()
     #: After this time without a change, the table or a partition of it is deleted; 0: never.
     lifecycle_days: int = 0
-    figures: tuple[ColumnFigures, ...] = ()
+    figures: tuple[ColumnSummary, ...] = ()
     #: Whether the rows are known, and not only their number.
     has_rows: bool = True
 

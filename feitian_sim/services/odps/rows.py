@@ -11,7 +11,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from feitian_sim.fuxi.job.description import Pattern
-from feitian_sim.services.odps.records import ColumnFigures
+from feitian_sim.services.odps.records import ColumnSummary
 from feitian_sim.services.odps.sql.partition import split
 from feitian_sim.services.odps.sql.types import arrow_type
 
@@ -78,9 +78,9 @@ def value_width(kind: str) -> float:
     return found.bit_width / 8 if pa.types.is_primitive(found) or pa.types.is_decimal(found) else _TEXT_BYTES
 
 
-def figures_of(table: pa.Table) -> tuple[ColumnFigures, ...]:
+def column_summaries(table: pa.Table) -> tuple[ColumnSummary, ...]:
     """Statistics of each column."""
-    found: list[ColumnFigures] = []
+    found: list[ColumnSummary] = []
     rows = max(1, table.num_rows)
     for name, column in zip(table.column_names, table.columns, strict=True):
         low = high = None

@@ -15,7 +15,7 @@ import pyarrow.compute as pc
 
 from feitian_sim.fuxi.job.data_program import DataOutput
 from feitian_sim.fuxi.job.description import Pattern
-from feitian_sim.fuxi.job.program import InstanceSight
+from feitian_sim.fuxi.job.program import InstanceView
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.kernel import SimulatedError, record
 from feitian_sim.services.odps.config import CostConfig
@@ -71,15 +71,15 @@ class SizedStage:
         self._costs = costs
         self._width = width
 
-    def read_bytes(self, instance: InstanceSight) -> int:
+    def read_bytes(self, instance: InstanceView) -> int:
         """Return the bytes that a task instance reads from table files, counting only the columns it needs."""
         return int(self._width * sum(split.length_bytes for split in instance.files))
 
-    def compute_ns(self, instance: InstanceSight) -> int:
+    def compute_ns(self, instance: InstanceView) -> int:
         """Return a task instance's CPU time, computed from the bytes that it reads."""
         return compute_time_ns(self._costs, self.read_bytes(instance), sum(instance.taken.values()))
 
-    def output_bytes(self, instance: InstanceSight) -> int:
+    def output_bytes(self, instance: InstanceView) -> int:
         """Return a task instance's share of the stage's estimated output bytes, allowing for key skew."""
         if shares := instance_shares(self.stage.output_skew, instance.instances):
             return max(1, int(self.stage.bytes_estimate * shares[instance.number]))
@@ -109,7 +109,7 @@ class DataStage(SizedStage):
         self._sources = sources
         self._target = target
 
-    def run(self, instance: InstanceSight, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
+    def run(self, instance: InstanceView, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
         """See :class:`~feitian_sim.fuxi.job.data_program.DataProgram`. An error fails only this task instance."""
         try:
             return self._run(instance, files, taken)
@@ -120,7 +120,7 @@ class DataStage(SizedStage):
         except Exception as error:
             raise SimulatedError(str(internal_error(error))) from None
 
-    def _run(self, instance: InstanceSight, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
+    def _run(self, instance: InstanceView, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
         relations: dict[str, pa.Table] = {}
         for stage_input in self.stage.inputs:
             if isinstance(stage_input, TableInput):

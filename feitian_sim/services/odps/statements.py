@@ -44,12 +44,12 @@ class Statements:
         known = self._warehouse.log.all(Query).get(requested.token)
         if known is not None:
             # It was sent again. The record may not be durable yet.
-            self._reply(call, m.StatementIs(known))
+            self._reply(call, m.StatementStatus(known))
             return
         try:
             self._run(requested, call)
         except OdpsError as error:
-            self._reply(call, m.Refused(error.code, error.text))
+            self._reply(call, m.Rejected(error.code, error.text))
 
     def _reply(self, call: IncomingCall, answer: object) -> None:
         """Reply once the state that the answer rests on is durable, so that a failover cannot contradict it."""
@@ -59,7 +59,7 @@ class Statements:
         """Reject a request for an unknown project; returns whether it was rejected."""
         name, projects = call.message.project, self._parts.config.projects
         if name not in projects:
-            call.reply(m.Refused(errors.NO_PROJECT, f"there is no project {name}; there are {', '.join(projects)}"))
+            call.reply(m.Rejected(errors.NO_PROJECT, f"there is no project {name}; there are {', '.join(projects)}"))
         return name not in projects
 
     def _run(self, requested: m.RunStatement, call: IncomingCall) -> None:
@@ -87,10 +87,10 @@ class Statements:
             return
         answer = self._answer(requested.project, compiled)
         if answer is not None:
-            self._reply(call, m.StatementIs(None, *answer))
+            self._reply(call, m.StatementStatus(None, *answer))
             return
         finished = replace(query, state="finished")
-        self._change(requested.project, statement, finished, lambda: call.reply(m.StatementIs(finished)))
+        self._change(requested.project, statement, finished, lambda: call.reply(m.StatementStatus(finished)))
 
     def _table_exists(self, requested: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
         """Return whether the table to create already exists, and if so, reply to the call.
@@ -102,7 +102,7 @@ class Statements:
             return False
         if not statement.if_not_exists:
             raise OdpsError(errors.DDL, f"there is a table {name} already")
-        self._reply(call, m.StatementIs(None))
+        self._reply(call, m.StatementStatus(None))
         return True
 
     # Read-only statements

@@ -14,8 +14,8 @@ from sqlglot.errors import ParseError
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.services.odps.config import ColumnStatisticsConfig, TableConfig
-from feitian_sim.services.odps.records import ColumnFigures, Table
-from feitian_sim.services.odps.rows import Rows, figures_of, value_width
+from feitian_sim.services.odps.records import ColumnSummary, Table
+from feitian_sim.services.odps.rows import Rows, column_summaries, value_width
 from feitian_sim.services.odps.sql import Column, SqlError, Tables, TableSchema, compile_statement
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.sql.types import arrow_type, type_name
@@ -50,7 +50,7 @@ def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[
         tuple((column, types[column]) for column in own),
         tuple((key, types[key]) for key in keys),
         config.lifecycle,
-        figures_of(rows),
+        column_summaries(rows),
     )
     if not keys:
         return table, (((), _files(rows, config.files)),)
@@ -164,7 +164,7 @@ def _by_size(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, t
     for name in known:
         if name not in [column.name for column in columns]:
             raise ScenarioError(f"table {config.name}: statistics of {name}, which is not among its columns")
-    figures: list[ColumnFigures] = []
+    figures: list[ColumnSummary] = []
     for column in columns:
         of = known.get(column.name, ColumnStatisticsConfig())
         figures.append(

@@ -18,7 +18,7 @@ from feitian_sim.services.common.startup import Latch, write_initial_file
 from feitian_sim.services.odps.client import OdpsClient
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.config import OdpsConfig
-from feitian_sim.services.odps.facts import ProjectSampled, QueryBegun, TableTold
+from feitian_sim.services.odps.facts import ProjectSampled, QueryStarted, TablePreloaded
 from feitian_sim.services.odps.master import ELECTION, SERVICE, MasterContext, OdpsMaster
 from feitian_sim.services.odps.ports import FIRST_CLIENT_PORT, MASTER_ROLE
 from feitian_sim.services.odps.queries import FOLDER, QueryContext
@@ -90,7 +90,7 @@ class OdpsCell:
         yield self._sim.all_of(writing)
         client = self.client(machine, table.project, _USER, f"odps.load.{table.id}")
         yield from client.upload(table, tuple(found))
-        if table.has_rows and self._sim.facts.wants(TableTold):
+        if table.has_rows and self._sim.facts.wants(TablePreloaded):
             self._sim.emit(_reported(table, found, self.contents))
 
     def _write_file(self, number: int, path: str, size_bytes: int) -> Generator[Any, Any, None]:
@@ -140,10 +140,10 @@ class OdpsCell:
         """Report the queries that still wait for their project's quota at the end of the run."""
         term = next((master.term for master in self.masters if master.term is not None), None)
         for started_ns in term.queries.waiting_since_ns() if term is not None else ():
-            self._sim.emit(Unfinished(QueryBegun.kind, "wait", "", started_ns, 1))
+            self._sim.emit(Unfinished(QueryStarted.kind, "wait", "", started_ns, 1))
 
 
-def _reported(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TableTold:
+def _reported(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TablePreloaded:
     """Build the fact that reports all rows of a table to checkers."""
     parts = []
     for partition in partitions:
@@ -153,4 +153,4 @@ def _reported(table: Table, partitions: Iterable[Partition], contents: Mapping[s
                 part = part.append_column(name, pa.array([value] * rows, pa.string()))
             parts.append(part)
     columns = ", ".join(f"{name} {kind}" for name, kind in (*table.columns, *table.partitioned_by))
-    return TableTold(table.name, columns, as_csv(pa.concat_tables(parts)))
+    return TablePreloaded(table.name, columns, as_csv(pa.concat_tables(parts)))

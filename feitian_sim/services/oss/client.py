@@ -88,7 +88,7 @@ class ObjectClient:
         repeatable = not isinstance(message, _ONCE)
 
         def error_in(reply: Any) -> CallError | None:
-            if not isinstance(reply, m.Refused):
+            if not isinstance(reply, m.Rejected):
                 return None
             if reply.code == INTERNAL_ERROR and repeatable:
                 # As after a reset, the outcome is unknown.
@@ -96,7 +96,7 @@ class ObjectClient:
             return CallError("unavailable", SERVICE, reply.text) if reply.code == SERVICE_UNAVAILABLE else None
 
         def answered(reply: Any) -> None:
-            done(OssError(reply.code, reply.text) if isinstance(reply, m.Refused) else reply)
+            done(OssError(reply.code, reply.text) if isinstance(reply, m.Rejected) else reply)
 
         def failed(error: CallError) -> None:
             if error.text.startswith(INTERNAL_ERROR):

@@ -28,7 +28,7 @@ from feitian_sim.services.oss.space import Space
 from feitian_sim.services.oss.uploads import Uploads
 
 #: A live piece of an object, with the key of its row and its content.
-Living = tuple[RowKey, Piece, Content]
+LiveRecord = tuple[RowKey, Piece, Content]
 #: Records that are looked up, and moved, at once.
 _AT_ONCE = 100
 
@@ -143,22 +143,22 @@ class Collector:
     def _rewrite(self, path: str) -> Steps:
         row: Any = yield from self._index.tables.get(FILES, (path,))
         records = yield from self._read(path)
-        living = yield from self._living(path, records)
-        size_bytes, living_bytes = total_bytes(records), sum([piece.size_bytes for _, piece, _ in living])
-        if row is not None and living_bytes >= self._config.rewrite_threshold * size_bytes > 0:
+        living = yield from self._live_records(path, records)
+        size_bytes, live_bytes = total_bytes(records), sum([piece.size_bytes for _, piece, _ in living])
+        if row is not None and live_bytes >= self._config.rewrite_threshold * size_bytes > 0:
             # Less was deleted than was counted, or the count was lost with its server.
-            yield from self._space.correct(path, size_bytes, size_bytes - living_bytes - row["deleted"])
+            yield from self._space.correct(path, size_bytes, size_bytes - live_bytes - row["deleted"])
             yield from self._intents.remove(path)
             return
         for first in range(0, len(living), _AT_ONCE):
             yield self._sim.all_of(
                 [self._intents.run(self._move(*record)) for record in living[first : first + _AT_ONCE]]
             )
-        if (yield from self._living(path, records)):
+        if (yield from self._live_records(path, records)):
             # Some could not be moved. The note is still there: another server tries again.
             return
         yield from self._space.forget_shared(path)
-        self._sim.emit(FileRewritten(path, size_bytes, living_bytes))
+        self._sim.emit(FileRewritten(path, size_bytes, live_bytes))
 
     def _read(self, path: str) -> Generator[Any, Any, Sequence[Extent]]:
         """Read all records of a shared file."""
@@ -168,7 +168,7 @@ class Collector:
         records: Sequence[Extent] = yield from self._pangu.read_records(path)
         return records
 
-    def _living(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[Living]]:
+    def _live_records(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[LiveRecord]]:
         """Return the live records of a shared file: those that objects still reference."""
         reported: dict[int, tuple[Content, RowKey]] = {}
         offset_bytes = 0
@@ -176,7 +176,7 @@ class Collector:
             content, (first, rest) = from_record(record.value)
             reported[offset_bytes] = content, (first, rest)
             offset_bytes += record.length_bytes
-        found: list[Living] = []
+        found: list[LiveRecord] = []
         keys = list(dict.fromkeys(key for _, key in reported.values()))
         for at in range(0, len(keys), _AT_ONCE):
             batch = keys[at : at + _AT_ONCE]

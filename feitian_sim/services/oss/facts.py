@@ -44,7 +44,7 @@ class SpaceSampled(Fact):
     """A sample of space usage: the bytes in OSS files (without replicas), and the bytes of live objects."""
 
     stored_bytes: int
-    living_bytes: int
+    live_bytes: int
 
 
 @fact("oss.file_rewritten")
@@ -53,7 +53,7 @@ class FileRewritten(Fact):
 
     file: str
     size_bytes: int
-    living_bytes: int
+    live_bytes: int
 
 
 @fact("oss.collected")

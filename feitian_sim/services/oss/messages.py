@@ -1,4 +1,4 @@
-"""Messages of OSS: requests of clients and their answers. Any request may be answered with :class:`Refused`."""
+"""Messages of OSS: requests of clients and their answers. Any request may be answered with :class:`Rejected`."""
 
 from __future__ import annotations
 
@@ -383,7 +383,7 @@ class Done:
 
 
 @record
-class Refused:
+class Rejected:
     """The request has failed. ``code``: one of :mod:`.errors`."""
 
     code: str
@@ -394,4 +394,4 @@ def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of OSS; none for any other answer."""
     if isinstance(answer, ObjectsDeleted):
         return tuple(filter(None, answer.errors))
-    return (answer.code,) if isinstance(answer, Refused) else ()
+    return (answer.code,) if isinstance(answer, Rejected) else ()

@@ -65,7 +65,7 @@ def _of_size(op: str, is_small: bool, requests: LoadRequests) -> Durations | Non
 
 
 def _last_space(tables: Tables) -> Measured:
-    return ratio(tables.last(_SPACE, "stored_bytes") or 0.0, tables.last(_SPACE, "living_bytes") or 0.0)
+    return ratio(tables.last(_SPACE, "stored_bytes") or 0.0, tables.last(_SPACE, "live_bytes") or 0.0)
 
 
 def _latency(op: str, what: str, *headline: str) -> Metric:

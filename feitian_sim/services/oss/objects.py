@@ -5,7 +5,7 @@ one row is the commit point. It is conditional on the row being unchanged since 
 the bytes. If they were deleted or moved meanwhile, it retries.
 
 ``until_ns`` is the time at which the client gives up. It ends reads, and the write of a file of its own. A commit that
-has begun is not cut short, since that would leave its outcome for the collector to find out.
+has started is not cut short, since that would leave its outcome for the collector to find out.
 """
 
 from __future__ import annotations

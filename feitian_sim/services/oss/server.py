@@ -134,12 +134,12 @@ class OssServer:
         try:
             reply = yield from timed(message, call.deadline_ns) if timed else self._handlers[type(message)](message)
         except OssError as error:
-            reply = m.Refused(error.code, error.text)
+            reply = m.Rejected(error.code, error.text)
         except SimulatedError as error:
             # OTS or Pangu could not do their part.
-            reply = m.Refused(INTERNAL_ERROR, str(error))
+            reply = m.Rejected(INTERNAL_ERROR, str(error))
         call.reply(reply)
 
 
 def _reject(call: IncomingCall) -> None:
-    call.reply(m.Refused(SERVICE_UNAVAILABLE, "the server is overloaded"))
+    call.reply(m.Rejected(SERVICE_UNAVAILABLE, "the server is overloaded"))

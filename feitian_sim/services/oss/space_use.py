@@ -21,7 +21,7 @@ class SpaceUse:
         self.preloaded = preloaded
         # Bytes by file.
         self._files: dict[str, int] = {}
-        self._stored_bytes = self._living_bytes = int(preloaded.file_sizes_bytes.sum())
+        self._stored_bytes = self._live_bytes = int(preloaded.file_sizes_bytes.sum())
         sim.probes.append(self.sample)
 
     def written(self, pieces: Iterable[Piece]) -> None:
@@ -42,8 +42,8 @@ class SpaceUse:
     def changed(self, before: ObjectRow, after: ObjectRow) -> None:
         """Update the count of live bytes after an object's row has changed."""
         for state, sign in ((before, -1), (after, 1)):
-            self._living_bytes += sign * sum([version.size_bytes for version in state.versions])
+            self._live_bytes += sign * sum([version.size_bytes for version in state.versions])
 
     def sample(self) -> None:
         """Emit the current totals."""
-        self._sim.emit(SpaceSampled(self._stored_bytes, self._living_bytes))
+        self._sim.emit(SpaceSampled(self._stored_bytes, self._live_bytes))

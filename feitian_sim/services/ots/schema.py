@@ -55,11 +55,11 @@ class TableSchema:
         if name:
             check_name(name, "table")
         if not 1 <= len(self.key) <= MAX_KEY_COLUMNS:
-            raise _wrong(f"a key has 1 to {MAX_KEY_COLUMNS} columns; found {len(self.key)}")
+            raise _invalid(f"a key has 1 to {MAX_KEY_COLUMNS} columns; found {len(self.key)}")
         for column, kind in self.key.items():
             check_name(column, "column")
             if kind not in get_args(KeyType):
-                raise _wrong(f"key column {column} is {kind!r}; it can be {', '.join(get_args(KeyType))}")
+                raise _invalid(f"key column {column} is {kind!r}; it can be {', '.join(get_args(KeyType))}")
 
     def encoded_key(self, values: Key, *, is_whole: bool = True) -> bytes:
         """Encode a row key, or a key prefix from the leading columns if ``is_whole`` is False.
@@ -73,16 +73,16 @@ class TableSchema:
                 raise OtsError(INVALID_KEY, f"{value!r} in a key of {self.name} must be {kind}")
             if isinstance(value, int):
                 if value not in _INTEGERS:
-                    raise _wrong(f"an integer has 64 bits; found {value}")
+                    raise _invalid(f"an integer has 64 bits; found {value}")
             elif 4 * len(value) > MAX_KEY_COLUMN_BYTES and size_of(value) > MAX_KEY_COLUMN_BYTES:
-                raise _wrong(f"a key column has at most {MAX_KEY_COLUMN_BYTES} bytes; found {size_of(value)}")
+                raise _invalid(f"a key column has at most {MAX_KEY_COLUMN_BYTES} bytes; found {size_of(value)}")
         return encoded_key(self.prefix, values)
 
 
 def check_name(name: str, what: str) -> None:
     """Raise :class:`OtsError` if ``name`` is not a valid table or column name."""
     if not isinstance(name, str) or not _is_name(name):
-        raise _wrong(f"{name!r} names no {what}: a name has 1 to 255 letters, digits and _, and starts with no digit")
+        raise _invalid(f"{name!r} names no {what}: a name has 1 to 255 letters, digits and _, and starts with no digit")
 
 
 @lru_cache(1 << 12)
@@ -93,22 +93,22 @@ def _is_name(name: str) -> bool:
 def checked_bytes(key: bytes, row: Row) -> int:
     """Validate a row to be written and return its size. Raises :class:`OtsError` if it violates a write limit."""
     if len(row) > MAX_CELLS:
-        raise _wrong(f"a write sets at most {MAX_CELLS} columns; found {len(row)}")
+        raise _invalid(f"a write sets at most {MAX_CELLS} columns; found {len(row)}")
     for name in row:
         check_name(name, "column")
     size = row_bytes(key, row)
     if size > MAX_CELL_BYTES:
         for name, cell in row.items():
             if size_of(cell) > MAX_CELL_BYTES:
-                raise _wrong(f"column {name} has at most {MAX_CELL_BYTES} bytes; found {size_of(cell)}")
+                raise _invalid(f"column {name} has at most {MAX_CELL_BYTES} bytes; found {size_of(cell)}")
     return size
 
 
 def check_count(rows: Sequence[object], maximum: int) -> None:
     """Raises :class:`OtsError` for a batch of no rows, or of too many."""
     if not 1 <= len(rows) <= maximum:
-        raise _wrong(f"a batch has 1 to {maximum} rows; found {len(rows)}")
+        raise _invalid(f"a batch has 1 to {maximum} rows; found {len(rows)}")
 
 
-def _wrong(text: str) -> OtsError:
+def _invalid(text: str) -> OtsError:
     return OtsError(PARAMETER_INVALID, text)

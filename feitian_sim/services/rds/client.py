@@ -58,7 +58,7 @@ class OpenTransaction:
         #: Whether the server has rolled it back, or it has ended.
         self.is_over = False
         #: Whether its commit was sent, and whether it was acknowledged without replication to a standby.
-        self.is_committing = self.is_alone = False
+        self.is_committing = self.is_unreplicated = False
 
     def do(self, *statements: Statement) -> Generator[Any, Any, tuple[Any, ...]]:
         """Execute statements, which are sent together; returns their results."""
@@ -69,7 +69,7 @@ class OpenTransaction:
         message = m.Execute(self._client.database, self.connection, self.number, statements, self._is_first, commit)
         self._is_first = False
         reply = yield from self._client.query(message, self.until_ns)
-        if isinstance(reply, m.Refused):
+        if isinstance(reply, m.Rejected):
             self.is_over = not reply.is_open
             raise RdsError(reply.code, reply.text)
         assert isinstance(reply, m.Executed)
@@ -83,7 +83,7 @@ class OpenTransaction:
         # A commit that is not sent because the deadline has passed has a known outcome.
         self.is_committing = self.until_ns is None or self._client.sim.now < self.until_ns
         executed = yield from self._execute((), commit=True)
-        self.is_alone = executed.is_alone
+        self.is_unreplicated = executed.is_unreplicated
         self.is_over = True
 
     def roll_back(self) -> Steps:
@@ -202,7 +202,7 @@ class DatabaseClient:
             # Also when the client's process dies.
             unfinished.end(unfinished_number)
             self._free.append((connection, number + tries))
-        self._emit(op, start_ns, tries, "", transaction is not None and transaction.is_alone)
+        self._emit(op, start_ns, tries, "", transaction is not None and transaction.is_unreplicated)
         return result
 
     def _retried(self, attempt: Callable[[int, int], Steps], until_ns: int | None, op: str | None) -> Steps:
@@ -238,8 +238,8 @@ class DatabaseClient:
         self._connections += 1
         return f"{self._endpoint.identity}.{self._connections}", 0
 
-    def _emit(self, op: str, start_ns: int, tries: int, error: str, is_alone: bool) -> None:
-        self.sim.trace(TransactionEnded, self.database, self.load, op, start_ns, tries, error, is_alone)
+    def _emit(self, op: str, start_ns: int, tries: int, error: str, is_unreplicated: bool) -> None:
+        self.sim.trace(TransactionEnded, self.database, self.load, op, start_ns, tries, error, is_unreplicated)
 
     def _try(self, transaction: OpenTransaction, steps: Callable[[OpenTransaction], Steps], until_ns: int) -> Steps:
         result = None
@@ -261,7 +261,7 @@ class DatabaseClient:
 
     def _has_committed(self, transaction: OpenTransaction, until_ns: int) -> Generator[Any, Any, bool]:
         """Query the commit status of a transaction whose reply was lost. If it has not committed, it never will."""
-        message = m.AskFate(self.database, transaction.connection, transaction.number)
+        message = m.GetCommitStatus(self.database, transaction.connection, transaction.number)
         while True:
             try:
                 reply = yield from self.query(message, until_ns)
@@ -269,7 +269,7 @@ class DatabaseClient:
                 if error.code not in RETRIABLE:
                     raise
             else:
-                if isinstance(reply, m.Fate):
+                if isinstance(reply, m.CommitStatus):
                     return reply.has_committed
             # This repeats no work, so neither attempts nor the retry budget limit it.
             pause_ns = self._policy.backoff_ns(_MANY)
@@ -309,7 +309,7 @@ class DatabaseClient:
         reply = yield ended
         if isinstance(reply, CallError):
             raise _error(reply)
-        if isinstance(reply, m.Refused):
+        if isinstance(reply, m.Rejected):
             raise RdsError(reply.code, reply.text)
         assert isinstance(reply, m.RowsRead)
         return reply

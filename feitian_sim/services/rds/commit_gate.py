@@ -12,9 +12,9 @@ from collections.abc import Callable
 class CommitGate:
     """The commits of a primary that wait for acknowledgement, in log order."""
 
-    def __init__(self, *, is_alone: bool) -> None:
+    def __init__(self, *, is_unreplicated: bool) -> None:
         #: Whether commits are acknowledged without the standby.
-        self.is_alone = is_alone
+        self.is_unreplicated = is_unreplicated
         #: The last records that are durable here, and that the standby has.
         self.durable_lsn = self.standby_lsn = 0
         self._waiting: deque[tuple[int, int, Callable[[], object]]] = deque()
@@ -22,7 +22,7 @@ class CommitGate:
     @property
     def committed_lsn(self) -> int:
         """The highest LSN whose commit can be acknowledged."""
-        return self.durable_lsn if self.is_alone else min(self.durable_lsn, self.standby_lsn)
+        return self.durable_lsn if self.is_unreplicated else min(self.durable_lsn, self.standby_lsn)
 
     def wait(self, lsn: int, now_ns: int, then: Callable[[], object]) -> None:
         """Call ``then()`` when the commit can be answered."""

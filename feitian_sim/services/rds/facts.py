@@ -9,7 +9,7 @@ from feitian_sim.kernel import Fact, fact
 class TransactionEnded(Fact):
     """A client's transaction has ended, including all retries. ``error``: its code; empty if it has committed.
 
-    ``op``: the kind of transaction, as its load calls it. ``is_alone``: committed without replication to a standby.
+    ``op``: the kind of transaction, as its load calls it. ``is_unreplicated``: committed without a copy on a standby.
     """
 
     database: str
@@ -18,7 +18,7 @@ class TransactionEnded(Fact):
     start_ns: int
     tries: int
     error: str
-    is_alone: bool
+    is_unreplicated: bool
 
 
 @fact("rds.try_failed", canonical=False)
@@ -39,18 +39,18 @@ class CommitAnswered(Fact):
     epoch: int
     lsn: int
     written_ns: int
-    is_alone: bool
+    is_unreplicated: bool
 
 
-@fact("rds.database_ordered", canonical=False)
-class DatabaseOrdered(Fact):
+@fact("rds.database_requested", canonical=False)
+class DatabaseRequested(Fact):
     """The VMs for a database were requested from ECS."""
 
     database: str
 
 
-@fact("rds.instance_refused", canonical=False)
-class InstanceRefused(Fact):
+@fact("rds.instance_rejected", canonical=False)
+class InstanceRejected(Fact):
     """ECS could not place a database VM. The request is retried; only the first rejection is emitted."""
 
     database: str
@@ -114,8 +114,8 @@ class PrimaryStopped(Fact):
     epoch: int
 
 
-@fact("rds.takeover_refused")
-class TakeoverRefused(Fact):
+@fact("rds.takeover_rejected")
+class TakeoverRejected(Fact):
     """A database server was not promoted to primary, since it may be missing committed transactions."""
 
     database: str

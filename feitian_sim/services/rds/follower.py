@@ -137,7 +137,7 @@ class Follower:
             self._early[message.before_lsn] = call
             return
         if self._is_over or message.epoch != self._epoch or not self._fence.admits(message.epoch):
-            call.reply(m.Refused(READ_ONLY, "this member follows another primary"))
+            call.reply(m.Rejected(READ_ONLY, "this member follows another primary"))
             return
         self._last_seen_ns = self._sim.now
         for record in message.records:

@@ -15,7 +15,7 @@ from feitian_sim.services.ecs.placement.groups import SUBGROUP
 from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.services.rds.config import DatabaseConfig, RdsConfig, origin_of
 from feitian_sim.services.rds.datasets import initial_bytes, tables_of
-from feitian_sim.services.rds.facts import DatabaseOrdered, InstanceRefused
+from feitian_sim.services.rds.facts import DatabaseRequested, InstanceRejected
 from feitian_sim.services.rds.member import MemberSettings
 from feitian_sim.services.rds.server import ROLE
 
@@ -83,7 +83,7 @@ class DatabaseInstances:
             self._sim.call_at(max(self._sim.now, start_ns), self._make, client, database)
 
     def _make(self, client: InstanceClient, database: DatabaseConfig) -> None:
-        self._sim.emit(DatabaseOrdered(database.name))
+        self._sim.emit(DatabaseRequested(database.name))
         for instance in instances_of(database, self._config.databases):
             self._sim.process(self._run(client, instance))
 
@@ -110,7 +110,7 @@ class DatabaseInstances:
                     raise ScenarioError(f"rds: {instance.name}: ECS rejects its instance: {error.text}") from error
                 if not is_rejected:
                     is_rejected = True
-                    self._sim.emit(InstanceRefused(database.name, instance.name, error.text))
+                    self._sim.emit(InstanceRejected(database.name, instance.name, error.text))
                 yield self._sim.timeout(_RETRY_NS)
             else:
                 return

@@ -75,7 +75,7 @@ class PrimaryLease:
         self._members = VersionedFile(client, f"{self._root}members")
         service = replicas_of(self._database) if self._is_replica else service_of(self._database)
         self._registration = Registration(client, service, self._member, self._address)
-        client.on_over.append(lambda: self._join() if instance.owner.alive else None)
+        client.on_session_end.append(lambda: self._join() if instance.owner.alive else None)
         client.open(lambda: self._make(iter(self._directories())))
 
     def _directories(self) -> tuple[str, ...]:

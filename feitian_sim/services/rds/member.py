@@ -32,7 +32,7 @@ from feitian_sim.services.rds.facts import (
     PrimaryReady,
     PrimaryStopped,
     RestoreFailed,
-    TakeoverRefused,
+    TakeoverRejected,
 )
 from feitian_sim.services.rds.failover import Failover, decide_failover
 from feitian_sim.services.rds.follower import Follower
@@ -118,7 +118,9 @@ class Member:
 
     def _handlers(self) -> dict[type, Callable[[IncomingCall], object]]:
         admit = admitted(
-            self.endpoint, self.database.admission, lambda call: call.reply(m.Refused(TOO_MANY_CONNECTIONS, "overloaded"))
+            self.endpoint,
+            self.database.admission,
+            lambda call: call.reply(m.Rejected(TOO_MANY_CONNECTIONS, "overloaded")),
         )
         execute = partial(self._as_primary, Primary.execute)
         begin = admit(execute)
@@ -126,7 +128,7 @@ class Member:
             # Later statements bypass the queue: the requests that hold the threads may be waiting for their locks.
             m.Execute: lambda call: begin(call) if call.message.is_first else execute(call),
             m.RollBack: lambda call: self._as_primary(Primary.roll_back, call),
-            m.AskFate: lambda call: self._as_primary(Primary.send_commit_status, call),
+            m.GetCommitStatus: lambda call: self._as_primary(Primary.send_commit_status, call),
             m.Follow: lambda call: self._as_primary(Primary.admit, call),
             m.CopyPages: lambda call: self._as_primary(Primary.copy, call),
             m.AppendRedo: self._append,
@@ -141,19 +143,19 @@ class Member:
         if call.message.database == self.database.name:
             handle(call)
         else:
-            call.reply(m.Refused(ACCESS_DENIED, f"this server does not have the database {call.message.database}"))
+            call.reply(m.Rejected(ACCESS_DENIED, f"this server does not have the database {call.message.database}"))
 
     def _as_primary(self, handle: Callable[[Primary, IncomingCall], object], call: IncomingCall) -> None:
         if self._primary is not None and self.is_primary:
             handle(self._primary, call)
         else:
-            call.reply(m.Refused(READ_ONLY, "this server is not the primary"))
+            call.reply(m.Rejected(READ_ONLY, "this server is not the primary"))
 
     def _append(self, call: IncomingCall) -> None:
         if self._follower is not None:
             self._follower.append(call)
         else:
-            call.reply(m.Refused(READ_ONLY, "this server does not follow"))
+            call.reply(m.Rejected(READ_ONLY, "this server does not follow"))
 
     # Running steps
 
@@ -280,7 +282,7 @@ class Member:
             allow_data_loss=self.database.allow_data_loss,
         )
         if decision is Failover.REJECT:
-            self.sim.emit(TakeoverRefused(self.database.name, self.name))
+            self.sim.emit(TakeoverRejected(self.database.name, self.name))
             self._campaign_later(self.database.replication.session)
             return
         if decision is Failover.WAIT:
@@ -422,18 +424,18 @@ class Member:
         message: m.ReadRows = call.message
         storage, follower = self.storage, self._follower
         if follower is None or not storage.is_consistent:
-            call.reply(m.Refused(READ_ONLY, "this member cannot be read now"))
+            call.reply(m.Rejected(READ_ONLY, "this member cannot be read now"))
             return
         for statement in message.statements:
             if not storage.has(statement.table):
-                call.reply(m.Refused(NO_SUCH_TABLE, f"there is no table {statement.table}"))
+                call.reply(m.Rejected(NO_SUCH_TABLE, f"there is no table {statement.table}"))
                 return
         # A copy may start while a page is fetched.
         results = yield from storage.when_ready(
             lambda: tuple([self._result(query) for query in message.statements]) if storage.is_consistent else None
         )
         if results is None:
-            call.reply(m.Refused(READ_ONLY, "this member cannot be read now"))
+            call.reply(m.Rejected(READ_ONLY, "this member cannot be read now"))
             return
         size = sum(
             [storage.rows_bytes(query.table, result) for query, result in zip(message.statements, results, strict=True)]
@@ -452,9 +454,9 @@ class Member:
         return None if self._follower is None else self._follower.lag_ns
 
     @property
-    def is_alone(self) -> bool:
+    def is_unreplicated(self) -> bool:
         """Whether this member is a primary that acknowledges commits without its configured standby."""
-        return self._primary is not None and self.database.standby and self._primary.gate.is_alone
+        return self._primary is not None and self.database.standby and self._primary.gate.is_unreplicated
 
     def _emit_lag(self) -> None:
         lag_ns = self.lag_ns

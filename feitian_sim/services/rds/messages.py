@@ -38,10 +38,10 @@ class Execute:
 
 @record
 class Executed:
-    """Primary to client: the results of the statements. ``is_alone``: committed without replication to a standby."""
+    """Primary to client: the results of the statements. ``is_unreplicated``: committed without a copy on a standby."""
 
     results: tuple[Any, ...]
-    is_alone: bool = False
+    is_unreplicated: bool = False
     #: Size of the rows.
     rows_bytes: int = 0
 
@@ -52,7 +52,7 @@ class Executed:
 
 
 @record
-class Refused:
+class Rejected:
     """Server to client: an error. ``is_open``: only the statement failed, and the transaction continues."""
 
     code: str
@@ -70,7 +70,7 @@ class RollBack:
 
 
 @record
-class AskFate:
+class GetCommitStatus:
     """Client to primary: has this transaction committed? If not, it never will."""
 
     database: str
@@ -79,7 +79,7 @@ class AskFate:
 
 
 @record
-class Fate:
+class CommitStatus:
     """Primary to client: whether the transaction has committed."""
 
     has_committed: bool
@@ -212,4 +212,4 @@ class Stopped:
 
 def error_codes_in(answer: object) -> tuple[str, ...]:
     """The error codes in an answer of RDS; none for any other answer."""
-    return (answer.code,) if isinstance(answer, Refused) else ()
+    return (answer.code,) if isinstance(answer, Rejected) else ()

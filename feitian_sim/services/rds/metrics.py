@@ -40,9 +40,9 @@ def _commit_latency(tables: Tables) -> Measured:
     return found["time_s"] - found["written_s"] if found else None
 
 
-def _alone(tables: Tables) -> Measured:
+def _unreplicated_ratio(tables: Tables) -> Measured:
     found = tables.settled(_COMMIT)
-    return float(np.mean(found["is_alone"])) if found and len(found["is_alone"]) else None
+    return float(np.mean(found["is_unreplicated"])) if found and len(found["is_unreplicated"]) else None
 
 
 def _by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, Mapping[str, Column]]]:
@@ -265,8 +265,8 @@ METRICS: tuple[Metric, ...] = (
         "rds.unreplicated_commits_ratio",
         "ratio",
         "Share of the commits after the warm-up that were acknowledged without replication to a standby "
-        "(rds.commit_answered with is_alone).",
-        _alone,
+        "(rds.commit_answered with is_unreplicated).",
+        _unreplicated_ratio,
         label="unreplicated RDS commits",
         category="share",
         better="lower",
@@ -344,7 +344,7 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
     ]
     if not ended:
         return
-    promoted = lossy = returned = missing = refused = 0
+    promoted = lossy = returned = missing = rejected = 0
     for name, term, (from_s, _, until_s) in ended:
         ready = rows(incident.run.columns(_READY), database=name)
         if math.isinf(until_s):
@@ -354,13 +354,13 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
         else:
             promoted += 1
             lossy += bool(ready["is_lossy"][term + 1])
-        refused_s = _times_s(incident.run, "rds.takeover_refused", name)
-        refused += int(np.count_nonzero((from_s <= refused_s) & (refused_s <= until_s)))
+        rejected_s = _times_s(incident.run, "rds.takeover_rejected", name)
+        rejected += int(np.count_nonzero((from_s <= rejected_s) & (rejected_s <= until_s)))
     causes = (
         (promoted, f"{counted(promoted, 'failover')} to the standby" + (f" ({lossy} not in sync)" if lossy else "")),
         (returned, "the same primary returned" + (f" {returned} times" if returned > 1 else "")),
         (missing, f"{counted(missing, 'database')} left without a primary"),
-        (refused, f"{counted(refused, 'takeover')} refused"),
+        (rejected, f"{counted(rejected, 'takeover')} rejected"),
     )
     lost_s, _, served_s = np.array([times_s for _, _, times_s in ended]).T
     yield overall_span("no primary", lost_s, served_s, "; ".join(text for number, text in causes if number))

@@ -28,7 +28,7 @@ OPERATE = Need("admin", f"{CELL}.agents")
 NEEDS: dict[type, Need] = {
     m.Execute: Need("write", _database),
     m.RollBack: Need("write", _database),
-    m.AskFate: Need("write", _database),
+    m.GetCommitStatus: Need("write", _database),
     m.ReadRows: Need("read", _database),
     m.Follow: Need("write", _redo),
     m.AppendRedo: Need("write", _redo),

@@ -63,7 +63,7 @@ class Primary:
         # By connection, the last transaction whose commit status was queried; it may no longer start.
         self._denied: dict[str, int] = {}
         needs_standby = self._database.standby and self._database.on_standby_timeout == "wait"
-        self.gate = CommitGate(is_alone=not needs_standby)
+        self.gate = CommitGate(is_unreplicated=not needs_standby)
         self.gate.durable_lsn = self._storage.log.durable_lsn
         self._links: dict[str, _Link] = {}
         # The in-sync set (members that may take over): as desired, and as written in Nuwa.
@@ -102,7 +102,7 @@ class Primary:
             if message.commit:
                 yield from self._commit(transaction)
         except DiskClosed as error:
-            call.reply(m.Refused(SERVER_LOST, str(error)))
+            call.reply(m.Rejected(SERVER_LOST, str(error)))
             return
         except RdsError as error:
             is_open = transaction is not None and not transaction.error
@@ -110,14 +110,14 @@ class Primary:
                 self._mark_idle(transaction)
                 if not is_open:
                     self._forget(transaction)
-            call.reply(m.Refused(error.code, error.text, is_open))
+            call.reply(m.Rejected(error.code, error.text, is_open))
             return
         self._mark_idle(transaction)
         if self._member.serves(self):
-            call.reply(m.Executed(tuple(results), message.commit and self.gate.is_alone, rows_bytes))
+            call.reply(m.Executed(tuple(results), message.commit and self.gate.is_unreplicated, rows_bytes))
         else:
             # Another primary may have answered others meanwhile.
-            call.reply(m.Refused(SERVER_LOST, "this server is not the primary any more"))
+            call.reply(m.Rejected(SERVER_LOST, "this server is not the primary any more"))
 
     def _transaction(self, message: m.Execute) -> Transaction:
         """Find or start the transaction that a request belongs to."""
@@ -159,7 +159,7 @@ class Primary:
                 self.epoch,
                 lsn,
                 written_ns,
-                self.gate.is_alone,
+                self.gate.is_unreplicated,
             )
         self._transactions.end(transaction)
         self._forget(transaction)
@@ -184,14 +184,14 @@ class Primary:
         found = self._open.get(message.connection)
         if found is not None and found.id == message.transaction:
             self._roll_back(found)
-        call.reply(m.Fate(False))
+        call.reply(m.CommitStatus(False))
 
     def send_commit_status(self, call: IncomingCall) -> None:
         """Report the commit status of a transaction. An uncommitted one is rolled back, and will never commit."""
         self._member.start(self._reply_outcome(call))
 
     def _reply_outcome(self, call: IncomingCall) -> Steps:
-        message: m.AskFate = call.message
+        message: m.GetCommitStatus = call.message
         connection, number = message.connection, message.transaction
         self._denied[connection] = max(number, self._denied.get(connection, 0))
         found = self._open.get(connection)
@@ -202,14 +202,14 @@ class Primary:
             # A commit in flight holds this row's lock until it is acknowledged.
             row = yield from self._transactions.execute(requesting, Select(COMMITS.name, (connection,)))
         except (RdsError, DiskClosed) as error:
-            call.reply(m.Refused(READ_ONLY, str(error)))
+            call.reply(m.Rejected(READ_ONLY, str(error)))
             return
         finally:
             self._transactions.end(requesting)
         if self._member.serves(self):
-            call.reply(m.Fate(row is not None and row["id"] == number))
+            call.reply(m.CommitStatus(row is not None and row["id"] == number))
         else:
-            call.reply(m.Refused(READ_ONLY, "this server is not the primary any more"))
+            call.reply(m.Rejected(READ_ONLY, "this server is not the primary any more"))
 
     # Members that follow
 
@@ -229,12 +229,12 @@ class Primary:
     def replicates_to(self, name: str) -> bool:
         """Whether a member gets the records. A standby must also be waited for, and be allowed to take over."""
         link = self._links.get(name)
-        return link is not None and (link.is_replica or (name in self._written and not self.gate.is_alone))
+        return link is not None and (link.is_replica or (name in self._written and not self.gate.is_unreplicated))
 
     def copy(self, call: IncomingCall) -> None:
         """Handle a follower's request to copy pages."""
         if call.message.epoch != self.epoch:
-            call.reply(m.Refused(READ_ONLY, "this is another primary"))
+            call.reply(m.Rejected(READ_ONLY, "this is another primary"))
         else:
             self._member.start(self._copy(call))
 
@@ -251,7 +251,7 @@ class Primary:
                 self.gate.wait(first_lsn, self._sim.now, partial(committed.arrived, None))
                 yield committed
             if self.gate.committed_lsn < first_lsn:
-                call.reply(m.Refused(READ_ONLY, "this server is not the primary any more"))
+                call.reply(m.Rejected(READ_ONLY, "this server is not the primary any more"))
                 return
         epochs = tuple(storage.log.epochs)
         call.reply(m.PagesCopied(images, first_lsn, storage.applied_lsn, storage.end_page, epochs))
@@ -333,8 +333,8 @@ class Primary:
         self.gate.standby_lsn = link.acked_lsn
         if link.name not in self._in_sync and 0 <= link.all_sent_lsn <= link.acked_lsn:
             # It has nearly caught up. From now on every commit waits for it.
-            if self.gate.is_alone:
-                self.gate.is_alone, self._join_lsn = False, self.gate.durable_lsn
+            if self.gate.is_unreplicated:
+                self.gate.is_unreplicated, self._join_lsn = False, self.gate.durable_lsn
             if link.acked_lsn >= self._join_lsn:
                 self._in_sync = (self._member.name, link.name)
                 self._sim.emit(StandbyJoined(self._database.name, link.name, self.epoch, link.acked_lsn))
@@ -345,7 +345,7 @@ class Primary:
 
     def _watch_standby(self) -> None:
         """Start the timeout after which commits stop waiting for an unresponsive standby."""
-        if self._has_timer or self.gate.is_alone or self._database.on_standby_timeout == "wait":
+        if self._has_timer or self.gate.is_unreplicated or self._database.on_standby_timeout == "wait":
             return
         since_ns = self.gate.waiting_since_ns
         due_ns = self._sim.now if since_ns is None else since_ns
@@ -377,8 +377,8 @@ class Primary:
         if self._written != self._in_sync:
             # There may be another primary; if not, the session recovers soon.
             self._member.instance.owner.call_later(0 if ok else SECOND, self._write_in_sync)
-        elif len(members) == 1 and not self.gate.is_alone and self._member.serves(self):
-            self.gate.is_alone = True
+        elif len(members) == 1 and not self.gate.is_unreplicated and self._member.serves(self):
+            self.gate.is_unreplicated = True
             self._sim.emit(StandbyLeft(self._database.name, self._member.name, self.epoch, self.gate.standby_lsn))
             self._advance()
 

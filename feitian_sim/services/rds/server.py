@@ -71,4 +71,4 @@ class DatabaseProgram:
 
     def alone_on(self, machine: Machine) -> int:
         """Count the primaries on a machine that acknowledge commits without their configured standby."""
-        return len([member for member in self.on(machine) if member.is_alone])
+        return len([member for member in self.on(machine) if member.is_unreplicated])

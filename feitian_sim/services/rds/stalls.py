@@ -10,7 +10,7 @@ from feitian_sim.kernel.metric import Tables, rows
 
 def stalled(tables: Tables) -> Iterator[Stalled]:
     """The databases whose primary has never served."""
-    ordered, before_s = tables.columns("rds.database_ordered"), silent_since_s(tables)
+    ordered, before_s = tables.columns("rds.database_requested"), silent_since_s(tables)
     if not ordered:
         return
     served = dict.fromkeys(tables.column("rds.primary_ready", "database").tolist())
@@ -22,7 +22,7 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
 
 
 #: Facts that say why, in their column ``text``.
-_REASONS = ("rds.restore_failed", "rds.instance_refused")
+_REASONS = ("rds.restore_failed", "rds.instance_rejected")
 
 
 def _last_error(tables: Tables, kind: str, name: str) -> str:

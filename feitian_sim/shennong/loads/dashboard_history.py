@@ -10,7 +10,7 @@ from math import isnan
 
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.shennong.loads.config import DashboardHistoryLoad
-from feitian_sim.shennong.messages import AlarmsFiring, AskAlarms, AskFigure, FigureOverTime
+from feitian_sim.shennong.messages import AlarmsFiring, ListAlarms, MetricOverTime, QueryMetric
 from feitian_sim.shennong.wiring import ShennongCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
@@ -59,9 +59,9 @@ class DashboardHistory:
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:
         """See :class:`HistoryClient`."""
         finder, requested = (
-            (self._analyses[client], AskFigure(wish.argument))
+            (self._analyses[client], QueryMetric(wish.argument))
             if wish.op == "figure"
-            else (self._monitors[client], AskAlarms())
+            else (self._monitors[client], ListAlarms())
         )
         finder.call(
             requested,
@@ -71,7 +71,7 @@ class DashboardHistory:
         )
 
 
-def _result(reply: FigureOverTime | AlarmsFiring) -> str:
+def _result(reply: MetricOverTime | AlarmsFiring) -> str:
     if isinstance(reply, AlarmsFiring):
         return str(len(reply.alarms))
     times_ns = [time_ns for time_ns, value in zip(reply.times_ns, reply.values, strict=True) if not isnan(value)]

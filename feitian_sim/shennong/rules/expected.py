@@ -55,7 +55,7 @@ class ExpectedRule(Rule):
         return "ratio"
 
     @property
-    def figures(self) -> tuple[str, ...]:
+    def metrics(self) -> tuple[str, ...]:
         """The metrics that the rule needs: the scored metric, and the load metric that predicts it."""
         return self.metric, self.load
 

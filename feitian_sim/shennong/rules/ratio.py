@@ -25,7 +25,7 @@ class RatioRule(Rule):
         return "ratio"
 
     @property
-    def figures(self) -> tuple[str, ...]:
+    def metrics(self) -> tuple[str, ...]:
         """The names of the two metrics that the rule needs: numerator and denominator."""
         return self.metric, self.over
 

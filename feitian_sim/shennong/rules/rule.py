@@ -158,7 +158,7 @@ class RuleOptions(StrictModel):
     )
 
     @property
-    def figures(self) -> tuple[str, ...]:
+    def metrics(self) -> tuple[str, ...]:
         """The metrics that the rule needs. All measure the same entities, or those entities' machines."""
         return (self.metric,)
 

@@ -73,7 +73,7 @@ class NuwaClients:
         client = self._cell.client(
             self._owner, machine, f"{self.name}-{number}", timeout_ns=self.config.session, first=number
         )
-        client.on_over.append(partial(self._again, number))
+        client.on_session_end.append(partial(self._again, number))
         return client
 
     def _again(self, number: int) -> None:

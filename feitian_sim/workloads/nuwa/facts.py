@@ -40,7 +40,7 @@ class LockAcquired(Fact):
 
 @fact("nuwa.lock_held")
 class LockHeld(Fact):
-    """A client has released or lost (``how``) a lock that it had held since ``start_ns``.
+    """A client has released or lost (``outcome``) a lock that it had held since ``start_ns``.
 
     ``waited_ns`` covers only the wait in the session that acquired the lock.
     """
@@ -51,7 +51,7 @@ class LockHeld(Fact):
     token: int
     start_ns: int
     waited_ns: int
-    how: str
+    outcome: str
 
 
 @fact("nuwa.resource_touched", canonical=False)

@@ -70,7 +70,7 @@ class NuwaHistory:
         self._made[number] += 1
         name = f"{self.name}-{number}" + (f".{self._made[number]}" if self._made[number] > 1 else "")
         client = self._cell.client(self._owner, machine, name, timeout_ns=self.config.session, first=number)
-        client.on_over.append(partial(self._again, number))
+        client.on_session_end.append(partial(self._again, number))
         return client
 
     def _again(self, number: int) -> None:

@@ -12,7 +12,7 @@ from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
 
 _RIGHT, _WRONG = b"right", b"wrong"
 #: The largest value that is made to exceed a limit, in bytes.
@@ -69,7 +69,7 @@ class NuwaTenant(Tenant):
         """Close the session."""
         (yield from self._session()).close()
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         request, directory, file = self._request, self._directory, self._file
         missing, put_and_delete = f"{directory}missing", (Put(file, _WRONG), Delete(file, version=7))

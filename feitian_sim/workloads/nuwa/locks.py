@@ -153,7 +153,7 @@ class LockClient:
 
     def _start_session(self) -> None:
         self._client = self._client_of()
-        self._client.on_over.append(self._session_over)
+        self._client.on_session_end.append(self._session_ended)
 
     def _pause_later(self) -> None:
         config = self._load.config
@@ -180,7 +180,7 @@ class LockClient:
         self._want()
         self._client.open(self._wish)
 
-    def _session_over(self) -> None:
+    def _session_ended(self) -> None:
         self._lock = None
         self._start_session()
         self.open()
@@ -243,7 +243,7 @@ class LockClient:
         if self._lock is not None and self._lock.token == token:
             self._work()
 
-    def _emit(self, how: str) -> None:
+    def _emit(self, outcome: str) -> None:
         waited_ns = self._held_ns - self._wished_ns
         self._sim.emit(
             LockHeld(
@@ -253,7 +253,7 @@ class LockClient:
                 self._token,
                 self._held_ns,
                 waited_ns,
-                how,
+                outcome,
             )
         )
         self._held_ns = -1

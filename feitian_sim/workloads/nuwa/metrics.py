@@ -62,8 +62,8 @@ LOCK_METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.locks_lost_count",
         "",
-        "Locks that their holder gave up because its session was no longer certain (nuwa.lock_held with how=lost).",
-        count(_HELD, if_any=_HELD, how="lost"),
+        "Locks that their holder gave up because its session was no longer certain (nuwa.lock_held with outcome=lost).",
+        count(_HELD, if_any=_HELD, outcome="lost"),
         label="lost Nuwa locks",
         category="failure",
         better="lower",

@@ -28,13 +28,13 @@ from feitian_sim.workloads.rpc.facts import (
     Called,
     ConnectionsCounted,
     InboxFilled,
-    RpcBegun,
     RpcEnded,
     RpcRun,
-    ServerBegan,
+    RpcStarted,
     ServerHeld,
     ServerMoved,
-    ServerOver,
+    ServerStarted,
+    ServerStopped,
 )
 
 RPC_ROLE = "rpc.server"
@@ -101,7 +101,7 @@ class RpcServer:
         """Deregister from service discovery, and stop the process after ``after_ns``."""
         assert self.registration is not None, "it was found by name"
         self._leaving = True
-        self._load.emit_over(self, serves=True)
+        self._load.emit_stopped(self, serves=True)
         self.registration.withdraw()
         self.daemon.autostart = False
         self._owner.call_later(after_ns, self.daemon.kill)
@@ -267,7 +267,7 @@ class RpcProcesses:
         self._requested += 1
         is_large = config.large is not None and self._requested % config.large.every == 0
         requested = RpcRequest(config.large.size if is_large else config.request_size, self._requested)  # type: ignore[union-attr]
-        self.sim.trace(RpcBegun, self.name, requested.number, started_ns + config.deadline)
+        self.sim.trace(RpcStarted, self.name, requested.number, started_ns + config.deadline)
         self._callers[number].call(
             target,
             requested,
@@ -308,24 +308,24 @@ class RpcProcesses:
 
     def emit_server(self, server: RpcServer, owner: Owner) -> None:
         """Report to checkers that a server is registering, and arrange to report its death."""
-        if self.sim.facts.wants(ServerBegan):
+        if self.sim.facts.wants(ServerStarted):
             assert self.config.discovery is not None, "a server registers only with service discovery"
             discovery = self.config.discovery
-            self.sim.emit(ServerBegan(discovery.service, server.address, discovery.balance))
-            owner.on_death(lambda: self.emit_over(server, serves=False))
+            self.sim.emit(ServerStarted(discovery.service, server.address, discovery.balance))
+            owner.on_death(lambda: self.emit_stopped(server, serves=False))
 
-    def emit_over(self, server: RpcServer, *, serves: bool) -> None:
+    def emit_stopped(self, server: RpcServer, *, serves: bool) -> None:
         """Report to checkers that a server left service discovery; ``serves``: whether it still answers."""
-        if self.sim.facts.wants(ServerOver):
+        if self.sim.facts.wants(ServerStopped):
             assert self.config.discovery is not None, "only who was found by name can be found no more"
-            self.sim.emit(ServerOver(self.config.discovery.service, server.address, serves))
+            self.sim.emit(ServerStopped(self.config.discovery.service, server.address, serves))
 
     def registered(self, owner: Owner, server: RpcServer, again: Callable[[], object]) -> Registration:
         """Open a session for a server process and register it; ``again()`` is called when the session is over."""
         assert self.config.discovery is not None, "a server registers only with service discovery"
         client = self._nuwa.client(owner, server.machine, f"{self.name}/{server.name}")
         registration = Registration(client, self.config.discovery.service, server.name, server.address)
-        client.on_over.append(again)
+        client.on_session_end.append(again)
         client.open(registration.register)
         return registration
 

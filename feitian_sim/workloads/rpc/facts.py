@@ -16,8 +16,8 @@ class Called(Fact):
     measured: bool
 
 
-@fact("kuafu.server_began", canonical=False, detail=True)
-class ServerBegan(Fact):
+@fact("kuafu.server_started", canonical=False, detail=True)
+class ServerStarted(Fact):
     """A server process of an rpc load starts to register under its service's name."""
 
     service: str
@@ -25,8 +25,8 @@ class ServerBegan(Fact):
     balance: str
 
 
-@fact("kuafu.server_over", canonical=False, detail=True)
-class ServerOver(Fact):
+@fact("kuafu.server_stopped", canonical=False, detail=True)
+class ServerStopped(Fact):
     """An rpc load's server has deregistered or died; ``serves``: whether it still answers."""
 
     service: str
@@ -57,8 +57,8 @@ class InboxFilled(Fact):
     max_bytes: int
 
 
-@fact("kuafu.rpc_begun", canonical=False, detail=True)
-class RpcBegun(Fact):
+@fact("kuafu.rpc_started", canonical=False, detail=True)
+class RpcStarted(Fact):
     """A call of an rpc load has started. Its deadline is ``until_ns``."""
 
     load: str

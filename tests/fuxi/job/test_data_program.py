@@ -13,7 +13,7 @@ from job_bench import JobBench
 
 from feitian_sim.fuxi.job.data_program import Content, DataOutput
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
-from feitian_sim.fuxi.job.program import InstanceSight
+from feitian_sim.fuxi.job.program import InstanceView
 from feitian_sim.kernel import GIB, MIB, MILLISECOND, SECOND, SimulatedError
 
 ONE = (1000, 2 * GIB, 0)
@@ -40,14 +40,14 @@ class Words:
 class Count:
     """Counts the words of its part of the text, or what the tasks before have counted."""
 
-    def compute_ns(self, _: InstanceSight) -> int:
+    def compute_ns(self, _: InstanceView) -> int:
         return SECOND
 
-    def output_bytes(self, _: InstanceSight) -> int:
+    def output_bytes(self, _: InstanceView) -> int:
         return MIB
 
     def run(
-        self, instance: InstanceSight, files: Sequence[tuple[Any, Words]], taken: Mapping[Any, Sequence[Words]]
+        self, instance: InstanceView, files: Sequence[tuple[Any, Words]], taken: Mapping[Any, Sequence[Words]]
     ) -> DataOutput:
         counts: Counter[str] = Counter()
         for split, words in files:

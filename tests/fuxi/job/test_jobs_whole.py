@@ -13,7 +13,7 @@ from job_bench import JobBench
 from feitian_sim.fuxi.job.job_file import job_of
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
-from feitian_sim.fuxi.job.program import InstanceSight
+from feitian_sim.fuxi.job.program import InstanceView
 from feitian_sim.fuxi.job.worker_calls import Report, WorkerCalls
 from feitian_sim.fuxi.worker_messages import Results, WorkersReady
 from feitian_sim.kernel import GIB, MIB, MILLISECOND, SECOND
@@ -248,14 +248,14 @@ def test_f6_threads_start_at_once_and_processes_do_not() -> None:
 class Fibonacci:
     """A program of a user's own: an instance takes as long as the two before it together."""
 
-    def compute_ns(self, instance: InstanceSight) -> int:
+    def compute_ns(self, instance: InstanceView) -> int:
         """In seconds 1, 1, 2, 3, 5."""
         before, now = 0, 1
         for _ in range(instance.number):
             before, now = now, before + now
         return now * SECOND
 
-    def output_bytes(self, instance: InstanceSight) -> int:
+    def output_bytes(self, instance: InstanceView) -> int:
         """One MiB for each second."""
         return MIB * self.compute_ns(instance) // SECOND
 

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.fuxi.config.services import ServiceConfig
 from feitian_sim.fuxi.service.description import ServiceDescription
-from feitian_sim.fuxi.service.hotspot import HotLimits, Merge, Move, PartitionSight, Split, SplitOrMove, WorkerSight
+from feitian_sim.fuxi.service.hotspot import HotLimits, Merge, Move, PartitionView, Split, SplitOrMove, WorkerView
 from feitian_sim.fuxi.service.messages import Holds, PartitionLoad, Renew
 from feitian_sim.fuxi.service.service_master import ServiceMaster
 from feitian_sim.fuxi.service.table import Partition, Routes, Table, decoded, integer_key, new_table
@@ -424,24 +424,24 @@ LIMITS = HotLimits(100, 150, 2.0, 10)
 
 def test_the_policy_splits_what_is_hot_but_not_a_single_key() -> None:
     policy = SplitOrMove()
-    wide, narrow = PartitionSight(1, 1, 120), PartitionSight(2, 2, 110, can_split=False)
-    workers = [WorkerSight(1, 120, 1), WorkerSight(2, 110, 1)]
+    wide, narrow = PartitionView(1, 1, 120), PartitionView(2, 2, 110, can_split=False)
+    workers = [WorkerView(1, 120, 1), WorkerView(2, 110, 1)]
     assert policy.relieve([wide, narrow], workers, LIMITS) == [Split(1)]
     assert policy.relieve([wide], workers, HotLimits(100, 150, 2.0, 2)) == []
 
 
 def test_the_policy_moves_to_the_least_loaded_and_makes_nobody_hotter_than_the_giver_was() -> None:
     policy = SplitOrMove()
-    sights = [PartitionSight(1, 1, 90), PartitionSight(2, 1, 80), PartitionSight(3, 2, 100)]
-    workers = [WorkerSight(1, 170, 2), WorkerSight(2, 100, 1), WorkerSight(3, 20, 0)]
+    sights = [PartitionView(1, 1, 90), PartitionView(2, 1, 80), PartitionView(3, 2, 100)]
+    workers = [WorkerView(1, 170, 2), WorkerView(2, 100, 1), WorkerView(3, 20, 0)]
     assert policy.relieve(sights, workers, LIMITS) == [Move(1, 3)]
-    alone = [PartitionSight(1, 1, 160, can_split=False)]
-    assert policy.relieve(alone, [WorkerSight(1, 160, 1), WorkerSight(2, 0, 0)], LIMITS) == []
+    alone = [PartitionView(1, 1, 160, can_split=False)]
+    assert policy.relieve(alone, [WorkerView(1, 160, 1), WorkerView(2, 0, 0)], LIMITS) == []
 
 
 def test_the_policy_leaves_idle_workers_alone_though_chance_makes_them_differ() -> None:
-    sights = [PartitionSight(1, 1, 6), PartitionSight(2, 1, 5), PartitionSight(3, 2, 1)]
-    workers = [WorkerSight(1, 11, 2), WorkerSight(2, 1, 1), WorkerSight(3, 0, 0)]
+    sights = [PartitionView(1, 1, 6), PartitionView(2, 1, 5), PartitionView(3, 2, 1)]
+    workers = [WorkerView(1, 11, 2), WorkerView(2, 1, 1), WorkerView(3, 0, 0)]
     assert SplitOrMove().relieve(sights, workers, LIMITS) == []
     assert SplitOrMove().relieve(sights, workers, HotLimits(100, 50, 2.0, 10)) == [Move(1, 3)]
 
@@ -449,12 +449,12 @@ def test_the_policy_leaves_idle_workers_alone_though_chance_makes_them_differ() 
 def test_the_policy_merges_cold_neighbours_on_one_worker_and_brings_others_together() -> None:
     policy = SplitOrMove()
     limits = HotLimits(100, 150, 9.0, 10, split_bytes=100, merge_below=10, minimum=3)
-    workers = [WorkerSight(1, 6, 3), WorkerSight(2, 6, 3)]
+    workers = [WorkerView(1, 6, 3), WorkerView(2, 6, 3)]
 
     def steps(*sights: tuple[int, float, int]) -> list[Any]:
         last = len(sights)
         return policy.relieve(
-            [PartitionSight(at, *sight, next=at % last + 1 if at < last else 0) for at, sight in enumerate(sights, 1)],
+            [PartitionView(at, *sight, next=at % last + 1 if at < last else 0) for at, sight in enumerate(sights, 1)],
             workers,
             limits,
         )

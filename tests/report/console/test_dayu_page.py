@@ -79,7 +79,7 @@ def test_a_rollout_started_on_the_page_and_ended_on_the_command_line(
         expect(page.locator("#gate")).to_contain_text("kuafu.proxy 1.1 runs on r0/m0")
         expect(page.locator("#legend")).to_contain_text("waits:2▶in this step:1")
         expect(page.locator("#gate .planned")).to_contain_text("2 machines")
-        page.get_by_role("button", name="Go on").click()
+        page.get_by_role("button", name="Continue").click()
         expect(page.locator("#gate")).to_contain_text("runs on r0/m1, r0/m2")
 
         command = ["dayu", "apply", str(source.file), "-o", str(source.output), "--answer", "go", "-q", "--no-figures"]
@@ -98,7 +98,7 @@ def test_the_page_alone_gives_the_digest_of_the_command_line(source: Source, ans
     client, alone = client_of(source), Source(source.file, output=source.output / "alone")
     for reported in answers:
         offers = client.get("/run", headers=TOKEN).json["rollout"]["offers"]
-        assert {"answer": reported, "refusal": ""} in offers
+        assert {"answer": reported, "rejection_reason": ""} in offers
         assert answer(client, reported).json == {
             "digest": apply(alone, (reported,), None, None, request=True).kept.digest
         }
@@ -133,7 +133,7 @@ def test_a_version_without_a_rollback_says_so(source: Source):
     source.file.write_text(text, encoding="utf-8")
     client = client_of(source)
     offers = client.get("/run", headers=TOKEN).json["rollout"]["offers"]
-    assert {"answer": "rollback", "refusal": "kuafu 1.1 cannot be rolled back"} in offers
+    assert {"answer": "rollback", "rejection_reason": "kuafu 1.1 cannot be rolled back"} in offers
     assert answer(client, "rollback").status_code == 409
 
 

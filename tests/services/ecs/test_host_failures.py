@@ -25,7 +25,7 @@ def test_instances_of_a_host_that_died_with_the_master_start_elsewhere(bench: In
 def test_a_host_that_was_paused_for_longer_than_its_lease_obeys_no_order_of_before(bench: InstanceBench):
     name = bench.run()
     before = bench.host_of(name)
-    started = bench.record_contact("ecs.boot_began")
+    started = bench.record_contact("ecs.boot_started")
     # The host gets the order to boot it again when it goes on, before its timers.
     bench.sim.process(bench.client._change(name, "reboot", ""))
     bench.pause(before)

@@ -132,7 +132,7 @@ def test_fragmentation_gradient_descent_is_that_of_a_loop_over_hosts_cards_and_r
     kinds = [*expected, Need(3000, 4 * GIB, 300)]
     for _ in range(120):
         need = draws.choice(kinds)
-        allowed = hosts.can_bear(need)
+        allowed = hosts.can_fit(need)
         points = {}
         for host in np.flatnonzero(allowed).tolist():
             cpu, memory = int(hosts.free[0, host]), int(hosts.free[1, host])

@@ -37,15 +37,15 @@ def test_whole_cards_are_not_made_of_shares():
     hosts = _hosts(1)
     for gpu in (0, 1):
         hosts.take(0, Need(1, 1, 100), gpu)
-    assert not hosts.can_bear(Need(1, 1, 1000)).any()
-    assert hosts.can_bear(Need(1, 1, 900)).any()
+    assert not hosts.can_fit(Need(1, 1, 1000)).any()
+    assert hosts.can_fit(Need(1, 1, 900)).any()
 
 
 def test_an_instance_gets_only_the_models_that_it_accepts():
     hosts = _hosts(1)
     other = hosts.add("other", "r9", Capacity(8000, GIB, 8, "B"))
-    assert hosts.can_bear(Need(1, 1, 1000, ("B", "C"))).tolist() == [False, True]
-    assert hosts.can_bear(Need(1, 1, 1000, ("C",))).tolist() == [False, False]
+    assert hosts.can_fit(Need(1, 1, 1000, ("B", "C"))).tolist() == [False, True]
+    assert hosts.can_fit(Need(1, 1, 1000, ("C",))).tolist() == [False, False]
     assert hosts.index("other") == other
 
 

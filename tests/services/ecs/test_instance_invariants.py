@@ -39,7 +39,7 @@ class Judge:
 
 def started(instance: str, boot: int, host: str, **more: Any) -> Fact:
     row = {"cores": 1, "memory_bytes": 64, "group": "", "per_host": 0, "per_rack": 0, **more}
-    return facts.BootBegan(instance, boot, host, **row)
+    return facts.BootStarted(instance, boot, host, **row)
 
 
 def ended(instance: str, boot: int, host: str) -> Fact:
@@ -163,7 +163,7 @@ def copied() -> Judge:
     evaluate.notify(*written("i#1/1", 1, 0, "a"), *written("i#1/1", 2, 1, "b"))
     start_ns = evaluate.now_ns + 1
     evaluate.notify(*written("i#1/1", 3, 0, "A"), *written("i#1/1", 4, 1, "B"))
-    evaluate.notify(facts.SnapshotTaken("s", "d", start_ns), facts.DiskMade("copy", "s"))
+    evaluate.notify(facts.SnapshotTaken("s", "d", start_ns), facts.DiskCreated("copy", "s"))
     return evaluate
 
 
@@ -187,7 +187,7 @@ def snapshot_after_a_write(before: tuple[Fact, ...], after: tuple[Fact, ...]) ->
     """Block 0 is written and not flushed. ``before`` and ``after`` happen around a later snapshot."""
     evaluate = Judge(instances.SnapshotsAreOfOneInstant())
     evaluate.notify(*written("i#1/1", 1, 0, "a"), *before)
-    evaluate.notify(facts.SnapshotTaken("s", "d", evaluate.now_ns + 1), *after, facts.DiskMade("copy", "s"))
+    evaluate.notify(facts.SnapshotTaken("s", "d", evaluate.now_ns + 1), *after, facts.DiskCreated("copy", "s"))
     return evaluate
 
 
@@ -203,7 +203,7 @@ def test_a_snapshot_has_a_write_from_the_time_of_its_copying():
     evaluate = Judge(instances.SnapshotsAreOfOneInstant())
     evaluate.notify(facts.SnapshotCut("d"), *written("i#1/1", 1, 0, "a"), facts.SnapshotTaken("s", "d", 0))
     with pytest.raises(InvariantViolated, match="copy has a in block 0"):
-        evaluate.notify(facts.DiskMade("copy", "s"), read("copy", 0, "a"))
+        evaluate.notify(facts.DiskCreated("copy", "s"), read("copy", 0, "a"))
 
 
 # EC8
@@ -211,9 +211,9 @@ def test_a_snapshot_has_a_write_from_the_time_of_its_copying():
 
 def test_a_place_on_a_host_is_not_given_back():
     evaluate = Judge(instances.PlacesAreGivenBack())
-    assert evaluate.notify(facts.HostTold("r0/m0", "i j", "i j"), facts.HostTold("r0/m1", "", "")) == 2
+    assert evaluate.notify(facts.HostStatus("r0/m0", "i j", "i j"), facts.HostStatus("r0/m1", "", "")) == 2
     with pytest.raises(InvariantViolated, match="i j have places on r0/m1; to run or to move there are j"):
-        evaluate.notify(facts.HostTold("r0/m1", "i j", "j"))
+        evaluate.notify(facts.HostStatus("r0/m1", "i j", "j"))
 
 
 # EC9 and EC10
@@ -258,7 +258,7 @@ def test_an_instance_that_is_to_run_does_nothing():
 
 def test_a_request_that_does_not_end():
     evaluate = lively(instances.InstanceRequestsEnd)
-    evaluate.notify(facts.OperationBegan("c", "migrate"))
+    evaluate.notify(facts.OperationStarted("c", "migrate"))
     (invariant,) = evaluate.invariants
     invariant.at_end(2 * SECOND)
     with pytest.raises(InvariantViolated, match=r"migrate of c has waited 2\.0 s"):
@@ -272,7 +272,9 @@ def test_a_request_of_a_healthy_core_is_answered():
     evaluate.now_ns = 4 * SECOND
     started_ns = evaluate.now_ns + _STEP_NS
     rejected = facts.Operation("c", "", "stop", started_ns, "IncorrectInstanceStatus")
-    assert evaluate.notify(facts.OperationBegan("c", "stop"), rejected) == 1
+    assert evaluate.notify(facts.OperationStarted("c", "stop"), rejected) == 1
     started_ns = evaluate.now_ns + _STEP_NS
     with pytest.raises(InvariantViolated, match="stop of c, started in a healthy core, was not answered in time"):
-        evaluate.notify(facts.OperationBegan("c", "stop"), facts.Operation("c", "", "stop", started_ns, "RequestTimeout"))
+        evaluate.notify(
+            facts.OperationStarted("c", "stop"), facts.Operation("c", "", "stop", started_ns, "RequestTimeout")
+        )

@@ -169,7 +169,7 @@ def test_a_flavour_that_no_host_can_bear_and_a_quota():
     bench.do(user.run("small"), user.run("small"))
     assert bench.do(user.run("small")) == ["QuotaExceed.ElasticQuota"]
     assert bench.do(bench.user("bob").run("small")) == ["i-bob-2-1"]
-    assert [one["code"] for one in bench.facts("ecs.refused")] == ["OperationDenied.NoStock", "QuotaExceed.ElasticQuota"]
+    assert [one["code"] for one in bench.facts("ecs.rejected")] == ["OperationDenied.NoStock", "QuotaExceed.ElasticQuota"]
 
 
 def test_another_users_instance_is_not_found_and_a_foreign_capability_forbidden(bench):

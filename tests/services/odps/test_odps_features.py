@@ -120,9 +120,9 @@ def test_queries_share_the_quota_of_their_project(folder: Path) -> None:
     bench = OdpsBench(folder, tables=[SALES], projects={"default": {"queries": 1}})
     several = [bench.start("SELECT count(*) FROM sales") for _ in range(3)]
     bench.until(lambda: all(several))
-    waited = [row["waited_s"] for row in bench.table("odps.query_begun")]
+    waited = [row["waited_s"] for row in bench.table("odps.query_started")]
     assert waited[0] == 0 < waited[1] < waited[2]
-    started = [row["time_s"] for row in bench.table("odps.query_begun")]
+    started = [row["time_s"] for row in bench.table("odps.query_started")]
     ended = [row["time_s"] for row in bench.table("odps.query_ended")]
     assert started[1] >= ended[0]
 
@@ -138,7 +138,7 @@ def test_a_project_over_its_quota_rejects_what_would_not_fit(folder: Path) -> No
 def test_a_query_survives_its_master_its_job_master_and_its_workers(folder: Path) -> None:
     bench = OdpsBench(folder, tables=[SALES], costs={"start": "5s"})
     answers = bench.start("SELECT shop, sum(amount) AS total FROM sales GROUP BY shop ORDER BY shop")
-    bench.until(lambda: bool(bench.table("odps.query_begun")))
+    bench.until(lambda: bool(bench.table("odps.query_started")))
 
     def master() -> Any:
         return next(one for one in bench.odps.masters if one.term is not None)
@@ -259,7 +259,7 @@ def test_a_query_whose_job_is_submitted_is_known_to_the_next_master(
             bench.sim.call_later(0, first.daemon.kill)
         begun_ns.append(bench.sim.now)
 
-    bench.sim.facts.subscribe("odps.query_begun", kill)
+    bench.sim.facts.subscribe("odps.query_started", kill)
     bench.sim.facts.subscribe("odps.query_ended", lambda _, fact: accepted_ns.append(fact.start_ns))
     bench.run("SELECT count(*) AS sales FROM sales")
     # A query that only the client's retry has brought back was accepted later.

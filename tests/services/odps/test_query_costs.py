@@ -25,7 +25,7 @@ from feitian_sim.services.odps.catalogue import ProjectCatalogue
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.records import Partition, Table
-from feitian_sim.services.odps.rows import Rows, figures_of
+from feitian_sim.services.odps.rows import Rows, column_summaries
 from feitian_sim.services.odps.sql import Query, parse, plan
 from feitian_sim.services.odps.sql.types import arrow_type, type_name
 from feitian_sim.services.odps.stored_table import StoredTable
@@ -52,7 +52,7 @@ def _tables(folder: Path, scale: float) -> dict[str, StoredTable]:
         rows = rows.cast(pa.schema([(one.name, arrow_type(type_name(one.type))) for one in rows.schema]))
         name, grows = file.stem, 1.0 if file.stem in ("nation", "region") else scale / _MADE_AT
         figures = []
-        for column, distinct, *rest in figures_of(rows):
+        for column, distinct, *rest in column_summaries(rows):
             is_key = column.endswith("key") and "nation" not in column and "region" not in column
             more = grows if is_key or (distinct or 0) > 0.3 * rows.num_rows else 1.0
             figures.append((column, (distinct or 1) * more, *rest))

@@ -49,7 +49,7 @@ class Store:
     def space(self) -> tuple[int, int]:
         self.cell.use.sample()
         columns = self.platform.facts.columns("oss.space")
-        return columns["stored_bytes"][-1], columns["living_bytes"][-1]
+        return columns["stored_bytes"][-1], columns["live_bytes"][-1]
 
 
 def test_they_are_listed_and_read_like_written_objects():
@@ -98,7 +98,7 @@ def test_their_space_is_reclaimed():
         store.do(store.client.delete("small-0", f"{number:08}"))
     store.do(store.client.put("large-0", "00000000", ()))
     store.wait(5)
-    assert store.platform.facts.columns("oss.file_rewritten")["living_bytes"].tolist() == [200_000]
+    assert store.platform.facts.columns("oss.file_rewritten")["live_bytes"].tolist() == [200_000]
     assert store.space() == (20_700_000, 20_700_000)
     assert store.do(store.client.get("small-0", "00000018")).content == store.cell.preloaded.content(
         "small-0", "00000018"

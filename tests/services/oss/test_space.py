@@ -96,7 +96,7 @@ def test_an_overwritten_object_gives_its_old_bytes_back():
     assert stored_bytes(bench) == 3 * MIB
     bench.use.sample()
     (sample,) = bench.table("oss.space")
-    assert (sample["stored_bytes"], sample["living_bytes"]) == (3 * MIB, 3 * MIB)
+    assert (sample["stored_bytes"], sample["live_bytes"]) == (3 * MIB, 3 * MIB)
 
 
 @pytest.mark.slow

@@ -13,7 +13,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY
-from feitian_sim.services.rds.messages import AppendRedo, Refused
+from feitian_sim.services.rds.messages import AppendRedo, Rejected
 from feitian_sim.services.rds.statements import Select, SelectRange
 
 
@@ -104,12 +104,12 @@ def test_a_primary_continues_alone_and_says_so_and_the_standby_catches_up():
     bench.do(client.transaction(put(1, 1)))
     assert 4 * SECOND <= bench.sim.now - started_ns < 5 * SECOND
     bench.do(*(client.transaction(put(one, one)) for one in range(2, 10)))
-    assert [fact["is_alone"] for fact in bench.facts("rds.transaction")] == [True] * 9
+    assert [fact["is_unreplicated"] for fact in bench.facts("rds.transaction")] == [True] * 9
     assert len(bench.facts("rds.standby_left")) == 1
     bench.boot("db-2")
     bench.run(5)
     bench.do(client.transaction(put(10, 10)))
-    assert not bench.facts("rds.transaction")[-1]["is_alone"]
+    assert not bench.facts("rds.transaction")[-1]["is_unreplicated"]
     bench.crash("db-1")
     assert bench.do(client.transaction(read_all)) == [{one: one for one in range(1, 11)}]
 
@@ -230,7 +230,7 @@ def test_redo_of_an_older_primary_is_rejected():
     lsn = follower.storage.log.last_lsn
     record = Redo(lsn + 1, old, 0, 100, (), 0)
     (reply,) = bench.do(request(bench, follower.address, AppendRedo("db", old, lsn, (record,), lsn + 1, 0)))
-    assert isinstance(reply, Refused)
+    assert isinstance(reply, Rejected)
     assert follower.storage.log.last_lsn == lsn
 
 

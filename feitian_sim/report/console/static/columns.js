@@ -11,14 +11,14 @@ class Block {
     this.bytes = bytes;
   }
 
-  /** The numbers of a column; for texts, their places among its words. */
+  /** The numbers of a column; for texts, their places among its dictionary. */
   numbers(column) {
     return (column.decoded ??= this.decode(column));
   }
 
   /** The different texts of a column. */
-  words(column) {
-    const [at, size] = column.words;
+  dictionary(column) {
+    const [at, size] = column.dictionary;
     return (column.parsed ??= JSON.parse(new TextDecoder().decode(this.bytes.subarray(at, at + size))));
   }
 

@@ -65,7 +65,7 @@ class Facts {
     const field = this.kind(fact).field.get(name);
     if (!field) return undefined;
     const number = this.block.numbers(field)[this.rowOf[fact]];
-    if (field.words) return this.block.words(field)[number];
+    if (field.dictionary) return this.block.dictionary(field)[number];
     return field.bool ? number === 1 : field.before ? Math.max(0, this.times[fact] - number) : number;
   }
 
@@ -78,7 +78,7 @@ class Facts {
   /** The mask of the rows in which a column has a value that passes a test. */
   mask(column, test) {
     if (!column) return false;
-    const passes = column.words && Uint8Array.from(this.block.words(column), test);
+    const passes = column.dictionary && Uint8Array.from(this.block.dictionary(column), test);
     if (passes && !passes.includes(1)) return false;
     const numbers = this.block.numbers(column);
     const mask = new Uint8Array(numbers.length);
@@ -96,7 +96,7 @@ class Facts {
 
   /** The mask of the rows with a text that passes a test. */
   anyText(kind, test) {
-    return kind.fields.reduce((mask, field) => either(mask, field.words ? this.mask(field, test) : false), false);
+    return kind.fields.reduce((mask, field) => either(mask, field.dictionary ? this.mask(field, test) : false), false);
   }
 
   troubles(kind) {
@@ -116,7 +116,7 @@ class Facts {
     if (kind.name.includes(lower)) return true;
     const inTexts = this.anyText(kind, (text) => text.toLowerCase().includes(lower));
     if (!/^\d+$/.test(word)) return inTexts;
-    const wholes = kind.fields.filter((field) => !(field.words || field.float || field.divisor || field.bool));
+    const wholes = kind.fields.filter((field) => !(field.dictionary || field.float || field.divisor || field.bool));
     return either(inTexts, this.equal(kind, wholes.map((field) => field.name), word));
   }
 

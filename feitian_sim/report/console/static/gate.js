@@ -3,7 +3,7 @@
 // The token goes with each request as a header. It is no cookie, which other servers on this computer would get too.
 
 const POLL_MS = 1000;
-const ANSWER_LABELS = { go: "Go on", pause: "Pause", rollback: "Roll back", stop: "Stop here" };
+const ANSWER_LABELS = { go: "Continue", pause: "Pause", rollback: "Roll back", stop: "Stop here" };
 
 /** The server's answer as `{status, body}`; status 0 if the server is gone. */
 async function askServer(path, sent) {
@@ -42,8 +42,8 @@ class Gate {
     const { rollout } = page.run;
     this.message = element("p", { class: "note", role: "alert" });
     this.progress = element("progress", { hidden: "", "aria-label": "The run is repeated up to the next gate" });
-    this.buttons = rollout.offers.map(({ answer, refusal }) => {
-      const attributes = { class: answer === "go" && !rollout.found ? "primary" : "", title: refusal, click: () => this.answer(answer) };
+    this.buttons = rollout.offers.map(({ answer, rejection_reason }) => {
+      const attributes = { class: answer === "go" && !rollout.found ? "primary" : "", title: rejection_reason, click: () => this.answer(answer) };
       return element("button", attributes, ANSWER_LABELS[answer]);
     });
     const plan = element("div", { class: "scroll", tabindex: 0 }, this.plan());
@@ -64,10 +64,10 @@ class Gate {
     const row = (tag, cells, attributes) => element("tr", attributes, cells.map((cell) => element(tag, {}, cell)));
     const rows = this.page.run.rollout.steps.map((step, place) => {
       const machines = step.machines.length === 1 ? step.machines[0] : plural(step.count, "machine");
-      const ordered = step.ordered === null ? "" : element("button", { class: "link", click: () => this.page.goTo(step.ordered) }, clock(step.ordered));
-      return row("td", [String(place + 1), step.role, step.version, machines, ordered, step.gate], { class: step.state, title: `${shortened(step.machines.join(" "), 400)}\n${step.found}` });
+      const started = step.started === null ? "" : element("button", { class: "link", click: () => this.page.goTo(step.started) }, clock(step.started));
+      return row("td", [String(place + 1), step.role, step.version, machines, started, step.gate], { class: step.state, title: `${shortened(step.machines.join(" "), 400)}\n${step.found}` });
     });
-    return element("table", {}, row("th", ["", "Role", "Version", "Machines", "Begun", "Gate"], {}), rows);
+    return element("table", {}, row("th", ["", "Role", "Version", "Machines", "Started", "Gate"], {}), rows);
   }
 
   /** Show how far the server is with an answer, from 0 to 1; null while it waits for one. */
@@ -88,7 +88,7 @@ class Gate {
     this.message.textContent = body.error;
   }
 
-  /** Look for news: the command line may have answered meanwhile. */
+  /** Poll for changes: the command line may have answered meanwhile. */
   async poll() {
     const { status, body } = await askServer("status");
     if (status === 401 || (status === 200 && body.digest !== this.page.run.digest && body.progress === null)) return this.reload();

@@ -149,9 +149,9 @@ class Racks {
       const shades = Array.from({ length: SHADES }, (_, shade) => swatch(`s${shade}`));
       legend.push(element("span", { class: "ramp" }, "0 ", shades, ` ${valueText(view, this.choice.maximum)}`));
     }
-    if (view.id !== "state") legend.push(element("span", { class: "soft" }, element("i", { class: "swatch down", "data-tone": "calm" }), "down"));
+    if (view.id !== "state") legend.push(element("span", { class: "soft" }, element("i", { class: "swatch down", "data-tone": "neutral" }), "down"));
     if (!view.categories.length) legend.push(element("span", { class: "soft" }, view.about));
-    else if (this.hasMasters) legend.push(element("span", { class: "soft" }, element("i", { class: "swatch master", "data-tone": "calm" }), "runs a master"));
+    else if (this.hasMasters) legend.push(element("span", { class: "soft" }, element("i", { class: "swatch master", "data-tone": "neutral" }), "runs a master"));
     $("legend").replaceChildren(...legend);
   }
 

@@ -1,4 +1,4 @@
-// Story: everything that happened to one thing, in order, with the command that tells why.
+// Story: everything that happened to one thing, in order, with the command that traces its cause.
 //
 // A story is named `sort:name`. Each sort gives its title, its facts, and the option of `feitian why` that asks about it.
 
@@ -65,7 +65,7 @@ const SORTS = {
   chunk(page, name) {
     const { facts } = page;
     const { title, found } = byField("Chunk", "chunk")(page, name);
-    // A repair begins with a loss, which the master tells for a whole server.
+    // A repair begins with a loss, which the master reports for a whole server.
     const queued = Array.from(found, (fact) => facts.value(fact, "queued_s")).filter((time) => time !== undefined);
     const losses = facts
       .find((kind) => kind.name === "pangu.replicas_lost")
@@ -97,8 +97,8 @@ const SORTS = {
     const own = facts.find((kind) => both(facts.equal(kind, ["rule"], rule), !kind.field.has("subject") || facts.equal(kind, ["subject"], subject)));
     const fired = own.find((fact) => facts.isTrouble(fact));
     const faults = faultFacts(facts, naming(subject.split("@").at(-1).split("/").slice(0, 2).join("/")));
-    const aside = faults.length ? ["With the faults that struck its subject."] : [];
-    return { title: `Alarm ${rule} about ${subject}`, found: fired === undefined ? [] : merged(own, faults), asked: fired, aside };
+    const aside = faults.length ? ["With the faults that affected its subject."] : [];
+    return { title: `Alarm ${rule} about ${subject}`, found: fired === undefined ? [] : merged(own, faults), selected: fired, aside };
   },
 
   fault({ facts, run }, name) {
@@ -121,11 +121,11 @@ const SORTS = {
     return {
       title: `Request ${request}`,
       found: merged(starts, troubleBetween(facts, start, end), [fact]),
-      began: start,
-      asked: fact,
+      started: start,
+      selected: fact,
       option: isAlone && `--request ${quoted(request)}`,
       summary: () => [["Outcome", outcome], ["Took", quantity(end - start, "s", 4)]],
-      aside: ["With the faults and the trouble of that time. The command tells which of them it met."],
+      aside: ["With the faults and the trouble of that time. The command shows which of them it met."],
     };
   },
 
@@ -152,10 +152,10 @@ class Story {
     const { facts, address } = this.page;
     const [sort, name = ""] = address.shown.story.split(/:(.*)/);
     const hadFocus = $("story").contains(document.activeElement);
-    this.told = Object.hasOwn(SORTS, sort) ? SORTS[sort](this.page, name) : undefined;
-    $("story").hidden = !this.told;
-    if (!this.told) return;
-    const { title, found, option, aside = [], empty = "This page has no fact about it." } = this.told;
+    this.content = Object.hasOwn(SORTS, sort) ? SORTS[sort](this.page, name) : undefined;
+    $("story").hidden = !this.content;
+    if (!this.content) return;
+    const { title, found, option, aside = [], empty = "This page has no fact about it." } = this.content;
     this.summary = element("div");
     this.code = element("code", { id: "why" });
     this.entries = element("ol", { class: "entries" });
@@ -168,10 +168,10 @@ class Story {
       found.length ? element("div", { class: "command" }, element("b", {}, "Why?"), this.code, copy) : "",
       element("div", { class: "scroll" }, this.entries, element("p", { class: "aside" }, words)),
     );
-    // The first trouble that is not the fault itself has the most to tell.
+    // The first trouble that is not the fault itself is the most informative.
     const isEffect = (fact) => facts.isTrouble(fact) && facts.kind(fact).part !== "faults";
-    this.asked = this.told.asked ?? (option ? undefined : (found.find(isEffect) ?? found.at(-1)));
-    if (found.length) this.ask(option || `--fact ${facts.name(this.asked)}`);
+    this.selected = this.content.selected ?? (option ? undefined : (found.find(isEffect) ?? found.at(-1)));
+    if (found.length) this.showCommand(option || `--fact ${facts.name(this.selected)}`);
     this.entries.append(...this.entriesOf(this.groups()));
     this.showTime();
     // A long story is opened at the chosen time.
@@ -182,7 +182,7 @@ class Story {
     $("story").scrollIntoView({ block: "nearest" });
   }
 
-  ask(option) {
+  showCommand(option) {
     this.code.textContent = `${this.page.run.why} ${option}`;
   }
 
@@ -196,7 +196,7 @@ class Story {
   /** The facts of the story in groups: single ones, and runs of frequent ones. The start of a request is a group of none. */
   groups() {
     const { facts } = this.page;
-    const { found, began } = this.told;
+    const { found, started } = this.content;
     const counts = kindCounts(facts, found);
     // Trouble is folded only with its own kind.
     const family = (fact) => {
@@ -206,11 +206,11 @@ class Story {
     const runs = [];
     for (const fact of found) {
       const last = runs.at(-1);
-      if (last && fact !== this.asked && last[0] !== this.asked && family(last[0]) === family(fact)) last.push(fact);
+      if (last && fact !== this.selected && last[0] !== this.selected && family(last[0]) === family(fact)) last.push(fact);
       else runs.push([fact]);
     }
     const groups = runs.flatMap((run) => (run.length >= FOLDED_FROM ? [run] : run.map((fact) => [fact])));
-    if (began !== undefined) groups.splice(firstAfter(0, groups.length, (i) => i === groups.length - 1 || facts.times[groups[i][0]] > began), 0, []);
+    if (started !== undefined) groups.splice(firstAfter(0, groups.length, (i) => i === groups.length - 1 || facts.times[groups[i][0]] > started), 0, []);
     return groups;
   }
 
@@ -234,13 +234,13 @@ class Story {
     const { page } = this;
     const { facts } = page;
     const [fact] = group;
-    const time = group.length ? facts.times[fact] : this.told.began;
+    const time = group.length ? facts.times[fact] : this.content.started;
     const body = element("div", {}, group.length ? kindOf(facts, fact) : element("span", { class: "kind" }, "The request begins"));
     const when = element("button", { class: "link time", title: "Go to this time", click: () => page.goTo(time) }, clock(time, 3));
     const entry = element("li", { class: "entry" }, when, body);
     entry.time = time;
     entry.classList.toggle("trouble", group.length > 0 && facts.isTrouble(fact));
-    entry.classList.toggle("asked", group.includes(this.asked));
+    entry.classList.toggle("selected", group.includes(this.selected));
     if (group.length > 1) {
       const click = () => this.unfold(entry, group.map((one) => [one]));
       const counts = [...kindCounts(facts, group)].map(([name, count]) => `${counted(count)} × ${name}`).join(", ");
@@ -250,9 +250,9 @@ class Story {
       body.append(" ", element("span", { class: "soft" }, until), element("button", { class: "link", click }, "show each"));
     } else if (group.length) {
       const click = () => {
-        this.entries.querySelector(".asked")?.classList.remove("asked");
-        entry.classList.add("asked");
-        this.ask(`--fact ${facts.name((this.asked = fact))}`);
+        this.entries.querySelector(".selected")?.classList.remove("selected");
+        entry.classList.add("selected");
+        this.showCommand(`--fact ${facts.name((this.selected = fact))}`);
       };
       body.append(element("button", { class: "link why", title: "Show the command for this fact", click }, "why?"), fieldsOf(page, fact));
     }
@@ -260,8 +260,8 @@ class Story {
   }
 
   showTime() {
-    if (!this.told) return;
-    if (this.told.summary) this.summary.replaceChildren(summary(this.told.summary(), "inline"));
+    if (!this.content) return;
+    if (this.content.summary) this.summary.replaceChildren(summary(this.content.summary(), "inline"));
     for (const entry of this.entries.children) entry.classList.toggle("later", entry.time > this.page.time);
   }
 }

@@ -15,7 +15,7 @@ from feitian_sim.nuwa.discovery import directory_of
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.records import AppInstance
-from feitian_sim.services.ace.facts import InstanceGone, InstanceRefused
+from feitian_sim.services.ace.facts import InstanceGone, InstanceRejected
 from feitian_sim.services.ace.ports import PROGRAM, pool_of
 from feitian_sim.services.ecs.errors import NO_INSTANCE, NO_STOCK, EcsError
 from feitian_sim.services.ecs.placement import PlacementGroup
@@ -136,7 +136,7 @@ class Fleet:
             except EcsError as error:
                 if not is_rejected:
                     is_rejected = True
-                    self._sim.emit(InstanceRefused(application, instance.name, str(error)))
+                    self._sim.emit(InstanceRejected(application, instance.name, str(error)))
                 if error.code == NO_STOCK and self._leaving[instance.name].triggered:
                     return False
                 yield self._sim.timeout(_RETRY_NS)

@@ -24,11 +24,11 @@ from feitian_sim.services.ace.control.rollback import Answers, decide_release
 from feitian_sim.services.ace.control.rolling import is_complete, next_step
 from feitian_sim.services.ace.facts import (
     InstanceLeaving,
-    InstanceOrdered,
+    InstanceRequested,
     InstanceServing,
     InstanceStillLeaving,
-    ReleaseBegan,
     ReleaseEnded,
+    ReleaseStarted,
     Sampled,
     Scaled,
 )
@@ -131,7 +131,7 @@ class Reconciler:
         self._change(replace(record, version=version, released_ns=now_ns), done, self._reconcile)
 
     def _start_release(self, version: str, before: str) -> None:
-        self._sim.emit(ReleaseBegan(self.record.name, version, before))
+        self._sim.emit(ReleaseStarted(self.record.name, version, before))
         self._answers.clear()
         self._progress_ns = self._sim.now
 
@@ -292,7 +292,7 @@ class Reconciler:
         maximum = record.wanted + self.config.rollout.surge
         self._unhealthy_ns |= dict.fromkeys([instance.name for instance in new], now_ns)
         changed = replace(record, last=record.last + count, instances=(*record.instances, *new))
-        reported = [InstanceOrdered(record.name, instance.name, instance.version, maximum) for instance in new]
+        reported = [InstanceRequested(record.name, instance.name, instance.version, maximum) for instance in new]
         start = [partial(self.fleet.start, instance) for instance in new]
         self._change(changed, *[partial(self._sim.emit, fact) for fact in reported], *start)
 

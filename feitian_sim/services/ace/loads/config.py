@@ -62,7 +62,7 @@ class WebLoad(ShapedLoad):
     )
 
     @model_validator(mode="after")
-    def _something(self) -> WebLoad:
+    def _check_not_empty(self) -> WebLoad:
         if self.pages and not sum(self.pages.values()):
             raise ValueError("one of the pages needs a weight above 0")
         if self.stop is not None and self.stop <= self.start:

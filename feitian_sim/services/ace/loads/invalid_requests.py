@@ -16,7 +16,7 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.ports import CONTROL, ROUTERS
 from feitian_sim.services.ace.wiring import AceCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
 
 _CALL_NS = 2 * SECOND
 _DENIED, _NOT_FOUND = "denied", str(errors.NOT_FOUND)
@@ -57,7 +57,7 @@ class AceTenant(Tenant):
             raise ServiceError(str(answer.status))
         return answer.version
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         name, versions, request, user = self._application.name, self._application.versions, self._request, self._user
         release = m.ReleaseVersion(name, versions[-1].version)

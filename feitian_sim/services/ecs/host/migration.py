@@ -38,7 +38,7 @@ class AutoConverge:
         return self.throttle >= self._config.max
 
     def add_round(self, took_ns: int, sent_bytes: int, dirty_bytes: int) -> None:
-        """Account for a round; rounds are judged together until they have taken more than a second."""
+        """Account for a round; rounds are evaluated together until they have taken more than a second."""
         config = self._config
         self._period_ns += took_ns
         self._sent_bytes += sent_bytes

@@ -182,7 +182,7 @@ class EcsHost:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
         return m.BeatHost(self.machine.name, self._session, self._sim.now)
 
-    def epoch_in(self, reply: m.Heard) -> int:
+    def epoch_in(self, reply: m.HeartbeatAck) -> int:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
         if reply.epoch:
             self._renew(reply.sent_ns)
@@ -274,11 +274,11 @@ class EcsHost:
 
     def _emit_started(self, guest: Guest) -> None:
         record = guest.record
-        if self._sim.facts.wants(facts.BootBegan):
+        if self._sim.facts.wants(facts.BootStarted):
             group = PlacementGroup(*record.group) if record.group else PlacementGroup("")
             rule = whole_group(group.name), group.at_most_per_host, group.at_most_per_rack
             name = self.machine.name
-            self._sim.emit(facts.BootBegan(record.id, record.boot, name, record.cores, record.memory_bytes, *rule))
+            self._sim.emit(facts.BootStarted(record.id, record.boot, name, record.cores, record.memory_bytes, *rule))
 
     def _leave(self, guest: Guest) -> None:
         """Remove an instance that no longer runs here."""
@@ -378,7 +378,7 @@ class EcsHost:
         order: m.SendInstance = call.message
         guest = self.guests.get(order.instance)
         if guest is None or guest.boot != order.boot or not guest.is_up:
-            call.reply(m.Refused(INSTANCE_STATUS, f"{order.instance} does not run here"))
+            call.reply(m.Rejected(INSTANCE_STATUS, f"{order.instance} does not run here"))
         elif guest.is_moving or guest.plugging:
             call.fail(f"{order.instance} is being moved already, or gets another disk")
         else:
@@ -422,7 +422,7 @@ class EcsHost:
         else:
             self._terminate(guest, "stopped")
         notify(error)
-        return m.Refused(INSTANCE_STATUS, error) if error else m.Done()
+        return m.Rejected(INSTANCE_STATUS, error) if error else m.Done()
 
     def _hand_over(self, guest: Guest, target: str) -> Generator[Any, Any, str]:
         """Hand an instance over to its new host; return an error text if the instance was lost, else ``""``."""

@@ -17,7 +17,7 @@ from feitian_sim.services.ecs.facts import InstancePlaced
 from feitian_sim.services.ecs.records import Instance
 from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, WrongRequest, error_of, wrong
+from feitian_sim.workloads.invalid_requests.tenant import OVERTAKEN, InvalidRequest, Tenant, error_of, wrong
 
 
 class EcsTenant(Tenant):
@@ -71,7 +71,7 @@ class EcsTenant(Tenant):
             )
         return str(states)
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         user, other, running, stopped, disk = self.name, f"{self.name}-other", self._running, self._stopped, self._disk
         table: dict[str, dict[str, object]] = {

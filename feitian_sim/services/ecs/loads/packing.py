@@ -44,7 +44,7 @@ class InstancePacking:
         self.rejected = 0
         # Instances on each host; hosts with instances, and the peak of that number.
         self._instances: list[int] = []
-        self._used = self._most_used = 0
+        self._used = self._peak_used = 0
         # Heap of departures: time, sequence number, and allocation.
         self._leaving: list[tuple[int, int, Placed]] = []
 
@@ -91,7 +91,7 @@ class InstancePacking:
         # Requests without GPUs would never add up to a share of the hosts' GPUs.
         row = GPU if hosts.capacity[GPU].any() and any(need.gpu_thousandths for need in needs) else CPU
         if config.demand is not None and row == CPU and not any(need.millicores for need in needs):
-            raise ScenarioError(f"load {self.name}: no request of {config.file} needs a vCPU, so ask is never reached")
+            raise ScenarioError(f"load {self.name}: no request of {config.file} needs a vCPU, so demand is never reached")
         whole = max(1, int(hosts.capacity[row].sum()))
         self._placer.expect(needs)
         requests = iter(self._requests)
@@ -126,7 +126,7 @@ class InstancePacking:
         self.placed += 1
         self._used += not self._instances[found.host]
         self._instances[found.host] += 1
-        self._most_used = max(self._most_used, self._used)
+        self._peak_used = max(self._peak_used, self._used)
         if self.config.demand is None and request.lifetime_ns is not None:
             heappush(leaving, (request.arrive_ns + request.lifetime_ns, self.placed, found))
 
@@ -136,7 +136,7 @@ class InstancePacking:
         sold = (hosts.capacity - hosts.free).sum(axis=1).tolist()
         self._sim.emit(
             HostsPacked(
-                self.name, requested_percent, is_end, self.placed, self.rejected, len(hosts), self._used, self._most_used,
+                self.name, requested_percent, is_end, self.placed, self.rejected, len(hosts), self._used, self._peak_used,
                 capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU], *stranded(hosts),
             )
         )  # fmt: skip

@@ -10,7 +10,7 @@ class HostsPacked(Fact):
     """Utilisation of the hosts after a given share of the cluster has been requested.
 
     ``requested_percent``: the share of the GPUs requested, or of the vCPUs if there are no GPUs. ``is_end``: whether this
-    is the load's last fact. ``most_used_hosts``: peak number of hosts with instances. Stranded capacity is the expected
+    is the load's last fact. ``peak_used_hosts``: peak number of hosts with instances. Stranded capacity is the expected
     free capacity that the next request cannot use.
     """
 
@@ -21,7 +21,7 @@ class HostsPacked(Fact):
     rejected: int
     hosts: int
     used_hosts: int
-    most_used_hosts: int
+    peak_used_hosts: int
     millicores: int
     sold_millicores: int
     memory_bytes: int

@@ -49,7 +49,7 @@ PACKING_METRICS: tuple[Metric, ...] = (
         "peak hosts used",
         "lower",
         "Peak number of hosts that had instances",
-        "most_used_hosts",
+        "peak_used_hosts",
         headline=True,
     ),
     _metric(

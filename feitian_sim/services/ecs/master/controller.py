@@ -149,7 +149,7 @@ class Controller:
             now = self.instances.get(name)
             # An instance that has just migrated away is still being handed over to its new host.
             if now is None or now.boot != boot or self.booted.get(name) == boot:
-                self._order_end(host, name, boot, gentle=False)
+                self._send_end(host, name, boot, gentle=False)
         self._place_pending()
         self.check()
 
@@ -203,9 +203,9 @@ class Controller:
             if not instance.host:
                 self._place(instance)
             elif self.booted.get(instance.id) != instance.boot and instance.id not in self._moving:
-                self._order_boot(instance)
+                self._send_boot(instance)
         elif instance.host:
-            self._order_end(self.registry.hosts[instance.host], instance.id, instance.boot)
+            self._send_end(self.registry.hosts[instance.host], instance.id, instance.boot)
         elif instance.goal == "deleted":
             self._remove(instance)
 
@@ -217,7 +217,7 @@ class Controller:
         placed = replace(instance, host=host, boot=1)
         self.log.write((placed, *disks), then)
         self._placed(placed, "created")
-        self._order_boot(placed)
+        self._send_boot(placed)
 
     def _placed(self, instance: Instance, reason: str) -> None:
         amounts = instance.cores, instance.memory_bytes
@@ -232,9 +232,9 @@ class Controller:
         if not host:
             self._pending[instance.id] = reason
             return
-        housed = self._replace(instance, host=host, boot=instance.boot + 1)
-        self._placed(housed, reason)
-        self._order_boot(housed)
+        placed_instance = self._replace(instance, host=host, boot=instance.boot + 1)
+        self._placed(placed_instance, reason)
+        self._send_boot(placed_instance)
 
     def _place_pending(self) -> None:
         for name in list(self._pending):
@@ -270,7 +270,7 @@ class Controller:
 
         send_until_answered(self._process.owner, call, _RETRY_NS, answered, is_needed=holds)
 
-    def _order_boot(self, instance: Instance) -> None:
+    def _send_boot(self, instance: Instance) -> None:
         """Boot an instance once its boot number is durable in the log, so that the number is never reused."""
 
         def order(session: int) -> m.BootInstance:
@@ -291,7 +291,7 @@ class Controller:
             return False
         return (now.boot, now.host) == (instance.boot, instance.host)
 
-    def _order_end(self, host: Host, instance: str, boot: int, *, gentle: bool = True) -> None:
+    def _send_end(self, host: Host, instance: str, boot: int, *, gentle: bool = True) -> None:
         def is_there() -> bool:
             now = self.instances.get(instance)
             return now is None or (now.boot, now.host) != (boot, host.name) or now.goal != "running"
@@ -333,7 +333,7 @@ class Controller:
             if instance.id in self._moving:
                 # The migration has ended with the boot that it was moving.
                 self._stays(instance, self._moving[instance.id])
-            self._order_boot(self._replace(instance, boot=instance.boot + 1))
+            self._send_boot(self._replace(instance, boot=instance.boot + 1))
 
         def rebooted() -> bool:
             # Or it was stopped, or has booted elsewhere.
@@ -413,11 +413,11 @@ class Controller:
         def over(reply: Any) -> None:
             if is_live:
                 # If it has moved, the switch has come before.
-                error[0] = reply.text if isinstance(reply, m.Refused) else "it was not moved"
+                error[0] = reply.text if isinstance(reply, m.Rejected) else "it was not moved"
                 self._stays(instance, found)
             else:
                 self._moved(instance, found, boot=instance.boot + 1)
-                self._order_boot(self.instances[instance.id])
+                self._send_boot(self.instances[instance.id])
 
         def ended() -> bool:
             now = self.instances.get(instance.id)
@@ -475,7 +475,7 @@ class Controller:
         if (instance.boot, instance.host, instance.goal) == (boot, target, "running"):
             again = self._replace(instance, boot=boot + 1)
             self._down_ns.setdefault(name, self._sim.now)
-            self._order_boot(again)
+            self._send_boot(again)
 
     # Disks
 

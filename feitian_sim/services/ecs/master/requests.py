@@ -13,7 +13,7 @@ from feitian_sim.services.ecs import errors
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.config import EcsConfig, FlavourConfig
 from feitian_sim.services.ecs.errors import EcsError
-from feitian_sim.services.ecs.facts import RequestRefused
+from feitian_sim.services.ecs.facts import RequestRejected
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.master.disk_requests import DATA_DEVICES, DiskRequests, check_token
 from feitian_sim.services.ecs.paths import image_path
@@ -67,8 +67,8 @@ class InstanceRequests:
             self._handlers[type(call.message)](call)
         except EcsError as error:
             cores = getattr(self._config.flavours.get(getattr(call.message, "flavour", "")), "cores", 0)
-            self._sim.emit(RequestRefused(type(call.message).__name__, error.code, cores))
-            call.reply(m.Refused(error.code, error.text))
+            self._sim.emit(RequestRejected(type(call.message).__name__, error.code, cores))
+            call.reply(m.Rejected(error.code, error.text))
 
     def _count(self, user: str, instances: int, cores: int) -> None:
         there = self._used.get(user, (0, 0))
@@ -202,7 +202,7 @@ class InstanceRequests:
 
         def over(error: str) -> None:
             if error:
-                call.reply(m.Refused(errors.INSTANCE_STATUS, error))
+                call.reply(m.Rejected(errors.INSTANCE_STATUS, error))
             else:
                 call.reply(m.Migrated(self._controller.instances[instance.id].host))
 

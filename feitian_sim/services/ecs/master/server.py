@@ -137,10 +137,10 @@ class EcsMaster(ElectedServer[Term]):
         beat: m.BeatHost = call.message
         host = term.controller.registry.hosts.get(beat.machine)
         if host is None or host.session != beat.session or not host.is_alive:
-            call.reply(m.Heard(0, beat.sent_ns))
+            call.reply(m.HeartbeatAck(0, beat.sent_ns))
         else:
             term.controller.registry.record_contact(beat.machine, self._sim.now)
-            call.reply(m.Heard(term.epoch, beat.sent_ns))
+            call.reply(m.HeartbeatAck(term.epoch, beat.sent_ns))
 
 
 def _serve(term: Term, call: IncomingCall) -> None:
@@ -148,7 +148,7 @@ def _serve(term: Term, call: IncomingCall) -> None:
 
 
 def _throttle(call: IncomingCall) -> None:
-    call.reply(m.Refused(THROTTLING, "the master is overloaded"))
+    call.reply(m.Rejected(THROTTLING, "the master is overloaded"))
 
 
 def _hello(term: Term, call: IncomingCall) -> None:

@@ -159,7 +159,7 @@ class HostTable:
         mask: Mask = self._open > 0
         return mask
 
-    def can_bear(self, need: Need) -> Mask:
+    def can_fit(self, need: Need) -> Mask:
         """Return a mask of the hosts that accept new VMs and have room for ``need``."""
         mask: Mask = self.free[CPU] >= need.millicores
         mask &= self.free[MEMORY] >= need.memory_bytes

@@ -44,7 +44,7 @@ class Placer:
         hosts = self.hosts
         self._learn(need)
         uniform = self._stream.uniform()
-        allowed = hosts.can_bear(need)
+        allowed = hosts.can_fit(need)
         if except_on:
             allowed[list(except_on)] = False
         if group is not None:

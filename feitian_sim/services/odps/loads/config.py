@@ -38,7 +38,7 @@ class OdpsQueriesLoad(PacedLoad):
     )
 
     @model_validator(mode="after")
-    def _something(self) -> OdpsQueriesLoad:
+    def _check_not_empty(self) -> OdpsQueriesLoad:
         if (self.file is None) == (not self.queries):
             found = "both are given" if self.file is not None else "neither is given"
             raise ValueError(f"the statements come from a file or from queries: {found}")

@@ -12,7 +12,7 @@ from feitian_sim.services.odps.client import Answer, OdpsClient
 from feitian_sim.services.odps.records import Table
 from feitian_sim.services.odps.wiring import OdpsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
 
 #: A write above the quota is tried only for a quota below this.
 _MAX_BYTES = MIB
@@ -62,12 +62,12 @@ class OdpsTenant(Tenant):
         rows = described["comment"].to_pylist()[-1].partition(",")[0]
         return str((partitions["partition"].to_pylist(), described["column"].to_pylist(), rows))
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         table, run, request = self._table, self._run, self._client.query
         drop, insert = f"DROP TABLE {table}", f"INSERT INTO TABLE {table} PARTITION (p='2')"
         elsewhere = m.UploadTable("missing", self._without_rows("missing"), ())
-        foreign = m.AskQuery(self.name, "other", self._query)
+        foreign = m.PollQuery(self.name, "other", self._query)
         yield from (
             wrong("run two statements at once", errors.PARSE, run, f"{drop}; {drop}"),
             wrong("select a missing column", errors.SEMANTICS, run, f"{insert} SELECT missing FROM {table}"),

@@ -87,7 +87,7 @@ def _changed(node: Expr) -> Expr:
         if isinstance(node, kinds):
             return change(node)
     if isinstance(node, RANDOM):
-        raise rejection_reason(f"{node.sql_name().lower()}() is refused: a run must give the same answer again", node)
+        raise rejection_reason(f"{node.sql_name().lower()}() is not allowed: a run must give the same answer again", node)
     if isinstance(node, NOW) or (isinstance(node, exp.Anonymous) and node.name.upper() == "GETDATE"):
         return _now(node)
     if isinstance(node, exp.Anonymous) and (named := BY_NAME.get(node.name.upper())):

@@ -213,14 +213,14 @@ class _Reader:
         """Parse the tokens into one statement, or into several for FROM … INSERT … INSERT."""
         if self._take("EXPLAIN"):
             if self._word(1) in ("", "EXPLAIN"):
-                raise self._wrong("a statement")
+                raise self._expected("a statement")
             inner = _Reader(self._tokens[1:], self._text, self._catalogue).statements()
             return [Explain(statement) for statement in inner]
         statement = self._short()
         if statement is None:
             return self._parsed()
         if self._at < len(self._tokens):
-            raise self._wrong("the end of the statement")
+            raise self._expected("the end of the statement")
         return [statement]
 
     def _short(self) -> Statement | None:
@@ -230,7 +230,7 @@ class _Reader:
                 return ShowTables()
             if self._take("PARTITIONS"):
                 return ShowPartitions(self._partitioned().name)
-            raise self._wrong("TABLES or PARTITIONS")
+            raise self._expected("TABLES or PARTITIONS")
         if self._take("DESC") or self._take("DESCRIBE"):
             if self._word(2):
                 _ = self._take("EXTENDED") or self._take("TABLE")
@@ -260,7 +260,7 @@ class _Reader:
         self._at += len(text)
         return True
 
-    def _wrong(self, wanted: str) -> SqlError:
+    def _expected(self, wanted: str) -> SqlError:
         token = self._tokens[min(self._at, len(self._tokens) - 1)]
         found = f", not {token.text}" if self._at < len(self._tokens) else ""
         return error_at(f"here {wanted} must come{found}", token, PARSE)
@@ -268,7 +268,7 @@ class _Reader:
     def _table(self) -> TableSchema:
         start = self._at
         if start >= len(self._tokens):
-            raise self._wrong("the name of a table")
+            raise self._expected("the name of a table")
         self._at += 1
         while self._word(self._at) == "." and self._word(self._at + 1):
             self._at += 2
@@ -290,7 +290,7 @@ class _Reader:
         if self._take("SET", "LIFECYCLE"):
             days = parse_count(self._word(self._at))
             if days is None:
-                raise self._wrong("a number of days")
+                raise self._expected("a number of days")
             self._at += 1
             return SetLifecycle(table.name, days)
         if self._take("ADD"):
@@ -299,7 +299,7 @@ class _Reader:
         if self._take("DROP"):
             lenient = self._take("IF", "EXISTS")
             return DropPartitions(table.name, self._partitions(table), lenient)
-        raise self._wrong("ADD PARTITION, DROP PARTITION or SET LIFECYCLE")
+        raise self._expected("ADD PARTITION, DROP PARTITION or SET LIFECYCLE")
 
     def _partitions(self, table: TableSchema) -> tuple[PartitionSpec, ...]:
         found: list[PartitionSpec] = []
@@ -307,13 +307,13 @@ class _Reader:
             if found:
                 self._take(",")
             if not self._take("PARTITION", "("):
-                raise self._wrong("PARTITION (column='value')")
+                raise self._expected("PARTITION (column='value')")
             start = self._tokens[self._at - 2]
             values = [self._partition_value()]
             while self._take(","):
                 values.append(self._partition_value())
             if not self._take(")"):
-                raise self._wrong(", or )")
+                raise self._expected(", or )")
             try:
                 found.append(_specification(table, values))
             except SqlError as error:
@@ -322,15 +322,15 @@ class _Reader:
 
     def _partition_value(self) -> tuple[str, str]:
         if not self._word(self._at):
-            raise self._wrong("the name of a partition column")
+            raise self._expected("the name of a partition column")
         name = self._tokens[self._at].text.lower()
         self._at += 1
         if not self._take("="):
-            raise self._wrong("=")
+            raise self._expected("=")
         sign = "-" if self._take("-") else ""
         constants = (TokenType.NUMBER,) if sign else (TokenType.NUMBER, TokenType.STRING)
         if not self._word(self._at) or self._tokens[self._at].token_type not in constants:
-            raise self._wrong("a string or a number")
+            raise self._expected("a string or a number")
         self._at += 1
         return name, sign + self._tokens[self._at - 1].text
 

@@ -158,7 +158,7 @@ _LISTS = (
 #: Method, side and kind of the supported joins.
 _JOIN = re.compile(r"(NATURAL )?(INNER|(LEFT|RIGHT|FULL)( OUTER)?)|NATURAL|CROSS|(LEFT )?(SEMI|ANTI)|")
 _HINTS = ("mapjoin", "broadcast", "broadcastjoin")
-_NOT_REPEATABLE = "is refused: a run must give the same answer again"
+_NOT_REPEATABLE = "is not allowed: a run must give the same answer again"
 
 
 def check_syntax(tree: Expr, tokens: Sequence[Token] = ()) -> None:

@@ -26,7 +26,7 @@ class ObjectRatios(StrictModel):
     copy_: float = Field(default=0, ge=0, alias="copy", description="Weight of copies; default 0.")
 
     @model_validator(mode="after")
-    def _something(self) -> ObjectRatios:
+    def _check_not_empty(self) -> ObjectRatios:
         if not sum(self.weights.values()):
             raise ValueError("one of get, put, head, list, delete and copy needs a weight above 0")
         return self

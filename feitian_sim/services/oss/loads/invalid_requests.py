@@ -17,7 +17,7 @@ from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.loads.object_history import delete_all
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, WrongRequest, error_of, wrong
+from feitian_sim.workloads.invalid_requests.tenant import OVERTAKEN, InvalidRequest, Tenant, error_of, wrong
 
 _SIZE_BYTES = 1000
 _RIGHT, _WRONG = content_of("right", _SIZE_BYTES), content_of("wrong", _SIZE_BYTES)
@@ -99,7 +99,7 @@ class OssTenant(Tenant):
         for bucket in self._buckets:
             yield from delete_all(self.sim, self._client, bucket, has_versions=True)
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         bucket, upload = self._bucket, (self._bucket, _UPLOADED, self._upload)
         there, first, second = (bucket, _THERE), (1, _ETAG), (2, _ETAG)

@@ -31,8 +31,8 @@ from feitian_sim.services.oss.object_rows import NULL
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.invalid_requests.tenant import error_of
 from feitian_sim.workloads.readiness import awaiting
-from feitian_sim.workloads.wrong_requests.tenant import error_of
 
 #: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
 _CONTEST_NS = 5 * MILLISECOND
@@ -342,8 +342,8 @@ def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versio
                     yield from client.delete_many(bucket, [info.key for info in listed.objects])
             for upload in (yield from client.list_uploads(bucket)):
                 yield from client.abort_upload(bucket, upload.key, upload.upload)
-            refusal = yield from error_of(client.delete_bucket(bucket))
-            if refusal is None or refusal.code in (NO_SUCH_BUCKET, OPERATION_ABORTED):
+            rejection = yield from error_of(client.delete_bucket(bucket))
+            if rejection is None or rejection.code in (NO_SUCH_BUCKET, OPERATION_ABORTED):
                 return
         except OssError as error:
             if error.code == NO_SUCH_BUCKET:

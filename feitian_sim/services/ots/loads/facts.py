@@ -19,8 +19,8 @@ class TableOperation(Fact):
     error: str
 
 
-@fact("ots.load_begun")
-class YcsbBegun(Fact):
+@fact("ots.load_started")
+class YcsbStarted(Fact):
     """A YCSB load has started. Its table is online with ``records`` records, of which the load wrote ``written``."""
 
     load: str

@@ -13,7 +13,7 @@ from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Row
 from feitian_sim.services.ots.wiring import OtsCell, retry_on_timeout
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
 
 _THERE, _MISSING = ("group", 1), ("group", 2)
 _RIGHT: Row = {"value": "right"}
@@ -49,7 +49,7 @@ class OtsTenant(Tenant):
         self._client.rows.forget(self._table)
         return str((yield from self._client.scan(self._table, (), ())))
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         client, table = self._client, self._table
         false = Condition(equals=(("value", "wrong"),))

@@ -21,8 +21,8 @@ from feitian_sim.services.ots.rows import Blob, Row
 from feitian_sim.services.ots.wiring import OtsCell, retry_on_timeout
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.invalid_requests.tenant import error_of
 from feitian_sim.workloads.readiness import awaiting
-from feitian_sim.workloads.wrong_requests.tenant import error_of
 
 _USER = "history"
 _KEY: dict[str, KeyType] = {"group": "string", "row": "string"}

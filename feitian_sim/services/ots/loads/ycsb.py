@@ -20,7 +20,7 @@ from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import TRANSIENT, OtsError
 from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.loads.config import YcsbLoad, YcsbProperties, misfits, read_properties
-from feitian_sim.services.ots.loads.facts import TableOperation, YcsbBegun
+from feitian_sim.services.ots.loads.facts import TableOperation, YcsbStarted
 from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser
 from feitian_sim.services.ots.records import RecordNames, field_names, first_row, record_bytes
 from feitian_sim.services.ots.row_requests import Done, RowWrite
@@ -117,7 +117,7 @@ class YcsbClients:
             yield self._sim.all_of([self._sim.process(self._fill(client, firsts)) for client in self._clients])
         self._is_checked = self._sim.facts.wants(Invoked)
         written = 0 if self._has_records else self._records
-        self._sim.emit(YcsbBegun(self.name, self.config.table, self._records, written))
+        self._sim.emit(YcsbStarted(self.name, self.config.table, self._records, written))
         self._driver.start()
 
     def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:

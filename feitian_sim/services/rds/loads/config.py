@@ -21,7 +21,7 @@ class TpccWeights(StrictModel):
     stock_level: float = weight("queries of low stock levels", 4)
 
     @model_validator(mode="after")
-    def _something(self) -> TpccWeights:
+    def _check_not_empty(self) -> TpccWeights:
         if not sum(self.model_dump().values()):
             raise ValueError("one of new_order, payment, order_status, delivery and stock_level needs a weight above 0")
         return self
@@ -97,7 +97,7 @@ class RdsRowsLoad(RdsHistoryLoad):
     read_replica: float = weight("reads of all rows from a replica")
 
     @model_validator(mode="after")
-    def _something(self) -> RdsRowsLoad:
+    def _check_not_empty(self) -> RdsRowsLoad:
         if not self.write + self.read + self.read_replica:
             raise ValueError("one of write, read and read_replica needs a weight above 0")
         return self
@@ -118,7 +118,7 @@ class RdsBankLoad(RdsHistoryLoad):
     )
 
     @model_validator(mode="after")
-    def _something(self) -> RdsBankLoad:
+    def _check_not_empty(self) -> RdsBankLoad:
         if not self.read + self.transfer + self.read_replica:
             raise ValueError("one of read, transfer and read_replica needs a weight above 0")
         return self

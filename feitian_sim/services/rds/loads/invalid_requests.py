@@ -16,7 +16,7 @@ from feitian_sim.services.rds.errors import RdsError
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, error_of, wrong
+from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, error_of, wrong
 
 _KEY, _ROW = (0,), {"value": 0}
 #: A transaction that is too large for the redo log is tested only if it needs at most this many rows.
@@ -60,7 +60,7 @@ class RdsTenant(Tenant):
         (rows,) = yield from self._commit(SelectRange(self._table, for_update=True))
         return str(rows)
 
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """See :class:`Tenant`."""
         database, table, change, commit = self._database, self._table, self._change, self._commit
         yield from (
@@ -87,7 +87,7 @@ class RdsTenant(Tenant):
     def _write_as(self, database: str) -> Steps:
         """Send a write that names ``database``, so that the permission check uses that name."""
         reply = yield from self._client.query(m.Execute(database, self.new_name(), 1, (self._change,), True, True))
-        if isinstance(reply, m.Refused):
+        if isinstance(reply, m.Rejected):
             raise RdsError(reply.code, reply.text)
 
     def _write_what_is_locked(self) -> Steps:

@@ -16,7 +16,7 @@ from sqlglot.errors import SqlglotError
 from stage_runner import rows_of, run_plan, same_rows
 from test_queries import QUERIES, TABLES
 
-from feitian_sim.services.odps.rows import Rows, as_csv, figures_of
+from feitian_sim.services.odps.rows import Rows, as_csv, column_summaries
 from feitian_sim.services.odps.sql import (
     Column,
     Query,
@@ -59,7 +59,7 @@ def outcome(text: str, tables: dict[str, pa.Table] = TABLES, catalogue: Tables =
         assert same_rows(answer, whole, ordered=stages.ordered), text
         # What the platform does with the rows of a stage.
         Rows(answer, answer.column_names).part("shuffle", 0, 2)
-        figures_of(answer)
+        column_summaries(answer)
         as_csv(answer)
         return "ok"
     assert failure.code in (PARSE, SEMANTIC, NO_TABLE, RUNTIME), f"{text}: {failure}"
@@ -195,7 +195,7 @@ def test_every_node_class_and_argument_of_sqlglot_is_listed_or_rejected() -> Non
         for arguments in unlisted if kind in ALLOWED else [{}]:
             node = exp.Expression.__new__(kind)
             exp.Expression.__init__(node, **arguments)
-            with pytest.raises(SqlError, match=r"is (not supported|refused)"):
+            with pytest.raises(SqlError, match=r"is not (supported|allowed)"):
                 check_syntax(node)
 
 

@@ -7,7 +7,7 @@ import pyarrow as pa
 import pytest
 from stage_runner import check, outputs_of
 
-from feitian_sim.services.odps.rows import figures_of
+from feitian_sim.services.odps.rows import column_summaries
 from feitian_sim.services.odps.sql import Query, Tables, parse, plan
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics, TableStatistics
 from feitian_sim.services.odps.sql.engine import tables_as_catalogue
@@ -31,7 +31,7 @@ TABLES = {
 CATALOGUE = Tables(
     tables_as_catalogue(TABLES).schemas,
     {
-        name: TableStatistics(len(table), {column: ColumnStatistics(*rest) for column, *rest in figures_of(table)})
+        name: TableStatistics(len(table), {column: ColumnStatistics(*rest) for column, *rest in column_summaries(table)})
         for name, table in TABLES.items()
     },
 )

@@ -15,8 +15,7 @@ from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.initial_fill import FOLLOW_FILL, follows_fill
 from feitian_sim.pangu.placement.spread import with_spread
-from feitian_sim.runtime.lint import Problem
-from feitian_sim.scenario.partial_scenario import PartialScenario
+from feitian_sim.runtime.lint import LintContext, Problem
 
 #: Differences of fill (ratio) up to this get no warning.
 _TOLERANCE = 0.02
@@ -24,14 +23,11 @@ _TOLERANCE = 0.02
 _TRIAL_REPLICAS, _TRIAL_SERVERS = 200, 2000
 
 
-def fill_is_reproduced(draft: PartialScenario) -> Iterator[Problem]:
+def fill_is_reproduced(draft: LintContext) -> Iterator[Problem]:
     """Warn if the dataset's size, the placement policy or its rule keeps machines from their stated fill."""
-    cluster, pangu = draft.scenario.cluster, draft.scenario.pangu
+    cluster, pangu = draft.cluster, draft.config(PanguConfig)
     used, fills, key = cluster.initial_used_bytes, cluster.initial_fill, ("cluster", "machine_list")
-    if used is None or fills is None or not any(used):
-        return
-    if pangu is None or pangu.dataset is None:
-        yield draft.problem(key, "the column fill has no effect without the section pangu")
+    if used is None or fills is None or not any(used) or pangu is None or pangu.dataset is None:
         return
     raw_bytes = pangu.dataset.bytes * pangu.scheme.width // pangu.scheme.data_count
     if abs(raw_bytes - sum(used)) > _TOLERANCE * sum(used):

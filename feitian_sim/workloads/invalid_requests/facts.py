@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.kernel import Fact, fact
 
 
-@fact("wrong_requests.tried", canonical=False, detail=True)
+@fact("invalid_requests.tried", canonical=False, detail=True)
 class StepTried(Fact):
     """A test tenant has started or retried a step. ``before``: the previous attempt's error, if any."""
 
@@ -14,15 +14,15 @@ class StepTried(Fact):
     before: str
 
 
-@fact("wrong_requests.decided", canonical=False, detail=True)
+@fact("invalid_requests.decided", canonical=False, detail=True)
 class StepDecided(Fact):
     """A test tenant's step has succeeded or failed conclusively, and is not retried."""
 
     load: str
 
 
-@fact("wrong_requests.answered", canonical=False, detail=True)
-class WrongRequestAnswered(Fact):
+@fact("invalid_requests.answered", canonical=False, detail=True)
+class InvalidRequestAnswered(Fact):
     """An invalid request has ended.
 
     ``code``: its error code; empty if it was executed. ``expected``: the correct codes, separated by spaces.
@@ -35,7 +35,7 @@ class WrongRequestAnswered(Fact):
     text: str
 
 
-@fact("wrong_requests.fixture_read", canonical=False, detail=True)
+@fact("invalid_requests.fixture_read", canonical=False, detail=True)
 class FixtureRead(Fact):
     """A test tenant has reread its resources after its invalid requests. ``made``: expected; ``found``: actual."""
 

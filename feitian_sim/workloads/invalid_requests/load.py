@@ -9,18 +9,18 @@ from feitian_sim.kernel import MILLISECOND, Steps
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.config import WrongRequestsLoad
-from feitian_sim.workloads.wrong_requests.facts import FixtureRead, StepDecided, StepTried, WrongRequestAnswered
-from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, WrongRequest
+from feitian_sim.workloads.invalid_requests.config import InvalidRequestsLoad
+from feitian_sim.workloads.invalid_requests.facts import FixtureRead, InvalidRequestAnswered, StepDecided, StepTried
+from feitian_sim.workloads.invalid_requests.tenant import OVERTAKEN, InvalidRequest, Tenant
 
 #: Delay before a step is retried.
 _AGAIN_NS = 300 * MILLISECOND
 
 
-class WrongRequests:
+class InvalidRequests:
     """Load of invalid requests: a tenant that sends one request at a time."""
 
-    def __init__(self, config: WrongRequestsLoad, name: str) -> None:
+    def __init__(self, config: InvalidRequestsLoad, name: str) -> None:
         self.config = config
         self.name = name
         #: See :class:`Finite`.
@@ -54,14 +54,14 @@ class WrongRequests:
         yield from tenant.remove()
         self.finished = True
 
-    def _send(self, request: WrongRequest) -> Steps:
+    def _send(self, request: InvalidRequest) -> Steps:
         def decides(code: str) -> bool:
             return code in request.expected.split() or code not in (*self._tenant.undecided, *request.undecided)
 
         answer = yield from self._decided(request.name, request.send, decides)
         code, text = (answer.code, answer.text) if isinstance(answer, ServiceError) else ("", "")
         if code != OVERTAKEN:
-            self._sim.trace(WrongRequestAnswered, self.name, request.name, request.expected, code, text)
+            self._sim.trace(InvalidRequestAnswered, self.name, request.name, request.expected, code, text)
 
     def _decided(self, step: str, steps: Callable[[], Steps], decides: Callable[[str], bool]) -> Generator[Any, Any, Any]:
         """Retry a step until it succeeds or fails with a conclusive code; returns its result or that error."""

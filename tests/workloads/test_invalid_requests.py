@@ -10,7 +10,7 @@ from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load, load_text
-from feitian_sim.workloads.wrong_requests.facts import WrongRequestAnswered
+from feitian_sim.workloads.invalid_requests.facts import InvalidRequestAnswered
 
 CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
 
@@ -26,13 +26,13 @@ CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
         ("ace", "pages", 4, {"502", "503", "504"}),
     ],
 )
-def test_all_wrong_requests_are_rejected_and_leave_nothing(service: str, check: str, seconds: int, others: set[str]):
+def test_all_invalid_requests_are_rejected_and_leave_nothing(service: str, check: str, seconds: int, others: set[str]):
     loaded, answers = load(CHECKS / f"{check}.yaml"), []
     line = {"kind": "invalid-requests", "service": service, "think": "1ms"}
     found = evaluate_trial(
         TrialGenerator(loaded),
         Trial(0, (), (line,), duration=f"{seconds * 1000}ms"),
-        lambda sim: sim.facts.subscribe(WrongRequestAnswered, lambda _, fact: answers.append(fact.code)),
+        lambda sim: sim.facts.subscribe(InvalidRequestAnswered, lambda _, fact: answers.append(fact.code)),
     )
     assert not found.failed, found.text
     assert found.evaluated["TN2"] == 1, "the tenant has come to its end"

@@ -10,19 +10,19 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 
 if TYPE_CHECKING:
-    from feitian_sim.workloads.wrong_requests import facts as wrong_requests_facts
+    from feitian_sim.workloads.invalid_requests import facts as invalid_requests_facts
 
 _WRONG = ("invalid-requests",)
 
 
-class _VacatingBegan(Protocol):
+class _VacatingStarted(Protocol):
     """Fields of the facts, defined in a higher layer, that report the start and end of a drain."""
 
     role: str
     machine: str
 
 
-_VacatingEnded = _VacatingBegan
+_VacatingEnded = _VacatingStarted
 
 
 class InvalidRequestsAreRejected(Invariant):
@@ -33,8 +33,8 @@ class InvalidRequestsAreRejected(Invariant):
     needs = _WRONG
     claim = "an invalid request is rejected with its error code, whatever fails"
 
-    @on("wrong_requests.answered")
-    def _answered(self, now_ns: int, fact: wrong_requests_facts.WrongRequestAnswered) -> None:
+    @on("invalid_requests.answered")
+    def _answered(self, now_ns: int, fact: invalid_requests_facts.InvalidRequestAnswered) -> None:
         self.evaluated += 1
         expected = fact.expected.split()
         if fact.code not in expected:
@@ -55,12 +55,12 @@ class RejectionsLeaveNothing(Invariant):
         super().__init__()
         self._requests: dict[str, list[str]] = {}
 
-    @on("wrong_requests.answered")
-    def _answered(self, now_ns: int, fact: wrong_requests_facts.WrongRequestAnswered) -> None:
+    @on("invalid_requests.answered")
+    def _answered(self, now_ns: int, fact: invalid_requests_facts.InvalidRequestAnswered) -> None:
         self._requests.setdefault(fact.load, []).append(fact.request)
 
-    @on("wrong_requests.fixture_read")
-    def _read(self, now_ns: int, fact: wrong_requests_facts.FixtureRead) -> None:
+    @on("invalid_requests.fixture_read")
+    def _read(self, now_ns: int, fact: invalid_requests_facts.FixtureRead) -> None:
         self.evaluated += 1
         if fact.found != fact.made:
             requests = "; ".join(self._requests.get(fact.load, ()))
@@ -105,13 +105,13 @@ class RejectionsArrive(EndsInTime):
     needs = _WRONG
     claim = "with a healthy core, an invalid request is rejected, and valid requests after it are served"
 
-    @on("wrong_requests.tried")
-    def _tried(self, now_ns: int, fact: wrong_requests_facts.StepTried) -> None:
+    @on("invalid_requests.tried")
+    def _tried(self, now_ns: int, fact: invalid_requests_facts.StepTried) -> None:
         started_ns, _ = self._open.get(fact.load, (now_ns, ""))
         self._open[fact.load] = started_ns, f"the step to {fact.step} (last error: {fact.before or 'none'})"
 
-    @on("wrong_requests.decided")
-    def _decided(self, now_ns: int, fact: wrong_requests_facts.StepDecided) -> None:
+    @on("invalid_requests.decided")
+    def _decided(self, now_ns: int, fact: invalid_requests_facts.StepDecided) -> None:
         self.evaluated += 1
         del self._open[fact.load]
 
@@ -124,8 +124,8 @@ class VacatingEnds(EndsInTime):
     needs = ("maintenance",)
     claim = "with a healthy core, a host, an agent of databases or a router is drained when the operator requests it"
 
-    @on("workloads.vacating_began")
-    def _on_started(self, now_ns: int, fact: _VacatingBegan) -> None:
+    @on("workloads.vacating_started")
+    def _on_started(self, now_ns: int, fact: _VacatingStarted) -> None:
         if fact.machine in self._core:
             self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the request to drain {fact.role} on {fact.machine}"
 

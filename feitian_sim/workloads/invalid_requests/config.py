@@ -11,7 +11,7 @@ from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Load
 
 
-class WrongRequestsLoad(Load):
+class InvalidRequestsLoad(Load):
     """A tenant sends requests that a service must reject, and checks that they have had no effect."""
 
     kind: Literal["invalid-requests"]

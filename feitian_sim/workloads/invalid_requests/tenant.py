@@ -18,7 +18,7 @@ OVERTAKEN = "overtaken"
 
 
 @dataclass(frozen=True, slots=True)
-class WrongRequest:
+class InvalidRequest:
     """An invalid request and its expected errors. ``send()`` raises :class:`ServiceError` on rejection."""
 
     name: str
@@ -31,9 +31,9 @@ class WrongRequest:
 
 def wrong(
     name: str, expected: str, send: Callable[..., Steps], *args: Any, undecided: tuple[str, ...] = ()
-) -> WrongRequest:
-    """Build a :class:`WrongRequest` that calls ``send(*args)``."""
-    return WrongRequest(name, expected, partial(send, *args), undecided)
+) -> InvalidRequest:
+    """Build a :class:`InvalidRequest` that calls ``send(*args)``."""
+    return InvalidRequest(name, expected, partial(send, *args), undecided)
 
 
 class Tenant(ABC):
@@ -53,7 +53,7 @@ class Tenant(ABC):
         """Call ``then`` as soon as the service is ready."""
 
     @abstractmethod
-    def requests(self) -> Iterator[WrongRequest]:
+    def requests(self) -> Iterator[InvalidRequest]:
         """Yield the invalid requests that apply under the scenario's settings. Called after :meth:`make`."""
 
     @abstractmethod

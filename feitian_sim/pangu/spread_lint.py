@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
 import numpy as np
 
@@ -14,11 +15,14 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import SpreadRule, domains
 from feitian_sim.pangu.placement.spread import rule_for, under_rule
 from feitian_sim.pangu.redundancy import Redundancy, Replication
-from feitian_sim.runtime.lint import KeyPath, Problem
-from feitian_sim.scenario.partial_scenario import PartialScenario
+from feitian_sim.runtime.lint import KeyPath, LintContext, Problem
 
 _SPREAD: KeyPath = ("pangu", "spread")
 _READS = (("cluster",), _SPREAD, ("pangu", "replicas"), ("pangu", "redundancy"), ("pangu", "placement"))
+#: Placements that never put two replicas of a chunk on one rack.
+_ONE_REPLICA_PER_RACK = (
+    "pangu", "rack-spread", "two-choices", "available-space", "tiered", "node-group", "crush", "rendezvous", "cell",
+)  # fmt: skip
 
 
 def rule_of(pangu: PanguConfig, cluster: ClusterConfig, scheme: Redundancy) -> SpreadRule | None:
@@ -26,9 +30,9 @@ def rule_of(pangu: PanguConfig, cluster: ClusterConfig, scheme: Redundancy) -> S
     return rule_for(_policy(pangu), pangu, _view(cluster), scheme)
 
 
-def rule_can_be_kept(draft: PartialScenario) -> Iterator[Problem]:
+def rule_can_be_kept(draft: LintContext) -> Iterator[Problem]:
     """Check that the cluster has a place for every piece under the spread rule, and that the policy can keep it."""
-    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    pangu, cluster = draft.config(PanguConfig), draft.cluster
     if pangu is None or not draft.is_valid(*_READS):
         return
     view, policy = _view(cluster), _policy(pangu)
@@ -60,9 +64,9 @@ def rule_can_be_kept(draft: PartialScenario) -> Iterator[Problem]:
                 return
 
 
-def rule_survives_a_domain(draft: PartialScenario) -> Iterator[Problem]:
+def rule_survives_a_domain(draft: LintContext) -> Iterator[Problem]:
     """Warn if pieces must share a rack or machine, or if the loss of one domain that the rule limits can lose data."""
-    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    pangu, cluster = draft.config(PanguConfig), draft.cluster
     if pangu is None or not draft.is_valid(*_READS) or next(rule_can_be_kept(draft), None):
         return
     view, policy, scheme = _view(cluster), _policy(pangu), pangu.scheme
@@ -139,3 +143,38 @@ def _view(cluster: ClusterConfig) -> ClusterView:
     disks = np.array([kind.machine.disk_count for kinds in by_rack for kind in kinds])
     power_domain, zone = np.array(cluster.rack_power_domains)[rack], np.array(cluster.rack_zones)[rack]
     return ClusterView([""] * len(rack), rack, power_domain, disks > 0, disks, zone)
+
+
+def racks_are_to_spare(draft: LintContext) -> Iterator[Problem]:
+    """Warn if there is no spare rack, so that copies cannot stay on separate racks after a rack is lost."""
+    pangu, racks = draft.config(PanguConfig), draft.cluster.racks
+    if pangu is None or pangu.placement == "random" or widest_group(pangu)[0] == 1:
+        return
+    if not draft.is_valid(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
+        return
+    width, pieces = widest_group(pangu)
+    if pangu.spread is not None:
+        return
+    if racks == width:
+        yield draft.problem(
+            ("cluster", "racks"),
+            f"no spare failure domain: {racks} racks for {racks} {pieces}; after the loss of one no chunk can have "
+            "its copies on different racks; add a rack",
+        )
+    elif racks < width and not wants_racks(pangu.placement) and not draft.cluster.zone_names:
+        # The other policies get the most even spread, which has a warning of its own.
+        yield draft.problem(
+            ("cluster", "racks"),
+            f"fewer racks ({racks}) than {pieces} ({width}): no placement can keep copies on different racks",
+        )
+
+
+def widest_group(pangu: PanguConfig) -> tuple[int, str]:
+    """Return the most servers that one chunk or stripe spans, and the noun for its parts in messages."""
+    code = pangu.code
+    return (code.width, "pieces") if code is not None and code.width > pangu.replicas else (pangu.replicas, "replicas")
+
+
+def wants_racks(placement: str | dict[str, Any]) -> bool:
+    """Whether the placement needs as many racks as replicas."""
+    return (placement if isinstance(placement, str) else placement.get("kind")) in _ONE_REPLICA_PER_RACK

@@ -1,0 +1,110 @@
+"""Checks of Fuxi's quota groups against the applications of loads and services.
+
+They also read ``odps.projects``, which Fuxi's own lint rules cannot import.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any, NamedTuple
+
+from feitian_sim.fuxi.lint import (
+    fuxi_in_cluster,
+    has_valid_fuxi,
+    job_workers,
+    offers,
+    service_workers,
+    total_resources,
+)
+from feitian_sim.fuxi.resources import Vector, fits
+from feitian_sim.fuxi.scheduler.quota import DEFAULT, QuotaGroupConfig
+from feitian_sim.runtime.lint import KeyPath, Problem, shortened
+from feitian_sim.scenario.partial_scenario import PartialScenario
+
+
+def groups_admit(draft: PartialScenario) -> Iterator[Problem]:
+    """Check that every application is admitted by a quota group.
+
+    A rejected application never fails, so an expectation that none fails would hold vacuously.
+    """
+    fuxi = draft.scenario.fuxi
+    if fuxi is None or not has_valid_fuxi(draft):
+        return
+    groups = {group.name: group for group in fuxi.schedule.groups or (QuotaGroupConfig(name=DEFAULT),)}
+    for where, application, _ in _applications(draft):
+        name = _group_of(application, groups)
+        if not name:
+            message = f"no quota group admits user {application.user!r}: see fuxi.schedule.groups"
+        elif name not in groups:
+            message = f"there is no quota group {name!r} (fuxi.schedule.groups: {shortened(list(groups))})"
+        elif not _admits(groups[name], application.user):
+            message = f"user {application.user!r} is not among the users of quota group {name!r}"
+        else:
+            continue
+        yield draft.problem(where, f"would be rejected: {message}")
+
+
+def groups_have_room(draft: PartialScenario) -> Iterator[Problem]:
+    """Warn if a quota group's maximum is too small for one of its application masters or workers."""
+    fuxi, cluster = fuxi_in_cluster(draft), draft.scenario.cluster
+    if fuxi is None or not fuxi.schedule.groups or not has_valid_fuxi(draft):
+        return
+    groups = {group.name: group for group in fuxi.schedule.groups}
+    total = total_resources(offers(fuxi, cluster))
+    for where, application, workers in _applications(draft):
+        name = _group_of(application, groups)
+        maximum = tuple(int(amount * groups[name].maximum) for amount in total)
+        if not all(fits(vector, maximum) for vector in (fuxi.master_unit, *workers)):
+            share = f"{groups[name].maximum:.3g} of the cluster"
+            yield draft.problem(where, f"waits for ever: quota group {name!r} may have {share}, less than it needs")
+
+
+def _group_of(application: Any, groups: Mapping[str, QuotaGroupConfig]) -> str:
+    """The quota group of an application: its own, or the first that admits its user; empty if none does."""
+    return application.group or next((name for name, group in groups.items() if _admits(group, application.user)), "")
+
+
+def _admits(group: QuotaGroupConfig, user: str) -> bool:
+    return not group.users or user in group.users
+
+
+class _Submitter(NamedTuple):
+    """The user and quota group under which a platform service submits its Fuxi application."""
+
+    user: str
+    group: str = ""
+
+
+def _applications(draft: PartialScenario) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+    """Yield (key path, submitter, worker resources) for each Fuxi application of workloads and services."""
+    for path, load in draft.items("load"):
+        yield from _requesting(draft, path, load)
+    fuxi, odps = fuxi_in_cluster(draft), draft.scenario.odps
+    assert fuxi is not None, "applications are checked where there is Fuxi"
+    dimensions, groups = fuxi.resources.dimensions, [group.name for group in fuxi.schedule.groups]
+    for path, service, amounts in service_workers(draft):
+        workers = [dimensions.vector(amounts)] if all(name in dimensions.names for name in amounts) else []
+        if service != "odps" or odps is None:
+            yield path[:1], _Submitter(service), workers
+            continue
+        used = [load.project for _, load in draft.items("load") if load.kind == "odps-queries"]
+        for name, project in odps.projects.items():
+            # projects_have_groups reports a group that does not exist.
+            if name in used and (not project.group or project.group in groups):
+                yield ("odps", "projects", name, "group"), _Submitter(service, project.group or ""), workers
+
+
+def _requesting(draft: PartialScenario, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+    """Yield (key path, submitter, worker resources) for each Fuxi application of one workload."""
+    if load.kind == "fuxi-trace":
+        yield path, load, []
+    elif load.kind == "fuxi-service":
+        yield (*path, "service"), load.service, []
+    elif load.kind == "fuxi-jobs":
+        for number, choice in enumerate(load.jobs):
+            if hasattr(choice.job, "group"):
+                yield (*path, "jobs", number), choice.job, job_workers(draft, choice.job)
+
+
+ERRORS = (groups_admit,)
+WARNINGS = (groups_have_room,)

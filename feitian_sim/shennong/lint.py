@@ -1,0 +1,96 @@
+"""Checks of the section ``shennong``: periods, inhibitions, rule sets and thresholds of its alarm rules."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from graphlib import CycleError, TopologicalSorter
+
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, suggestion
+from feitian_sim.shennong.alarms import silencers
+from feitian_sim.shennong.config import ShennongConfig
+from feitian_sim.shennong.metric_catalogue import METRICS
+from feitian_sim.shennong.rules.rule import RuleOptions
+from feitian_sim.shennong.rules.threshold import ThresholdRule
+
+RULES_PATH: KeyPath = ("shennong", "rules")
+#: Metrics that are never above 1.
+_SHARES = tuple(name for name in METRICS if name.endswith("_ratio") and name != "machine.slowdown_ratio")
+
+
+def valid_rules(draft: LintContext) -> Sequence[RuleOptions]:
+    """The alarm rules; none if the section ``shennong`` is missing or has errors."""
+    config = draft.config(ShennongConfig)
+    return config.rules if config is not None and draft.is_valid(("shennong",)) else ()
+
+
+def rules_have_samples(draft: LintContext) -> Iterator[Problem]:
+    """Check that no reporting or rule evaluation period is shorter than the sampling interval."""
+    config = draft.config(ShennongConfig)
+    if config is None or not draft.is_valid(("shennong",)):
+        return
+    periods: list[tuple[KeyPath, int | None]] = [
+        (("shennong", "period"), config.period),
+        (("shennong", "analysis", "period"), config.analysis.period),
+        *(((*RULES_PATH, place, "period"), rule.period) for place, rule in enumerate(config.rules)),
+    ]
+    for path, period in periods:
+        if period is not None and period < config.inspect:
+            every = format_duration(config.inspect)
+            message = (
+                f"shorter than the time between samples, {every} (shennong.inspect): write {every}, or a multiple of it"
+            )
+            yield draft.problem(path, f"a period of {format_duration(period)} is {message}")
+
+
+def inhibitions_are_valid(draft: LintContext) -> Iterator[Problem]:
+    """Check that rule names are unique, inhibited rules exist, and inhibitions form no cycle."""
+    rules = valid_rules(draft)
+    names = [rule.name for rule in rules]
+    for place, rule in enumerate(rules):
+        if rule.name in names[:place]:
+            first = draft.source.value((*RULES_PATH, names.index(rule.name), "name"))
+            yield draft.problem((*RULES_PATH, place, "name"), f"another rule is called {rule.name!r}, at {first}")
+        for number, name in enumerate(rule.inhibits):
+            if name not in names:
+                message = f"there is no rule {name!r} to silence{suggestion(name, names)}"
+                yield draft.problem((*RULES_PATH, place, "inhibits", number), message)
+    try:
+        TopologicalSorter(silencers(rules)).prepare()
+    except CycleError as error:
+        # Each rule inhibits the next.
+        circle = error.args[1]
+        message = f"rules silence each other in a circle, {' -> '.join(circle)}: take one of them out of inhibits"
+        yield draft.problem((*RULES_PATH, names.index(circle[0]), "inhibits"), message)
+
+
+def rule_set_has_rules(draft: LintContext) -> Iterator[Problem]:
+    """Check that the selected ``rule_set`` contains at least one rule."""
+    config = draft.config(ShennongConfig)
+    sets = {rule.rule_set for rule in valid_rules(draft) if rule.rule_set is not None}
+    if (
+        config is not None
+        and config.rule_set is not None
+        and config.rule_set not in sets
+        and draft.is_valid(("shennong",))
+    ):
+        message = f"no rule has rule_set: {config.rule_set}{suggestion(config.rule_set, sets)}"
+        yield draft.problem(("shennong", "rule_set"), message)
+
+
+def rules_can_fire(draft: LintContext) -> Iterator[Problem]:
+    """Check that a threshold on a ratio metric is at most 1."""
+    for place, rule in enumerate(valid_rules(draft)):
+        key = "above" if rule.above is not None else "below"
+        limit = rule.limits()[0] if isinstance(rule, ThresholdRule) and rule.metric in _SHARES else 0
+        if limit > 1:
+            message = f"{rule.metric} is a share of 100% at most, and {limit:g} is {100 * limit:g}%"
+            yield draft.problem((*RULES_PATH, place, key), f"{message}: write {limit:g}%" if limit <= 100 else message)
+
+
+ERRORS: tuple[LintRule, ...] = (
+    rules_have_samples,
+    inhibitions_are_valid,
+    rule_set_has_rules,
+    rules_can_fire,
+)
