@@ -11,10 +11,10 @@ PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-slow test-all check lint suite docs digests examples reference bench mutants fuzz histories validate determinism clean
+.PHONY: help run test test-slow test-all check lint suite docs digests examples reference bench mutants fuzz histories validate determinism wheel-smoke release-check clean
 
 help:  ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 14
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
 
 $(READY): pyproject.toml constraints.txt
 	@$(PYTHON) -c 'import sys; sys.exit(0 if (3, 11) <= sys.version_info < (3, 15) else "Python 3.11 to 3.14 is needed, this is " + sys.version.split()[0] + ": make PYTHON=python3.12 ...")'
@@ -64,7 +64,7 @@ bench: $(DEVELOPING)  ## speed against yardsticks in the same process: one table
 	$(BIN)/python -m tests.benchmarks
 
 mutants: $(DEVELOPING)  ## plant every bug and hunt it: found by which invariant, after how many seeds, how small
-	$(BIN)/python -m tests.mutants
+	$(BIN)/python -m tests.mutants --jobs $(WORKERS) $(ARGS)
 
 fuzz: $(DEVELOPING)  ## random scenarios, resumably; shrunk failures go to results/fuzz; ARGS='--minutes 30 --seed 2'
 	$(BIN)/python -m tests.fuzz -j $(WORKERS) $(ARGS)
@@ -82,11 +82,22 @@ examples: $(DEVELOPING)  ## run all examples and templates at full size, resumab
 reference: $(DEVELOPING)  ## for a release: refresh the showcase in results/reference/ and the notebooks
 	$(BIN)/python -m tests.reference -j $(WORKERS) $(ARGS)
 
-validate: $(READY)  ## run every validation scenario: simulated beside published
-	$(BIN)/feitian validate
+validate: $(DEVELOPING)  ## run every validation scenario, resumably; ARGS='mm1 tpcc' selects some
+	$(BIN)/python -m tests.validations -j $(WORKERS) $(ARGS)
 
 determinism: $(DEVELOPING)  ## the same digest under other hash seeds, Pythons, processors and libraries: a table
 	$(BIN)/python -m tests.determinism.table
+
+wheel-smoke: $(DEVELOPING)  ## build the wheel, install it into a new environment, and use it in an empty folder
+	set -e; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; \
+	$(BIN)/python -m hatchling build --target wheel --directory "$$work/dist"; \
+	$(PYTHON) -m venv "$$work/env"; \
+	"$$work/env/bin/python" -m pip install --quiet --disable-pip-version-check --constraint constraints.txt "$$work"/dist/*.whl; \
+	mkdir "$$work/empty"; cd "$$work/empty"; unset PYTHONPATH; PATH="$$work/env/bin:$$PATH"; \
+	feitian doctor; feitian init --example quickstart; feitian run quickstart.yaml; feitian validate mm1
+
+release-check: $(DEVELOPING)  ## every long check on one commit, resumably, with a table; takes hours; ARGS='STEP...' or --table
+	$(BIN)/python -m tests.release_check $(ARGS)
 
 clean:  ## remove what was built and run (the reference results stay)
 	rm -rf $(VENV) .venv-3.* .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis docs/_build

@@ -20,7 +20,7 @@ from time import process_time
 
 from feitian_sim.cli import init
 from feitian_sim.experiments.estimate.estimate import estimate
-from feitian_sim.experiments.runs.run import Options, Render, run
+from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.studies.compare import compare
 from feitian_sim.experiments.studies.study import axes_of, points_of
@@ -30,7 +30,7 @@ from feitian_sim.scenario import Loaded, load
 from tests.digests import SCENARIOS, path_of, shipped
 
 _TEMPLATES = Path(init.__file__).with_name("templates")
-_OUTPUT = SCENARIOS.parent / "results" / "examples"
+OUTPUT = SCENARIOS.parent / "results" / "examples"
 
 
 @dataclass(frozen=True)
@@ -42,6 +42,8 @@ class Outcome:
     cpu_s: float = 0.0
     #: Hash of the code and the inputs that gave it.
     fingerprint: str = ""
+    #: The name of its results folder, inside the example's folder.
+    results: str = ""
 
 
 def examples() -> dict[str, Path]:
@@ -50,17 +52,17 @@ def examples() -> dict[str, Path]:
     return scenarios | {f"templates/{path.stem}": path for path in sorted(_TEMPLATES.glob("*.yaml"))}
 
 
-def run_example(path: Path, output: Path, render: Render | None = None) -> tuple[Path, list[str]]:
+def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
     """Run a scenario, or all its variants if it has a sweep; returns the results folder and what is wrong with it."""
     loaded = load(path)
     if loaded.scenario.sweep:
-        options = SweepOptions(output=output, render=render)
+        options = SweepOptions(output=output)
         swept = compare(path, options).swept if loaded.scenario.runs > 1 else sweep(path, options)
         directory, problems = swept.directory, _study_problems(swept)
         warnings = [str(warning) for variant in _variants(loaded) for warning in variant.warnings]
         warnings += [warning for _, record in swept.records for warning in record.warnings]
     else:
-        done = run(path, Options(output=output, render=render))
+        done = run(path, Options(output=output))
         directory, warnings = done.directory, list(done.warnings)
         problems = [f"did not hold: {row.text} (found {row.found})" for row in done.summary.verdicts if not row.held]
     declared = loaded.scenario.expected_warnings
@@ -82,7 +84,7 @@ def _study_problems(swept: SweepResult) -> list[str]:
         for broken in swept.broken
         if broken.declared is None
     ]
-    seen = [broken.declared for broken in swept.broken]
+    seen = [missed.declared for missed in swept.missed_expectations]
     return problems + [
         f"expected failure did not happen: {failure.metric} with {failure.variant}"
         for failure in swept.study.base.scenario.expected_failures
@@ -92,7 +94,7 @@ def _study_problems(swept: SweepResult) -> list[str]:
 
 def outcome_of(path: Path, folder: Path, max_seconds: float | None = None) -> Outcome:
     """The outcome of an example: read from ``folder`` if it has passed there, otherwise run and stored there."""
-    stored, start_s, fingerprint = folder / "outcome.json", process_time(), ""
+    stored, start_s, fingerprint, results = folder / "outcome.json", process_time(), "", ""
     try:
         variants = _variants(load(path))
         fingerprint = " ".join([source_hash(), *(variant.config_hash for variant in variants)])
@@ -104,14 +106,16 @@ def outcome_of(path: Path, folder: Path, max_seconds: float | None = None) -> Ou
             if cpu_s > max_seconds:
                 return Outcome("skipped", [f"it would take about {cpu_s:.0f} s"])
         shutil.rmtree(folder, ignore_errors=True)
-        _, problems = run_example(path, folder)
+        directory, problems = run_example(path, folder)
+        results = directory.resolve().relative_to(folder.resolve()).as_posix()
     except MissingDataError as error:
         return Outcome("skipped", [str(error)])
     except ScenarioError as error:
         problems = [str(error)]
     except Exception:  # A violated invariant or a crash must not stop the other examples.
         problems = [traceback.format_exc()]
-    outcome = Outcome("FAILED" if problems else "passed", problems, round(process_time() - start_s, 1), fingerprint)
+    cpu_s = round(process_time() - start_s, 1)
+    outcome = Outcome("FAILED" if problems else "passed", problems, cpu_s, fingerprint, results)
     folder.mkdir(parents=True, exist_ok=True)
     stored.with_suffix(".tmp").write_text(json.dumps(asdict(outcome), indent=2) + "\n", encoding="utf-8")
     stored.with_suffix(".tmp").replace(stored)
@@ -124,7 +128,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser.add_argument("prefixes", nargs="*", metavar="PREFIX", help="only ids that start so: pangu/ templates/")
     parser.add_argument("--max-seconds", type=float, help="skip examples whose roughly estimated CPU time is longer")
     parser.add_argument("-j", "--jobs", type=int, default=2, help="number of processes")
-    parser.add_argument("-o", "--output", type=Path, default=_OUTPUT, help="folder for the results")
+    parser.add_argument("-o", "--output", type=Path, default=OUTPUT, help="folder for the results")
     options = parser.parse_args(arguments)
     selected = {name: path for name, path in examples().items() if name.startswith(tuple(options.prefixes) or "")}
     if not selected:

@@ -1,8 +1,8 @@
 """Refresh the showcase in ``results/reference/`` for a release: ``make reference``.
 
 ``python -m tests.reference [--quick] [PART...]``; a part is the id of a showcase result, ``validation`` or ``notebooks``.
-A result that fails as an example (:mod:`tests.examples`) is not copied. The showcase is not a regression test: that is
-``tests/digests.txt``.
+What ``make examples`` and ``make validate`` have computed with the same code and inputs is reused. A result that fails as
+an example is not copied. The showcase is not a regression test: that is ``tests/digests.txt``.
 """
 
 from __future__ import annotations
@@ -12,17 +12,16 @@ import csv
 import shutil
 import subprocess
 import sys
-import tempfile
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from importlib.metadata import version
 from pathlib import Path
 
-from feitian_sim.experiments.validation.validate import FAILED, Validated, left_out_rows, validate
+from feitian_sim.experiments.validation.validate import FAILED, Validated, left_out_rows
 from feitian_sim.report import render_study, report
 from feitian_sim.scenario import load
+from tests import examples, validations
 from tests.digests import SCENARIOS, path_of
-from tests.examples import run_example
 from tests.report import notebook_outputs
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
@@ -58,19 +57,25 @@ def _version() -> str:
 
 def _refresh_result(name: str) -> list[str]:
     """Replace one showcase result; returns the problems that prevented it."""
-    path, target = path_of(name), REFERENCE / name
-    with tempfile.TemporaryDirectory() as output:
-        directory, problems = run_example(path, Path(output), render_study if load(path).scenario.sweep else report)
-        if not problems:
-            (target / "figures").mkdir(parents=True, exist_ok=True)
-            for file in ("summary.csv", "scenario.resolved.yaml", f"figures/{SHOWCASE[name]}.svg"):
-                shutil.copy(directory / file, target / file)
-            (target / "VERSION").write_text(f"{_version()}\n", encoding="utf-8")
-    return problems
+    path, folder, target = path_of(name), examples.OUTPUT / name, REFERENCE / name
+    outcome = examples.outcome_of(path, folder)
+    if outcome.status != "passed":
+        return outcome.reasons
+    directory = folder / outcome.results
+    render = render_study if load(path).scenario.sweep else report
+    render(directory)
+    (target / "figures").mkdir(parents=True, exist_ok=True)
+    for file in ("summary.csv", "scenario.resolved.yaml", f"figures/{SHOWCASE[name]}.svg"):
+        shutil.copy(directory / file, target / file)
+    (target / "VERSION").write_text(f"{_version()}\n", encoding="utf-8")
+    return []
 
 
 def _validation_rows(quick: bool, path: Path) -> list[Validated]:
-    return validate(path, quick=quick, data=(), listener=None) or left_out_rows(load(path), "not quick")
+    loaded = load(path)
+    assert loaded.scenario.validation is not None, path
+    is_skipped = quick and not loaded.scenario.validation.quick
+    return left_out_rows(loaded, "not quick") if is_skipped else validations.rows_of(path)
 
 
 def _write_validation_table(rows: list[Validated]) -> None:
@@ -107,8 +112,8 @@ def main(arguments: list[str] | None = None) -> int:
             print(f"{'FAILED' if problems else 'refreshed':<10} {name}", *problems, sep="\n           ", flush=True)
             has_failed |= bool(problems)
         if "validation" in parts:
-            paths = sorted(SCENARIOS.glob("validation/*.yaml"))
-            rows = [row for found in pool.map(partial(_validation_rows, options.quick), paths) for row in found]
+            tables = pool.map(partial(_validation_rows, options.quick), validations.PATHS)
+            rows = [row for table in tables for row in table]
             _write_validation_table(rows)
             failed = [f"{row.name}: {row.quantity}" for row in rows if row.verdict == FAILED]
             print(f"{'FAILED' if failed else 'refreshed':<10} validation", *failed, sep="\n           ", flush=True)

@@ -1,8 +1,8 @@
 """``make mutants``: plant every bug, hunt it from several beginnings, shrink what is found, replay it, print the table.
 
-``python -m tests.mutants [--quick] [--beginnings N] [--seeds N] [--no-shrink] [--no-replay] [--ablate] [--jobs N] [ID ...]``.
-Exit code 1 when one is not caught, its code never ran, its shrunk scenario does not fail again, or an invariant finds
-nothing and nobody says why it is there.
+``python -m tests.mutants [--quick] [--beginnings N] [--seeds N] [--no-shrink] [--no-replay] [--ablate] [--resume]
+[--jobs N] [ID ...]``. Exit code 1 when a bug is not caught, its code never ran, a seed fails without the bug, its shrunk
+scenario does not fail again, or an invariant finds nothing and has no justification.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from statistics import median, quantiles
 
 from tests.mutants.first_try import format_first_try
 from tests.mutants.oracles import format_finder, format_idle, unjustified
-from tests.mutants.row import BEGINNINGS, MAX_QUICK, MAXIMUM, Plan, Row, row_of
+from tests.mutants.row import BEGINNINGS, MAX_QUICK, MAXIMUM, Plan, Row, row_of, stored_row_of
 from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE
 
 
@@ -32,7 +32,7 @@ def main() -> int:
     _print_head()
     rows: list[Row] = []
     with ProcessPoolExecutor(given.jobs) as pool:
-        for waiting in [pool.submit(row_of, one, plan) for one in numbers]:
+        for waiting in [pool.submit(stored_row_of if given.resume else row_of, number, plan) for number in numbers]:
             rows.append(waiting.result())
             _print_row(rows[-1])
     _print_foot(rows)
@@ -42,6 +42,7 @@ def main() -> int:
             print(line)
     whole = not given.ids and plan.beginnings >= BEGINNINGS
     held = all(row.ok for row in rows) and not (whole and unjustified(rows, JUSTIFIED))
+    print(f"{sum(row.ok for row in rows)} of {len(rows)} planted bugs passed")
     return 0 if held else 1
 
 
@@ -54,6 +55,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--no-shrink", dest="shrink", action="store_false", help="only hunt: no shrinking, no replay")
     parser.add_argument("--ablate", action="store_true", help="hunt again without the invariant that found it")
     parser.add_argument("--no-replay", dest="replay", action="store_false", help="do not run what was shrunk")
+    parser.add_argument("--resume", action="store_true", help="reuse the rows that passed with the same code and plan")
     parser.add_argument("--jobs", type=int, default=2)
     return parser.parse_args()
 

@@ -5,10 +5,14 @@ from __future__ import annotations
 import time
 from collections import Counter
 from dataclasses import dataclass, field
+from functools import partial
+from hashlib import sha256
+from pathlib import Path
 
 from tests.mutants.mutant import Hunted, Mutant, hunted, shrunk
 from tests.mutants.replay import replays
 from tests.mutants.table import MUTANTS
+from tests.stored_results import stored
 
 #: Independent hunts of one bug, and the distance between their first seeds.
 BEGINNINGS = 5
@@ -18,6 +22,7 @@ MAX_QUICK = 200
 #: With its finders switched off, a bug is looked for this many times as long as they took, and within these bounds.
 _TIMEOUT = 10
 _MIN_ALONE, _MAX_ALONE = 20, 200
+_OUTPUT = Path(__file__).resolve().parents[2] / "results" / "mutants"
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,9 +72,10 @@ class Row:
 
     @property
     def ok(self) -> bool:
-        """Whether it was caught from every beginning, and what was shrunk fails again and again."""
+        """Whether every hunt caught it, no seed failed without it, and its shrunk scenario fails in every replay."""
         done, _, requested = self.replays.partition("/")
-        return self.caught == self.restarts and self.hits > 0 and (self.replays == "-" or done == requested)
+        is_caught = self.caught == self.restarts and self.hits > 0
+        return is_caught and not self.innocent and (self.replays == "-" or done == requested)
 
     @property
     def unexpected(self) -> tuple[str, ...]:
@@ -109,6 +115,16 @@ def row_of(number: int, plan: Plan) -> Row:
         _alone(mutant, by, hunts) if plan.ablate else {},
         tuple(hunt.finding.seed for hunt in found),
     )
+
+
+def stored_row_of(number: int, plan: Plan) -> Row:
+    """Like :func:`row_of`, but reuse a row that has passed with the same code, bug, check and plan."""
+    mutant = MUTANTS[number]
+    modules = sorted(file for file in Path(__file__).parent.glob("*.py") if not file.name.startswith("test_"))
+    # Only the check, and the modules that name the bug: editing one bug must not repeat all hunts.
+    sources = [source for file in modules if f'"{mutant.id}"'.encode() in (source := file.read_bytes())]
+    inputs = (plan, sha256(b"".join([Path(mutant.scenario).read_bytes(), *sources])).hexdigest())
+    return stored(_OUTPUT / f"{mutant.id}.pickle", inputs, partial(row_of, number, plan), lambda row: row.ok)
 
 
 def _alone(mutant: Mutant, by: dict[str, int], hunts: list[Hunted]) -> dict[str, Alone]:

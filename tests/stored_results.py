@@ -1,0 +1,29 @@
+"""Results of long checks, stored so that an interrupted command can be repeated without running them again."""
+
+from __future__ import annotations
+
+import pickle
+from collections.abc import Callable
+from pathlib import Path
+from typing import TypeVar
+
+from feitian_sim.experiments.runs.same_code import source_hash
+
+_T = TypeVar("_T")
+
+
+def stored(file: Path, inputs: object, compute: Callable[[], _T], is_final: Callable[[_T], bool]) -> _T:
+    """Return the result in ``file`` if it is from the same package code and the same ``inputs``; otherwise compute it.
+
+    ``inputs`` is compared by its ``repr``. A result is stored only if ``is_final(result)``, so a failure runs again.
+    """
+    fingerprint = f"{source_hash()} {inputs!r}".encode() + b"\0"
+    if file.is_file() and (content := file.read_bytes()).startswith(fingerprint):
+        previous: _T = pickle.loads(content.removeprefix(fingerprint))
+        return previous
+    result = compute()
+    if is_final(result):
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.with_suffix(".tmp").write_bytes(fingerprint + pickle.dumps(result))
+        file.with_suffix(".tmp").replace(file)
+    return result
