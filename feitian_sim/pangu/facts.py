@@ -120,7 +120,7 @@ class ChunkAvailable(Fact):
 
 @fact("pangu.chunk_lost")
 class ChunkLost(Fact):
-    """Every replica of the chunk is gone for good."""
+    """Every replica of the chunk is gone for good. Not emitted for a chunk that was sealed empty."""
 
     chunk: int
 

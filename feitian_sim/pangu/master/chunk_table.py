@@ -190,6 +190,10 @@ class ChunkTable:
         """Return whether the chunk is still referenced by a file or needed by a stripe."""
         return 0 <= chunk < self.count and bool(self._present[chunk])
 
+    def is_empty(self, chunk: int) -> bool:
+        """Whether a chunk was sealed without a byte."""
+        return bool(self._sealed[chunk] and not self._length[chunk])
+
     def is_complete(self, chunk: int) -> bool:
         """Whether a chunk must be fully replicated: it is sealed, was assigned servers, and is still needed."""
         return bool(self._present[chunk] and self._sealed[chunk]) and chunk not in self._unplaced

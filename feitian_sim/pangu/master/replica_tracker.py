@@ -463,7 +463,8 @@ class ReplicaTracker:
             effects.append(Emit(ChunkUnavailable(chunk)))
         if is_lost and chunk not in self._lost:
             self._lost[chunk] = None
-            effects.append(Emit(ChunkLost(chunk)))
+            if not self._context.state.chunks.is_empty(chunk):
+                effects.append(Emit(ChunkLost(chunk)))
         return effects
 
     def _available(self, chunks: Iterable[int]) -> list[Effect]:

@@ -31,6 +31,8 @@ class Shortfall:
         # Missing replicas of each chunk; replicas + 1 if it is open or coded, or no file has it. Longer than the table.
         self._is_missing = np.zeros(0, dtype=np.int8)
         self._known = 0
+        # Chunks that were sealed without a byte: readers need no replica of them.
+        self._empty: set[int] = set()
         # Of the chunks that are not coded.
         self._chunks = [0] * (replicas + 2)
         self._stripes = None if table.stripes is None else StripeShortfall(table, table.stripes)
@@ -45,8 +47,11 @@ class Shortfall:
 
     @property
     def unreadable(self) -> int:
-        """The number of file chunks that have no replica and cannot be decoded."""
-        return self._chunks[self._replicas] + (0 if self._stripes is None else self._stripes.unreadable)
+        """The number of file chunks that hold data, have no replica and cannot be decoded."""
+        chunks = self._chunks[self._replicas]
+        if chunks:
+            chunks -= sum(self._is_missing.item(chunk) == self._replicas for chunk in self._empty)
+        return chunks + (0 if self._stripes is None else self._stripes.unreadable)
 
     @property
     def critical(self) -> int:
@@ -78,6 +83,8 @@ class Shortfall:
         table, known = self._table, self._known
         settled = table.settled[self._settled_seen :]
         self._settled_seen += len(settled)
+        if settled:
+            self._empty.update(filter(table.is_empty, settled))
         self._known = table.count
         if table.count > len(self._is_missing):
             self._is_missing = grown(self._is_missing, table.count)
