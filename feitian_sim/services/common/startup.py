@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 
 from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguError
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 
 class Latch:
@@ -35,5 +36,9 @@ def write_initial_file(sim: Simulation, pangu: PanguClient, path: str, size_byte
     while True:
         try:
             return (yield from pangu.write_file(path, size_bytes))
-        except PanguError:
+        except PanguError as error:
+            if isinstance(error, PanguRejected) and error.code == "exists":
+                # An earlier attempt has left a part of the file.
+                with suppress(PanguError):
+                    yield from pangu.delete(path)
             yield sim.timeout(SECOND)

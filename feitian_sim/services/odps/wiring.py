@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import Machine
+from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.wiring import PanguCell
@@ -94,9 +95,17 @@ class OdpsCell:
             self._sim.emit(_reported(table, found, self.contents))
 
     def _write_file(self, number: int, path: str, size_bytes: int) -> Generator[Any, Any, None]:
-        machines = self._context.datacenter.machines
-        pangu = self._pangu.client(machines[number % len(machines)], f"odps.load.{path}")
-        yield from write_initial_file(self._sim, pangu, path, max(1, size_bytes))
+        """Write a file from a server. If that goes down, perhaps for good, start again from the setup machine."""
+        sim, datacenter, size_bytes = self._sim, self._context.datacenter, max(1, size_bytes)
+        server, writer = datacenter.machines[number % len(datacenter.machines)], sim.owner(f"odps.load.{path}")
+        writing = writer.process(write_initial_file(sim, self._pangu.client(server, writer.name), path, size_bytes))
+        assert writing is not None, "a new owner is alive"
+        while writing.is_alive and server.up:
+            yield writing | sim.timeout(SECOND)
+        if writing.is_alive:
+            writer.kill()
+            pangu = self._pangu.client(datacenter.setup_machine, f"odps.reload.{path}")
+            yield from write_initial_file(sim, pangu, path, size_bytes)
 
     # Interface for other packages
 
