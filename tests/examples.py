@@ -80,9 +80,9 @@ def _variants(loaded: Loaded) -> list[Loaded]:
 def _study_problems(swept: SweepResult) -> list[str]:
     problems = [f"{failed.point.label}, run {failed.run}: {failed.reason}" for failed in swept.failed]
     problems += [
-        f"did not hold: {broken.expectation} ({broken.point.label}, run {broken.run})"
-        for broken in swept.broken
-        if broken.declared is None
+        f"did not hold: {missed.expectation} ({missed.point.label}, run {missed.run})"
+        for missed in swept.missed_expectations
+        if missed.declared is None
     ]
     seen = [missed.declared for missed in swept.missed_expectations]
     return problems + [

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 
+from feitian_sim.experiments.validation.validate import Validated
 from tests import release_check, stored_results, validations
 from tests.digests import SCENARIOS
 
@@ -73,13 +75,12 @@ def test_a_stored_result_is_reused_only_for_the_same_code_and_inputs(tmp_path: P
     assert result("b", 4) == 4
 
 
-@pytest.mark.slow
-def test_a_validation_that_fails_is_not_stored(tmp_path: Path):
-    path, output = tmp_path / "mm1.yaml", tmp_path / "out"
-    text = (SCENARIOS / "validation" / "mm1.yaml").read_text(encoding="utf-8")
-    path.write_text(text.replace("published: 40ms", "published: 400ms"), encoding="utf-8")
-    assert "FAILED" in {row.verdict for row in validations.rows_of(path, output)}
-    assert not output.exists()
-    path.write_text(text, encoding="utf-8")
-    assert {row.verdict for row in validations.rows_of(path, output)} == {"ok"}
-    assert [file.name for file in output.iterdir()] == ["mm1.pickle"]
+@pytest.mark.parametrize(("is_within_tolerance", "exit_code"), [(True, 0), (False, 1)])
+def test_a_failed_validation_fails_and_is_not_stored(
+    is_within_tolerance: bool, exit_code: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    row = Validated("mm1", "mean wait", 0.04, 0.05, "s", 0.001, "analytic", "", ok=is_within_tolerance, known_gap=None)
+    monkeypatch.setattr(validations, "validate", lambda *_, **__: [row])
+    monkeypatch.setattr(validations, "ProcessPoolExecutor", ThreadPoolExecutor)
+    assert validations.main(["mm1", "-o", str(tmp_path)]) == exit_code
+    assert (tmp_path / "mm1.pickle").exists() == is_within_tolerance

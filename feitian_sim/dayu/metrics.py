@@ -37,7 +37,7 @@ def _down_s(tables: Tables) -> Durations | None:
     return lengths(found, tables) if found else None
 
 
-def _away_s(tables: Tables) -> Durations | None:
+def _offline_s(tables: Tables) -> Durations | None:
     """Return how long machines were offline, counting those still offline up to the end of the run."""
     left = tables.columns("dayu.node_offline")
     if not left:
@@ -49,7 +49,7 @@ def _away_s(tables: Tables) -> Durations | None:
         if back_s.get(machine, -inf) <= time_s
     ]
     open_s = tables.duration_s - np.array(since_s, dtype=np.float64)
-    return Durations(np.asarray(tables.column("dayu.node_back", "away_s"), dtype=np.float64), open_s)
+    return Durations(np.asarray(tables.column("dayu.node_back", "offline_s"), dtype=np.float64), open_s)
 
 
 def _hit(tables: Tables) -> float | None:
@@ -251,7 +251,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the last answer of a machine that rollouts skipped as offline until it ran its desired versions "
         "(dayu.node_back). One that had not returned counts with the time until the end of the run.",
-        _away_s,
+        _offline_s,
         statistics=True,
         label="node offline in a rollout",
         category="duration",

@@ -65,7 +65,7 @@ FACTS = {
         _installed(500, MACHINES[3], "1.2"),
     ],
     "dayu.node_offline": [{"time_s": 345.0, "machine": MACHINES[3]}],
-    "dayu.node_back": [{"time_s": 500.0, "machine": MACHINES[3], "away_s": 200.0}],
+    "dayu.node_back": [{"time_s": 500.0, "machine": MACHINES[3], "offline_s": 200.0}],
     "dayu.gate_evaluated": [_gate(100, 1, 0, "errors at r0/m0"), _gate(340, 2, 0), _gate(350, 2, 1)],
     "dayu.rollout_ended": [
         _ended(102, 1, 60, "rolled-back", 1, "errors at r0/m0"),

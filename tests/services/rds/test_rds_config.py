@@ -89,8 +89,8 @@ def test_metrics_tell_a_failover_part_by_part_and_the_longest_pause():
 @pytest.mark.parametrize(
     ("may_lose", "returns", "cause"),
     [
-        (False, True, r"the same primary returned; \d+ takeovers? refused"),
-        (False, False, r"1 database left without a primary; \d+ takeovers? refused"),
+        (False, True, r"the same primary returned; \d+ takeovers? rejected"),
+        (False, False, r"1 database left without a primary; \d+ takeovers? rejected"),
         (True, True, r"1 failover to the standby \(1 not in sync\)"),
     ],
 )
