@@ -8,6 +8,7 @@ from functools import partial
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.columns import among
 from feitian_sim.kernel.metric import AtLeast, Durations, Kinds, Measured, Metric, Tables, count, rows
 
 JOULES_PER_KWH = 3.6e6
@@ -96,9 +97,12 @@ def in_service_ratio(tables: Tables) -> float:
 def disk_use(tables: Tables) -> npt.NDArray[np.float64] | None:
     """Return each machine's disk space utilisation in the last sample; None if no machine has a working disk."""
     samples = tables.columns("hardware.disk_use")
-    if not samples:
+    if not samples or not len(samples["time_s"]):
         return None
+    # If all machines of a kind have left, the last sample of that kind is an earlier one than the cluster's.
+    off, on = (Counter(tables.column(f"hardware.machine_switched_{state}", "machine")) for state in ("off", "on"))
     last = (samples["time_s"] == samples["time_s"][-1]) & (samples["capacity_bytes"] > 0)
+    last &= ~among(samples["machine"], off - on)
     ratios: npt.NDArray[np.float64] = samples["used_bytes"][last] / samples["capacity_bytes"][last]
     return ratios if len(ratios) else None
 

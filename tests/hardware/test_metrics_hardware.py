@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.hardware.metrics import METRICS
+from feitian_sim.hardware.metrics import METRICS, disk_use
 from feitian_sim.kernel.metric import Tables, measure
 
 
@@ -75,3 +75,21 @@ def test_disk_use_is_that_of_the_last_sample() -> None:
 def test_flow_times_leave_out_the_warmup() -> None:
     flows = {"time_s": [5.0, 40.0], "start_s": [1.0, 10.0], "finish_s": [5.0, 40.0]}
     assert measured({"hardware.flow": flows}, warmup_s=10.0)["hardware.flow_s.mean"] == 30.0
+
+
+@pytest.mark.parametrize("sampled", [["a"], ["b", "a"]], ids=["never", "at the start"])
+def test_a_kind_whose_machines_have_left_has_no_disk_use(sampled: list[str]) -> None:
+    use = {
+        "time_s": [0.0] * len(sampled) + [100.0],
+        "machine": [*sampled, "a"],
+        "used_bytes": [10] * len(sampled) + [50],
+        "capacity_bytes": [100] * (len(sampled) + 1),
+    }
+    facts: dict[str, Mapping[str, list[Any]]] = {
+        "hardware.disk_use": use,
+        "hardware.machine_switched_off": {"time_s": [60.0], "machine": ["b"]},
+    }
+    columns = {kind: {name: np.array(values) for name, values in table.items()} for kind, table in facts.items()}
+    tables = Tables(lambda kind: columns.get(kind, {}), duration_s=100.0, warmup_s=0.0)
+    assert disk_use(tables.of_machines(["a"])) == [0.5]
+    assert disk_use(tables.of_machines(["b"])) is None

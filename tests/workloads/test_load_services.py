@@ -99,6 +99,29 @@ def test_n8_a_hasty_end_costs_retries_and_no_calls() -> None:
     assert not [call for call in rows(ran, "kuafu.call") if call["error"]]
 
 
+def test_a_server_on_a_machine_that_is_added_later_registers_when_it_starts() -> None:
+    added = "pangu: {}\noperations: [{kind: machine-add, at: 1s, target: {machine: r1/m3}}]\n"
+    ran = platform(DISCOVERY.format(balance="round-robin", move="1h", leave="1s") + added, "2s").run()
+    assert not [call for call in rows(ran, "kuafu.call") if call["error"]]
+    assert min(server["served"] for server in rows(ran, "kuafu.server_held")) > 10
+
+
+@pytest.mark.parametrize(
+    ("absence", "targets"),
+    [
+        ("faults: [{kind: machine-crash, at: 0s, target: {machine: r0/m4}}]", ["r0/m4", "r1/m4", "r1/m0"]),
+        (
+            "pangu: {}\noperations: [{kind: machine-add, at: 1900ms, target: {machine: r0/m4}}]",
+            ["r1/m0", "r1/m4", "r1/m1"],
+        ),
+    ],
+    ids=["down", "not added yet"],
+)
+def test_servers_move_on_where_the_next_machine_is_absent(absence: str, targets: list[str]) -> None:
+    ran = platform(DISCOVERY.format(balance="round-robin", move="600ms", leave="100ms") + absence, "2s").run()
+    assert [move["target"] for move in rows(ran, "kuafu.server_moved")] == targets
+
+
 def test_calls_that_nobody_answers_are_measured() -> None:
     servers = "servers: {machines: [r0/m3]}, callers: {machines: [r1/m3]}"
     stuck = f"load: [{{kind: rpc, name: stuck, {servers}, service: 1h, deadline: 2h, outstanding: 4}}]\n"

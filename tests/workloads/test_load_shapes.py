@@ -90,9 +90,16 @@ def test_a_ramp_multiplies_the_day() -> None:
         ({"arrival": None, "clients": 2, **SHAPE}, "stages needs an open load"),
         ({"stages": [{"at": "1s", "factor": 2, "rise": "5s"}, {"at": "3s", "factor": 1}]}, r"stages.1. starts before"),
         ({"day": {"file": "bad.csv"}}, "bad.csv:3: value must be a number of at least 0, not '-1'"),
+        ({"day": {"length": "23ms"}}, "day.length: 23ms is too short for 24 factors"),
     ],
 )
 def test_bad_shapes_are_rejected(load: dict[str, Any], says: str, tmp_path: Path) -> None:
     (tmp_path / "bad.csv").write_text("timestamp,value\n0,5\n1,-1\n")
     with pytest.raises((ScenarioError, ScenarioProblems), match=says):
         platform({**READ, **load}, 1, base=tmp_path).run()
+
+
+def test_a_day_has_a_limited_number_of_points() -> None:
+    load = PacedLoad.model_validate({"arrival": {"kind": "poisson", "rate": "1/s"}, "day": {"length": "24ms"}})
+    with pytest.raises(ScenarioError, match="at most 1000000 points in a run"):
+        rate_curve(load, Path, 1001 * SECOND)

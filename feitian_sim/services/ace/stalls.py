@@ -13,7 +13,7 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
     ordered, before_s = tables.columns("ace.instance_requested"), silent_since_s(tables)
     for name in dict.fromkeys(ordered["application"].tolist()) if ordered else ():
         sampled = rows(tables.columns("ace.sampled"), application=name)
-        if not sampled:
+        if not sampled or not len(sampled["time_s"]):
             continue
         serving = sampled["time_s"][sampled["healthy"] > 0].tolist()
         last_s = serving[-1] if serving else float(rows(ordered, application=name)["time_s"][0])

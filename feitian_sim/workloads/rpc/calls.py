@@ -99,11 +99,13 @@ class RpcServer:
 
     def leave(self, after_ns: int) -> None:
         """Deregister from service discovery, and stop the process after ``after_ns``."""
-        assert self.registration is not None, "it was found by name"
+        self.daemon.autostart = False
+        if self.registration is None:
+            # It has never started: its machine has been down.
+            return
         self._leaving = True
         self._load.emit_stopped(self, serves=True)
         self.registration.withdraw()
-        self.daemon.autostart = False
         self._owner.call_later(after_ns, self.daemon.kill)
 
     def _serve(self, call: IncomingCall) -> None:
@@ -239,7 +241,9 @@ class RpcProcesses:
             self.started = True
             self._oldest = 0
             for server in self._servers:
-                server.register()
+                # A server whose machine is down registers when it boots.
+                if server.daemon.alive:
+                    server.register()
             if self.config.discovery.move_every is not None:
                 self.sim.call_later(self.config.discovery.move_every, self._move)
         self.sim.call_at(self.config.start, self._driver.start)
@@ -330,14 +334,15 @@ class RpcProcesses:
         return registration
 
     def _move(self) -> None:
-        """Stop the oldest server, and start another on the next machine."""
+        """Stop the oldest server, and start another on the next machine that is in service."""
         discovery = self.config.discovery
         assert discovery is not None, "only servers that are found by name move"
         assert discovery.move_every is not None, "they move at intervals"
         old = self._servers[self._oldest]
         self._oldest += 1
         machines = self._datacenter.machines
-        target = machines[(old.machine.index + 1) % len(machines)]
+        following = (machines[(old.machine.index + step) % len(machines)] for step in range(1, len(machines)))
+        target = next((machine for machine in following if not machine.is_switched_off), old.machine)
         self._servers.append(self._server(target, len(self._servers)))
         self.sim.emit(ServerMoved(self.name, old.machine.name, target.name))
         old.leave(discovery.grace_period)
