@@ -96,7 +96,7 @@ wheel-smoke: $(DEVELOPING)  ## build the wheel, install it into a new environmen
 	mkdir "$$work/empty"; cd "$$work/empty"; unset PYTHONPATH; PATH="$$work/env/bin:$$PATH"; \
 	feitian doctor; feitian init --example quickstart; feitian run quickstart.yaml; feitian validate mm1
 
-release-check: $(DEVELOPING)  ## every long check on one commit, resumably, with a table; takes hours; ARGS='STEP...' or --table
+release-check: $(DEVELOPING)  ## every long check, resumably, with a table; takes hours; ARGS='STEP...' or --table
 	$(BIN)/python -m tests.release_check $(ARGS)
 
 clean:  ## remove what was built and run (the reference results stay)

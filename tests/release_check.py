@@ -1,8 +1,8 @@
-"""Run every long check on one commit, resumably: ``make release-check``.
+"""Run every long check on one version of the code, resumably: ``make release-check``.
 
 ``python -m tests.release_check [--table] [STEP...]``. Each step is a make target. Its output, commit, outcome and wall
-time are kept in ``results/release-check/``. A step that has passed on the current commit is not run again, unless it is
-named. The exit code is 0 only if all steps have passed on the current commit.
+time are kept in ``results/release-check/``. A result is stale if the step's inputs have changed since its commit.
+Without names, the steps that are missing, failed or stale are run. The exit code is 0 only if no such step is left.
 """
 
 from __future__ import annotations
@@ -17,18 +17,29 @@ from pathlib import Path
 from time import monotonic
 
 _CHECKOUT = Path(__file__).resolve().parents[1]
-#: The command of each step. Those that most often lead to a fix come first, since a fix makes earlier results stale.
-STEPS: Mapping[str, Sequence[str]] = {
-    "wheel": ("make", "wheel-smoke"),
-    "docs": ("make", "docs"),
+_CODE = ("feitian_sim", "scenarios", "pyproject.toml", "constraints.txt", "Makefile", ":!tests/*/test_*.py")
+
+
+@dataclass(frozen=True)
+class Step:
+    """A command, and the files on which its outcome depends, as git pathspecs."""
+
+    command: Sequence[str]
+    inputs: Sequence[str] = (".",)
+
+
+#: The steps that most often lead to a fix come first, since a fix makes earlier results stale.
+STEPS: Mapping[str, Step] = {
+    "wheel": Step(("make", "wheel-smoke"), _CODE),
+    "docs": Step(("make", "docs")),
     # A campaign continues from its folder, so each commit needs its own.
-    "fuzz": ("make", "fuzz", "ARGS=--minutes 10 --output results/fuzz/{commit}"),
-    "mutants": ("make", "mutants", "ARGS=--beginnings 1 --no-shrink --resume"),
-    "examples": ("make", "examples"),
-    "determinism": ("make", "determinism"),
-    "test-all": ("make", "test-all"),
-    "validate": ("make", "validate"),
-    "bench": ("make", "bench"),
+    "fuzz": Step(("make", "fuzz", "ARGS=--minutes 10 --output results/fuzz/{commit}"), (*_CODE, "tests/fuzz")),
+    "mutants": Step(("make", "mutants", "ARGS=--beginnings 1 --no-shrink --resume"), (*_CODE, "tests/mutants")),
+    "examples": Step(("make", "examples"), (*_CODE, "tests/examples.py")),
+    "determinism": Step(("make", "determinism"), (*_CODE, "tests/determinism")),
+    "test-all": Step(("make", "test-all")),
+    "validate": Step(("make", "validate"), (*_CODE, "tests/validations.py")),
+    "bench": Step(("make", "bench"), (*_CODE, "tests/benchmarks")),
 }
 
 
@@ -45,7 +56,7 @@ class Record:
 class ReleaseCheck:
     """The steps of a release in one checkout, and their records."""
 
-    def __init__(self, checkout: Path, steps: Mapping[str, Sequence[str]]) -> None:
+    def __init__(self, checkout: Path, steps: Mapping[str, Step]) -> None:
         self._checkout, self._steps = checkout, steps
         self._folder = checkout / "results" / "release-check"
 
@@ -63,9 +74,14 @@ class ReleaseCheck:
         return Record(**json.loads(file.read_text(encoding="utf-8"))) if file.is_file() else None
 
     def has_passed(self, step: str) -> bool:
-        """Whether ``step`` has passed on the current commit."""
+        """Whether ``step`` has passed with its current inputs."""
         record = self.record(step)
-        return record is not None and record.passed and record.commit == self.commit() and "dirty" not in record.commit
+        return record is not None and record.passed and not self._is_stale(step, record)
+
+    def _is_stale(self, step: str, record: Record) -> bool:
+        # This also fails for a commit that is marked as dirty, or no longer exists.
+        command = ["git", "diff", "--quiet", record.commit, "--", *self._steps[step].inputs]
+        return subprocess.run(command, cwd=self._checkout, capture_output=True, check=False).returncode != 0
 
     def run(self, step: str) -> None:
         """Run ``step`` and record it. If the checkout changes meanwhile, the record's commit is marked as dirty."""
@@ -73,7 +89,7 @@ class ReleaseCheck:
         self._folder.mkdir(parents=True, exist_ok=True)
         print(f"{step} ... (output in {log.relative_to(self._checkout)})", flush=True)
         with log.open("w", encoding="utf-8") as output:
-            command = [word.format(commit=commit) for word in self._steps[step]]
+            command = [word.format(commit=commit) for word in self._steps[step].command]
             done = subprocess.run(command, cwd=self._checkout, stdout=output, stderr=subprocess.STDOUT, check=False)
         lines = [line for line in log.read_text("utf-8", "replace").splitlines() if line and not line.startswith("make")]
         stamp = commit if commit == self.commit() else f"{commit.removesuffix('-dirty')}-dirty"
@@ -83,21 +99,19 @@ class ReleaseCheck:
         temporary.replace(temporary.with_suffix(".json"))
 
     def table(self) -> str:
-        """One line for each step. A result from another commit than the current one is marked as stale."""
-        commit, lines = self.commit(), [f"{'step':<13}{'result':<16}{'commit':<16}{'minutes':>7}  last line"]
+        """One line for each step."""
+        lines = [f"{'step':<13}{'result':<16}{'commit':<16}{'minutes':>7}  last line"]
         for step in self._steps:
             if (record := self.record(step)) is None:
                 lines.append(f"{step:<13}not run")
                 continue
-            result = ("passed" if record.passed else "FAILED") + ("" if record.commit == commit else ", stale")
+            result = ("passed" if record.passed else "FAILED") + (", stale" if self._is_stale(step, record) else "")
             lines.append(f"{step:<13}{result:<16}{record.commit:<16}{record.wall_s / 60:>7.1f}  {record.last_line:.80}")
         return "\n".join(lines)
 
 
-def main(
-    arguments: list[str] | None = None, checkout: Path = _CHECKOUT, steps: Mapping[str, Sequence[str]] = STEPS
-) -> int:
-    """Run the named steps, or all that have not passed on this commit, and print the table; returns the exit code."""
+def main(arguments: list[str] | None = None, checkout: Path = _CHECKOUT, steps: Mapping[str, Step] = STEPS) -> int:
+    """Run the named steps, or all that are missing, failed or stale; print the table and return the exit code."""
     parser = argparse.ArgumentParser(prog="python -m tests.release_check", description=__doc__.splitlines()[0])
     parser.add_argument("steps", nargs="*", metavar="STEP", help=f"some of: {', '.join(steps)}")
     parser.add_argument("--table", action="store_true", help="only print the table")

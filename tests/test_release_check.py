@@ -33,7 +33,10 @@ def _check(checkout: Path, *arguments: str, second: str = "true") -> tuple[int, 
     ran = checkout / "results" / "ran"
     ran.unlink(missing_ok=True)
     scripts = {"first": "true", "second": second, "third": "true"}
-    steps = {step: ("sh", "-c", f"echo {step} >> results/ran; {script}") for step, script in scripts.items()}
+    steps = {
+        step: release_check.Step(("sh", "-c", f"echo {step} >> results/ran; {script}"), ("code", f"{step}.txt"))
+        for step, script in scripts.items()
+    }
     return release_check.main(list(arguments), checkout, steps), ran.read_text().split() if ran.exists() else []
 
 
@@ -44,8 +47,12 @@ def test_a_failed_step_does_not_stop_the_others_and_is_repeated_alone(checkout: 
     assert _check(checkout) == (0, [])
 
 
-def test_results_of_an_earlier_commit_are_stale(checkout: Path, capsys: pytest.CaptureFixture[str]):
+def test_a_result_is_stale_when_its_inputs_have_changed(checkout: Path, capsys: pytest.CaptureFixture[str]):
     _check(checkout)
+    (checkout / "third.txt").touch()
+    _commit(checkout)
+    assert _check(checkout) == (0, ["third"])
+    (checkout / "code").touch()
     _commit(checkout)
     assert _check(checkout, "second") == (1, ["second"])
     assert capsys.readouterr().out.count("passed, stale") == 2
@@ -63,7 +70,7 @@ def test_uncommitted_changes_never_pass(checkout: Path):
 
 def test_every_step_is_a_make_target():
     targets = re.findall(r"^([a-z-]+):", (SCENARIOS.parent / "Makefile").read_text(encoding="utf-8"), re.MULTILINE)
-    assert {command[1] for command in release_check.STEPS.values()} <= set(targets)
+    assert {step.command[1] for step in release_check.STEPS.values()} <= set(targets)
 
 
 def test_a_stored_result_is_reused_only_for_the_same_code_and_inputs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):

@@ -16,7 +16,8 @@ def test_a_machine_that_has_not_returned_is_still_away() -> None:
             "since_s": np.array([9.0, 11.0, 49.0]),
         },
         "dayu.node_back": {
-            "time_s": np.array([20.0, 30.0]), "machine": np.array(["m0", "m1"], object), "offline_s": np.array([11.0, 19.0]),
+            "time_s": np.array([20.0, 30.0]), "machine": np.array(["m0", "m1"], object),
+            "offline_s": np.array([11.0, 19.0]),
         },
     }  # fmt: skip
     found = measure(METRICS, Tables(lambda kind: facts.get(kind, {}), duration_s=100))
