@@ -122,7 +122,10 @@ class PauseChanged(Fact):
 
 @fact("dayu.node_offline")
 class NodeOffline(Fact):
-    """A machine timed out: rollouts continue without it. ``since_ns``: when its silence started."""
+    """A machine timed out: rollouts continue without it.
+
+    ``since_ns`` is when the controller began to wait for it. The machine may have gone down earlier.
+    """
 
     machine: str
     since_ns: int
@@ -130,7 +133,10 @@ class NodeOffline(Fact):
 
 @fact("dayu.node_back")
 class NodeBack(Fact):
-    """A machine that was offline is back and runs its desired versions."""
+    """A machine that was offline is back and runs its desired versions.
+
+    ``offline_ns`` counts from the ``since_ns`` of :class:`NodeOffline`.
+    """
 
     machine: str
     offline_ns: int

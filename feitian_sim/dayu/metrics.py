@@ -38,7 +38,7 @@ def _down_s(tables: Tables) -> Durations | None:
 
 
 def _offline_s(tables: Tables) -> Durations | None:
-    """Return how long machines were offline, counting those still offline up to the end of the run."""
+    """Return how long Dayu found machines offline, counting those still offline up to the end of the run."""
     left = tables.columns("dayu.node_offline")
     if not left:
         return None
@@ -249,8 +249,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.node_offline_s",
         "s",
-        "Time from the last answer of a machine that rollouts skipped as offline until it ran its desired versions "
-        "(dayu.node_back). One that had not returned counts with the time until the end of the run.",
+        "Time from when Dayu began to wait for a machine that rollouts then skipped as offline, until it ran its "
+        "desired versions (dayu.node_back). Dayu has no heartbeats, so downtime before it had work for the machine does "
+        "not count. One that had not returned counts with the time until the end of the run.",
         _offline_s,
         statistics=True,
         label="node offline in a rollout",

@@ -39,6 +39,11 @@ RESOURCE_TYPES = (
     ResourceType("scheduler", "scheduler", "fuxi.concurrent_decisions"),
     ResourceType("worker", "worker threads", "load.service.roles.threads"),
     ResourceType("application", "app threads", "ace.applications.threads"),
+    ResourceType("rpc_server", "server thread", "load.rpc.service"),
+    ResourceType("chunk_server", "read threads", "pangu.admission.threads"),
+    ResourceType("oss_server", "OSS threads", "oss.admission.threads"),
+    ResourceType("rds_member", "RDS threads", "rds.databases.admission.threads"),
+    ResourceType("odps_master", "ODPS threads", "odps.admission.threads"),
 )
 
 

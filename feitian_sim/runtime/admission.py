@@ -17,6 +17,7 @@ from typing import Any, Generic, Literal, Self, TypeVar
 
 from pydantic import Field, model_validator
 
+from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.config_types import Duration, StrictModel, WithOwnPolicy, written
 from feitian_sim.kuafu import Endpoint, IncomingCall
@@ -270,7 +271,7 @@ class AdmissionQueue(Generic[Item]):
 class Admission(Generic[Item]):
     """``threads`` threads behind an admission queue. Each request gets ``start(item)`` or ``reject(item, reason)``.
 
-    The server calls :meth:`done` once for each started request.
+    The server calls :meth:`done` once for each started request. ``meter`` follows the number of busy threads.
     """
 
     def __init__(
@@ -280,6 +281,7 @@ class Admission(Generic[Item]):
         threads: int,
         start: Callable[[Item], object],
         reject: Callable[[Item, Reason], object],
+        meter: TimeIntegral | None = None,
     ) -> None:
         self._sim = sim
         self._threads = threads
@@ -287,11 +289,12 @@ class Admission(Generic[Item]):
         self.queue = queue_for(sim, config, reject)
         #: Requests in service.
         self.busy = 0
+        self._meter = meter
 
     def submit(self, item: Item, deadline_ns: int, kind: object = None) -> None:
         """Start, queue or reject a request whose caller gives up at the time ``deadline_ns``."""
         if self.busy < self._threads and not self.queue.waiting:
-            self.busy += 1
+            self._change_busy(1)
             self._start(item)
         else:
             self.queue.push(item, self._sim.now, deadline_ns, kind)
@@ -299,12 +302,17 @@ class Admission(Generic[Item]):
     def done(self, started_ns: int, kind: object = None) -> None:
         """Free the thread of a request whose service began at ``started_ns``, and start the next request."""
         queue, now_ns = self.queue, self._sim.now
-        self.busy -= 1
+        self._change_busy(-1)
         if queue.predicts:
             queue.observe(now_ns - started_ns, kind)
         while queue.waiting and self.busy < self._threads and (item := queue.pop(now_ns)) is not None:
-            self.busy += 1
+            self._change_busy(1)
             self._start(item)
+
+    def _change_busy(self, by: int) -> None:
+        self.busy += by
+        if self._meter is not None:
+            self._meter.change(by)
 
 
 def queue_for(sim: Simulation, config: AdmissionConfig, drop: Callable[[Item, Reason], object]) -> AdmissionQueue[Item]:
@@ -316,13 +324,20 @@ class HandlerAdmission:
     """A decorator that makes RPC handlers share ``config.threads`` threads.
 
     A call holds its thread until it is answered, so do not decorate long polls, or calls that other decorated calls wait
-    for. ``reject(call)`` must answer with the service's error for overload.
+    for. ``reject(call)`` must answer with the service's error for overload. With a ``resource_type`` (see
+    :mod:`feitian_sim.hardware.utilization`), the threads are a candidate for the busiest resource.
     """
 
-    def __init__(self, endpoint: Endpoint, config: HandlerAdmissionConfig, reject: Handler) -> None:
+    def __init__(
+        self, endpoint: Endpoint, config: HandlerAdmissionConfig, reject: Handler, resource_type: str = ""
+    ) -> None:
         self._endpoint = endpoint
         self._reject = reject
-        self._threads = Admission(endpoint.sim, config, config.threads, self._start, self._drop)
+        meter = None
+        if resource_type:
+            name = endpoint.address.removeprefix("tcp://")
+            meter = endpoint.machine.cpu.thread_pool(endpoint.sim, resource_type, name, config.threads, endpoint.owner)
+        self._threads = Admission(endpoint.sim, config, config.threads, self._start, self._drop, meter)
         #: The calls that hold a thread, and since when.
         self.in_service: dict[IncomingCall, int] = {}
 
@@ -359,6 +374,8 @@ class HandlerAdmission:
         self._endpoint.allow_again(call)
 
 
-def admitted(endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler) -> Callable[[Handler], Handler]:
+def admitted(
+    endpoint: Endpoint, config: HandlerAdmissionConfig | None, reject: Handler, resource_type: str = ""
+) -> Callable[[Handler], Handler]:
     """Return a :class:`HandlerAdmission`; without a config, a decorator that does nothing."""
-    return (lambda handler: handler) if config is None else HandlerAdmission(endpoint, config, reject)
+    return (lambda handler: handler) if config is None else HandlerAdmission(endpoint, config, reject, resource_type)

@@ -162,6 +162,42 @@ def test_the_threads_of_an_ots_worker_can_be_the_busiest_resource() -> None:
     assert (found.key, found.share) == ("ots.threads", pytest.approx(0.5, rel=0.05))
 
 
+CALLS = """
+name: calls
+duration: 10s
+cluster: {racks: 2, machines_per_rack: 1}
+load:
+  - {kind: rpc, name: q, callers: {machines: [r0/m0]}, servers: {machines: [r1/m0]}, service: 10ms,
+     arrival: {kind: constant, rate: 60/s}}
+"""
+
+
+@pytest.mark.parametrize(
+    ("overrides", "percent"),
+    [
+        ((), 60),
+        (("load[0].arrival.rate=120/s",), 100),
+        (("load[0].arrival.rate=120/s", "faults=[{kind: machine-crash, at: 5s, target: {machine: r1/m0}}]"), 50),
+    ],
+)
+def test_the_thread_of_an_rpc_server_can_be_the_busiest_resource(overrides: tuple[str, ...], percent: int) -> None:
+    """60/s x 10 ms are 60 %, and 120/s saturate the thread. It is idle after a crash."""
+    ran = run(CALLS, *overrides)
+    found = load_bottleneck(ran.metrics, ran.tables)
+    assert found is not None
+    assert found.text == f"server thread q/server-0@r1/m0, {percent} % busy (load.rpc.service)"
+
+
+def test_the_read_threads_of_a_chunk_server_can_be_the_busiest_resource() -> None:
+    """A read holds the only thread for as long as it uses any of the four disks."""
+    reads = ("duration=10s", "cluster.machine.disks=4", "load[0].read_size=1MB", "load[0].arrival.rate=40/s")
+    ran = run(READS, *reads, "pangu.admission={threads: 1}")
+    found = load_bottleneck(ran.metrics)
+    assert found is not None
+    assert found.key == "pangu.admission.threads"
+    assert 2 < found.share / ran.metrics["hardware.busiest_disk_ratio"] < 5
+
+
 def test_every_key_exists() -> None:
     for key in (*(limit.key for limit in LIMITS if limit.key), *(kind.key for kind in RESOURCE_TYPES)):
         assert explain(key).description, key

@@ -9,7 +9,7 @@ from feitian_sim.kernel.metric import Tables, measure
 
 
 def test_a_machine_that_has_not_returned_is_still_away() -> None:
-    """One returns and leaves again; another returns for good. The time counts from the start of the silence."""
+    """One returns and leaves again; another returns for good. The time counts from the start of the wait."""
     facts = {
         "dayu.node_offline": {
             "time_s": np.array([10.0, 12.0, 50.0]), "machine": np.array(["m0", "m1", "m0"], object),

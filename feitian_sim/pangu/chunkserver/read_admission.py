@@ -19,7 +19,7 @@ class ReadAdmission(HandlerAdmission):
     """The read threads of one chunk-server process. Create it after the read handlers are registered."""
 
     def __init__(self, endpoint: Endpoint, config: HandlerAdmissionConfig) -> None:
-        super().__init__(endpoint, config, _reject)
+        super().__init__(endpoint, config, _reject, "chunk_server")
         endpoint.decorate(PullChunk, self)
         endpoint.decorate(ReadBlocks, self)
 

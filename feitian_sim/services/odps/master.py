@@ -127,7 +127,7 @@ class OdpsMaster(ElectedServer[Term]):
         config, contents = parts.queries.config, parts.queries.contents
         warehouse = Warehouse(sim, process.owner, log, pangu, config, contents)
         queries = Queries(sim, warehouse, parts.fuxi(process), parts.queries)
-        admit = admitted(process.endpoint, config.admission, _reject)(lambda call: self._run(term, call))
+        admit = admitted(process.endpoint, config.admission, _reject, "odps_master")(lambda call: self._run(term, call))
         self.term = term = Term(epoch, warehouse, queries, Statements(sim, warehouse, queries, parts.queries), admit)
         self.announce()
 

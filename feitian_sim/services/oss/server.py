@@ -84,7 +84,7 @@ class OssServer:
         sim, owner, config = self._sim, self.process.owner, self._config
         name = f"{self._number}.{self._incarnation}"
         endpoint = self.process.endpoint
-        self._admit = admitted(endpoint, config.admission, _reject)(self._serve)
+        self._admit = admitted(endpoint, config.admission, _reject, "oss_server")(self._serve)
         pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
         background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
         index = Index(sim, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)

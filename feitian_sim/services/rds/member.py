@@ -121,6 +121,7 @@ class Member:
             self.endpoint,
             self.database.admission,
             lambda call: call.reply(m.Rejected(TOO_MANY_CONNECTIONS, "overloaded")),
+            "rds_member",
         )
         execute = partial(self._as_primary, Primary.execute)
         begin = admit(execute)

@@ -80,7 +80,8 @@ class RpcServer:
     def _boot(self, owner: Owner) -> None:
         self._owner = owner
         admission = self._load.config.admission or AdmissionConfig(drop_expired="never")
-        self._thread = Admission(self._load.sim, admission, 1, self._start, self._drop)
+        meter = self.machine.cpu.thread_pool(self._load.sim, "rpc_server", self.daemon.name, 1, owner)
+        self._thread = Admission(self._load.sim, admission, 1, self._start, self._drop, meter)
         self._unanswered_bytes = 0
         self.endpoint: Endpoint = self._load.kuafu.endpoint(owner, self.machine, self._port, self._credential)
         self.endpoint.serve(RpcRequest, self._serve, CALL, once=True)
