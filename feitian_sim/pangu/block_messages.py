@@ -199,6 +199,12 @@ class BlocksRead:
         """Bytes on the wire: the headers, the data and one entry per block."""
         return _HEADER_BYTES + self.size_bytes + _BYTES_PER_ENTRY * len(self.blocks)
 
+    @property
+    def moved_bytes(self) -> int:
+        """In the answer to :class:`PullBlocks`: the bytes of the transfer, which has the written and preloaded blocks."""
+        written_bytes = sum([block.extent.length_bytes for _, block in self.blocks])
+        return written_bytes + self.preloaded.unwritten_bytes(self.preloaded.places, self.blocks)
+
     def with_flipped_bits(self, uniform: float) -> BlocksRead:
         """See :class:`~feitian_sim.kuafu.messages.Message`."""
         extents = rotten([block.extent for _, block in self.blocks], uniform)

@@ -73,7 +73,8 @@ class Repair(Fact):
 
     ``copies_left`` is the number of copies before the repair. For an erasure-coded fragment, it is the smallest number of
     further losses that would have destroyed data, and ``source`` is one of the servers that were read
-    (``pangu.piece_rebuilt``).
+    (``pangu.piece_rebuilt``). ``size_bytes`` omits blocks of a random access file that were never written: they are not
+    copied.
     """
 
     chunk: int

@@ -509,6 +509,8 @@ class Cloned:
     chunk: int
     version: int
     length_bytes: int
+    #: Bytes transferred to the disk. Less than the length if a random access file has blocks that were never written.
+    moved_bytes: int
 
 
 @record

@@ -10,7 +10,10 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("pangu.move")
 class ReplicaMoved(Fact):
-    """A replica went from ``source`` to ``target``, read from ``read_from``; ``reason``: balance, drain or misplaced."""
+    """A replica went from ``source`` to ``target``, read from ``read_from``; ``reason``: balance, drain or misplaced.
+
+    ``size_bytes`` omits blocks of a random access file that were never written: they are not copied.
+    """
 
     chunk: int
     source: str

@@ -25,7 +25,7 @@ def _failed_store_counts(patch: Patch, hit: Hit) -> None:
     def taken(self: StripeCoding, call: Any, waiting: Any, at_fault: Any, piece: int, reply: object) -> None:
         if not isinstance(reply, Cloned):
             hit()
-        stored(self, call, waiting, at_fault, piece, Cloned(0, 0, 0))
+        stored(self, call, waiting, at_fault, piece, Cloned(0, 0, 0, 0))
 
     patch.setattr(StripeCoding, "_stored", taken)
 

@@ -250,6 +250,27 @@ def test_p13_a_replica_leaves_a_drained_server_while_the_client_writes():
     )
 
 
+@pytest.mark.parametrize(("written", "preloaded", "copied"), [(0, 0, 0), (3, 0, 3), (3, 10, 10)])
+@pytest.mark.parametrize("kind", ["pangu.repair", "pangu.move"])
+def test_p13_a_copy_of_a_sparse_chunk_reports_the_bytes_transferred(kind: str, written: int, preloaded: int, copied: int):
+    """Blocks that were never written are not sent, so they do not count, although the replica reserves their space."""
+    bench = CellBench(**QUICK)
+    file = opened(bench, client=bench.client("r4/m1"))
+    if preloaded:
+        bench.do(file.preload(0, preloaded * BLOCK))
+    if written:
+        bench.do(file.write(0, written * BLOCK, [b"data"] * written))
+        bench.do(file.flush())
+    holders = map(bench.machine, bench.holders(bench.chunks("/v")[0]))
+    leaving = next(machine for machine in holders if machine is not bench.cell.masters.machine)
+    if kind == "pangu.repair":
+        leaving.crash("a test")
+    else:
+        bench.order(bench.sim.now / SECOND + 1, leaving.name, "drain")
+    bench.run(bench.sim.now / SECOND + 20)
+    assert [row["size_bytes"] for row in bench.table(kind)] == [copied * BLOCK]
+
+
 def test_p13_a_power_failure_leaves_each_block_as_it_was_before_a_write_or_after_it():
     """All replicas lose power while writes are in the caches of their disks, which tear what they had not finished."""
     bench = CellBench(**QUICK, seed=4)

@@ -385,7 +385,7 @@ class BlockReplicas:
             found.table.settled = reply.settled
             if reply.preloaded.count:
                 found.table.preloaded = reply.preloaded
-            self._commits.write(found.disk, 0, self._copied, call, found)
+            self._commits.write(found.disk, 0, self._copied, call, found, reply.moved_bytes)
 
     def _unanswered(self, call: IncomingCall, found: _OpenReplica, error: CallError) -> None:
         self._copy_failed(call, found, str(error))
@@ -394,7 +394,7 @@ class BlockReplicas:
         self._give_up(call.message.chunk, found)
         call.reply(CloneFailed(call.message.chunk, reason, is_damaged))
 
-    def _copied(self, call: IncomingCall, found: _OpenReplica) -> None:
+    def _copied(self, call: IncomingCall, found: _OpenReplica, moved_bytes: int) -> None:
         chunk = call.message.chunk
         if not self._settle(found.disk):
             return
@@ -403,7 +403,7 @@ class BlockReplicas:
             return
         found.is_joining = False
         self._replicas.put_blocks(chunk, found.version, found.disk, found.length_bytes, found.table)
-        call.reply(Cloned(chunk, found.version, found.length_bytes))
+        call.reply(Cloned(chunk, found.version, found.length_bytes, moved_bytes))
 
     def _serve_pull(self, call: IncomingCall) -> None:
         request: PullBlocks = call.message
@@ -414,11 +414,9 @@ class BlockReplicas:
         if not self._are_sound(request.chunk, blocks):
             call.reply(BlocksRefused("the replica here is damaged", damaged=True))
             return
-        preloaded = found.table.preloaded
-        reply = BlocksRead(blocks, 0, found.table.settled, preloaded)
+        reply = BlocksRead(blocks, 0, found.table.settled, found.table.preloaded)
         self._emit_served(call, blocks)
-        size_bytes = sum([block.extent.length_bytes for _, block in blocks])
-        size_bytes += preloaded.unwritten_bytes(preloaded.places, blocks)
+        size_bytes = reply.moved_bytes
         if not size_bytes:
             call.reply(reply)
             return

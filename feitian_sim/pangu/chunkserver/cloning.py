@@ -150,7 +150,7 @@ class Cloning:
             return
         self._replicas.put_clone(order.chunk, pulled.version, room.disk, pulled.extents, pulled.crc)
         self._emit(order, pulled, room.took_ns)
-        call.reply(Cloned(order.chunk, pulled.version, pulled.length_bytes))
+        call.reply(Cloned(order.chunk, pulled.version, pulled.length_bytes, pulled.moved_bytes))
         self._on_stored(order.epoch)
 
     def _fail(self, call: IncomingCall, reason: str, *, damaged: bool = False) -> None:

@@ -156,7 +156,7 @@ class HotCopies:
             copy.stored = Stored(copy.disk, reply.version, reply.length_bytes, reply.extents, reply.crc, True)
             copy.read_ns = self._endpoint.sim.now
             self._owner.call_later(self._config.window, self._check, order.chunk, copy)
-            call.reply(Cloned(order.chunk, reply.version, reply.length_bytes))
+            call.reply(Cloned(order.chunk, reply.version, reply.length_bytes, reply.moved_bytes))
 
     def _failed(self, call: IncomingCall, copy: _Copy, error: CallError) -> None:
         self._give_up(call, copy, str(error))

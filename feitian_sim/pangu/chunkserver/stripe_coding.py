@@ -169,7 +169,7 @@ class StripeCoding:
             replicas.note_pieces((order.chunk,), order.members)
             here = replicas.stored(order.chunk) if order.is_there else None
             if here is not None and here.sound and here.disk not in replicas.disks_of_stripe(order.chunk):
-                call.reply(Cloned(order.chunk, order.version, order.length_bytes))
+                call.reply(Cloned(order.chunk, order.version, order.length_bytes, moved_bytes=0))
                 return
         if self._reserve(call, order.length_bytes, order.cap_bps):
             self._write(call, call.machine, order.cap_bps, order.version, order.extents, order.crc)
@@ -211,7 +211,7 @@ class StripeCoding:
         if sim.facts.wants(CloneStored):
             name = self._endpoint.machine.name
             sim.emit(CloneStored(name, order.chunk, room.moved_bytes, sim.now - room.started_ns, room.max_bps))
-        call.reply(Cloned(order.chunk, version, order.length_bytes))
+        call.reply(Cloned(order.chunk, version, order.length_bytes, moved_bytes=order.length_bytes))
 
     def _fail(self, call: IncomingCall, reason: str, at_fault: tuple[int, ...] = ()) -> None:
         room = self._rooms.pop(call, None)

@@ -414,7 +414,7 @@ class Master:
             copies_left=clone.copies_left,
             source=self._name(clone.source),
             target=self._name(clone.target),
-            size_bytes=reply.length_bytes,
+            size_bytes=reply.moved_bytes,
             queued_ns=clone.queued_ns,
             started_ns=clone.started_ns,
         )

@@ -323,7 +323,7 @@ class Migration:
             target=self._name(move.target),
             read_from=self._name(running.reader),
             reason=running.reason,
-            size_bytes=reply.length_bytes,
+            size_bytes=reply.moved_bytes,
             started_ns=running.started_ns,
         )
         return [*effects, Emit(moved), context.drop(move.source, (move.chunk,))]
@@ -341,7 +341,7 @@ class Migration:
             copies_left=copies,
             source=self._name(running.reader),
             target=self._name(move.target),
-            size_bytes=reply.length_bytes,
+            size_bytes=reply.moved_bytes,
             queued_ns=running.started_ns,
             started_ns=running.started_ns,
         )
