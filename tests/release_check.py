@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import subprocess
 import sys
 from collections.abc import Mapping, Sequence
@@ -88,9 +89,13 @@ class ReleaseCheck:
         commit, log, start_s = self.commit(), self._folder / f"{step}.log", monotonic()
         self._folder.mkdir(parents=True, exist_ok=True)
         print(f"{step} ... (output in {log.relative_to(self._checkout)})", flush=True)
+        # Otherwise make passes the ARGS of `make release-check` on to the step.
+        environment = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "ARGS")}
         with log.open("w", encoding="utf-8") as output:
             command = [word.format(commit=commit) for word in self._steps[step].command]
-            done = subprocess.run(command, cwd=self._checkout, stdout=output, stderr=subprocess.STDOUT, check=False)
+            done = subprocess.run(
+                command, cwd=self._checkout, stdout=output, stderr=subprocess.STDOUT, env=environment, check=False
+            )
         lines = [line for line in log.read_text("utf-8", "replace").splitlines() if line and not line.startswith("make")]
         stamp = commit if commit == self.commit() else f"{commit.removesuffix('-dirty')}-dirty"
         record = Record(stamp, done.returncode == 0, round(monotonic() - start_s, 1), lines[-1] if lines else "")

@@ -68,6 +68,12 @@ def test_uncommitted_changes_never_pass(checkout: Path):
     assert _check(checkout) == (0, ["second", "third"])
 
 
+def test_a_step_does_not_inherit_the_arguments_of_make(checkout: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setenv("MAKEFLAGS", " -- ARGS=second")
+    monkeypatch.setenv("ARGS", "second")
+    assert _check(checkout, second='test -z "$MAKEFLAGS$ARGS"')[0] == 0
+
+
 def test_every_step_is_a_make_target():
     targets = re.findall(r"^([a-z-]+):", (SCENARIOS.parent / "Makefile").read_text(encoding="utf-8"), re.MULTILINE)
     assert {step.command[1] for step in release_check.STEPS.values()} <= set(targets)
