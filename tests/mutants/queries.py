@@ -26,7 +26,8 @@ def _every_attempt_counts(patch: Patch, hit: Hit) -> None:
         found = [f"{folder}/{name.partition(',')[0]}" for name in names]
         if len(dict.fromkeys(found)) > len(files):
             hit()
-        return (yield from right(self, pangu, list(dict.fromkeys(found))))
+        # A query with an empty result writes no file.
+        return (yield from right(self, pangu, list(dict.fromkeys(found or files))))
 
     right = QueryCommitter._check
     patch.setattr(QueryCommitter, "_check", check)
@@ -50,7 +51,8 @@ def _looked_for_when_all_is_read(patch: Patch, hit: Hit) -> None:
     def pull_content(self: _Run, offer: Any, read: Any, done: Any) -> None:
         def pulled(lost: tuple[int, ...]) -> None:
             parts = dict(zip(offer.instances.tolist(), self._parts(offer, read), strict=True))
-            if not lost and None in parts.values():
+            machines = offer.machines.tolist()
+            if any(part is None and machine not in lost for part, machine in zip(parts.values(), machines, strict=True)):
                 hit()
             taken = self._taken.setdefault((read.task, read.pattern), {})
             taken.update({producer: part for producer, part in parts.items() if part is not None})

@@ -121,8 +121,9 @@ def stored_row_of(number: int, plan: Plan) -> Row:
     """Like :func:`row_of`, but reuse a row that has passed with the same code, bug, check and plan."""
     mutant = MUTANTS[number]
     modules = sorted(file for file in Path(__file__).parent.glob("*.py") if not file.name.startswith("test_"))
-    # Only the check, and the modules that name the bug: editing one bug must not repeat all hunts.
-    sources = [source for file in modules if f'"{mutant.id}"'.encode() in (source := file.read_bytes())]
+    # Only the modules that name the bug, so that editing one bug does not repeat all hunts; all if its id is computed.
+    sources = [file.read_bytes() for file in modules]
+    sources = [source for source in sources if f'"{mutant.id}"'.encode() in source] or sources
     inputs = (plan, sha256(b"".join([Path(mutant.scenario).read_bytes(), *sources])).hexdigest())
     return stored(_OUTPUT / f"{mutant.id}.pickle", inputs, partial(row_of, number, plan), lambda row: row.ok)
 

@@ -112,7 +112,7 @@ MUTANTS: tuple[Mutant, ...] = (
         410,
         "members of a database that were paused do not begin again",
         "generic",
-        ("RD5", "RG2", "TN3"),
+        ("RD5", "RG2", "RG4", "TN3"),
         "databases",
         edit(Member.resume, "self.run(self._restart())", "pass"),
     ),

@@ -42,22 +42,20 @@ _QUICK = (
 )  # fmt: skip
 _SEEDS = 40
 #: Known shortfall: since the checks draw settings and triggers, only a recorded seed beyond ``_SEEDS`` finds these.
-_FOUND_LATE = {"OWN-143", "OWN-571"}
+_FOUND_LATE = {"OWN-571"}
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
 #: entry that has gone out of date costs time and nothing else.
 _FOUND_BY = {
-    "NW-03": 3, "NW-13": 1, "NW-15": 5, "NW-17": 2, "NW-18": 22, "NW-19": 1, "NW-27": 3, "OWN-08": 3, "OWN-09": 3,
-    "OWN-12": 34, "OWN-13": 7, "OWN-14": 3, "OWN-15": 3, "OWN-16": 3, "OWN-17": 1, "OWN-18": 2, "OWN-24": 5,
-    "OWN-62": 6, "OWN-66": 3, "OWN-67": 2, "OWN-68": 2, "OWN-69": 3, "OWN-71": 5, "ZG-03": 2, "OWN-30": 1, "OWN-81": 19,
-    "OWN-86": 3, "OWN-87": 16, "OWN-89": 2, "OWN-91": 2, "OWN-120": 1, "OWN-121": 1, "OWN-125": 1, "FX-01": 1,
-    "FX-10": 3, "FX-14": 3, "OWN-133": 7, "OWN-138": 3, "OWN-140": 3, "OWN-142": 1, "EC-01": 27, "OWN-28": 1,
-    "OWN-36": 1, "OWN-47": 8, "OWN-80": 1, "OWN-92": 7, "OWN-94": 1, "OWN-96": 2, "OWN-143": 42, "OWN-224": 8,
-    "OWN-227": 2, "OWN-210": 4, "OWN-213": 2, "OWN-230": 1, "OWN-239": 1, "DY-01": 3, "OWN-265": 4, "OWN-267": 1,
-    "OWN-268": 3, "OWN-270": 3, "OWN-271": 4, "OWN-272": 2, "OWN-273": 1, "AC-02": 2, "AC-05": 2, "OD-03": 6,
-    "RD-03": 2, "OWN-353": 2, "OWN-305": 6, "OWN-320": 2, "OWN-321": 7, "OWN-327": 1, "OWN-280": 2, "OWN-281": 2,
-    "OWN-283": 13, "OWN-410": 2, "NW-10": 1, "OWN-361": 4, "OWN-362": 4, "PB-02": 10, "PB-03": 1, "PB-06": 1,
-    "PB-08": 1, "PB-11": 2, "PB-29": 4, "CAP-01": 2, "CAP-02": 2, "CAP-03": 2, "OWN-570": 10, "OWN-571": 60,
-    "OWN-572": 2, "RD-20": 1, "FX-31": 1, "FX-33": 1,
+    "NW-03": 3, "NW-13": 1, "NW-15": 5, "NW-17": 2, "NW-18": 5, "NW-19": 1, "NW-27": 3, "OWN-08": 1, "OWN-09": 3,
+    "OWN-12": 34, "OWN-13": 7, "OWN-14": 3, "OWN-15": 3, "OWN-16": 3, "OWN-62": 6, "OWN-66": 3, "OWN-67": 2,
+    "OWN-68": 2, "OWN-69": 3, "ZG-03": 2, "OWN-30": 1, "OWN-81": 19, "OWN-86": 3, "OWN-87": 14, "OWN-89": 2,
+    "OWN-91": 2, "OWN-120": 1, "OWN-121": 1, "OWN-125": 1, "FX-01": 1, "FX-10": 3, "FX-14": 3, "OWN-138": 1,
+    "OWN-142": 1, "EC-01": 27, "OWN-28": 1, "OWN-36": 1, "OWN-92": 1, "OWN-143": 30, "OWN-224": 8, "OWN-227": 2,
+    "OWN-213": 1, "DY-01": 3, "OWN-265": 4, "OWN-268": 3, "OWN-270": 3, "OWN-271": 4, "OWN-272": 2, "OWN-273": 1,
+    "AC-02": 2, "AC-05": 2, "OD-03": 2, "RD-03": 4, "OWN-353": 2, "OWN-305": 2, "OWN-320": 2, "OWN-321": 7,
+    "OWN-280": 2, "OWN-281": 2, "OWN-283": 13, "OWN-410": 4, "NW-10": 1, "OWN-361": 4, "OWN-362": 4, "PB-02": 2,
+    "PB-06": 1, "PB-08": 1, "PB-29": 4, "CAP-01": 2, "CAP-02": 2, "OWN-570": 10, "OWN-571": 60, "OWN-572": 5,
+    "RD-20": 1, "FX-31": 1, "FX-33": 1,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")
