@@ -20,6 +20,7 @@ from time import process_time
 
 from feitian_sim.cli import init
 from feitian_sim.experiments.estimate.estimate import estimate
+from feitian_sim.experiments.planning import planner
 from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.studies.compare import compare
@@ -53,9 +54,14 @@ def examples() -> dict[str, Path]:
 
 
 def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
-    """Run a scenario, or all its variants if it has a sweep; returns the results folder and what is wrong with it."""
+    """Run a scenario, its plan, or all variants of its sweep; returns the results folder and what is wrong with it."""
     loaded = load(path)
-    if loaded.scenario.sweep:
+    if loaded.scenario.plan is not None:
+        # Its expectations are about the planned cluster, not about the one in the file.
+        decision, directory = planner.plan(str(path), (), {}, output, planner.Options())
+        problems = [] if decision.chosen is not None else ["no purchase meets the requirements"]
+        warnings = list(decision.warnings)
+    elif loaded.scenario.sweep:
         options = SweepOptions(output=output)
         swept = compare(path, options).swept if loaded.scenario.runs > 1 else sweep(path, options)
         directory, problems = swept.directory, _study_problems(swept)

@@ -110,3 +110,7 @@ check:
         - {kind: machine-add, at: 3s, target: {machine: r1/m2}}
         - {kind: machine-add, at: 5s, target: {machine: r3/m2}}
         - {kind: machine-decommission, at: 7s, target: {machine: r3/m0}}
+
+expected_warnings:
+  # Pangu 1.2 is the release that never serves: its rollout is meant to be rolled back.
+  - the rollout cannot end in time

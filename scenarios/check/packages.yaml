@@ -84,3 +84,7 @@ check:
   faults_until: 4500ms
   converge: 6s
   budget: {servers_down: 0, disks_lost: 1, replicas: 3}
+
+expected_warnings:
+  # Three racks keep each seed cheap. The check is not about the spread of replicas.
+  - no spare failure domain

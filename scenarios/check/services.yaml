@@ -90,3 +90,7 @@ check:
   faults_until: 8s
   converge: 8s
   budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25}
+
+expected_warnings:
+  # Three racks keep each seed cheap. The check is not about the spread of replicas.
+  - no spare failure domain
