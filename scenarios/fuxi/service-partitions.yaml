@@ -53,6 +53,12 @@ expect:
   - fuxi.partitions_migrated_count > 0
   - fuxi.writes_fenced_count == 0
   - fuxi.leases_expired_count > 0
-  - fuxi.partition_pause_s.max < 2s
+  # Most pauses are planned splits and moves, which wait for no lease: only for the table in Nuwa and the load from Pangu.
+  - fuxi.partition_pause_s.p50 < 2s
+  # The longest pause is the failover of the worker that is cut off, counted from the fault. The master waits for
+  # lease + drift + margin = 12 + 0.12 + 0.1 = 12.22 s from the last renewal, which was 0 to 3 s (renew_every) before the
+  # fault. The next owner then has the same 2 s to load: between 12.22 - 3 = 9.22 s and 12.22 + 2 = 14.22 s.
+  - fuxi.partition_pause_s.max > 9.22s
+  - fuxi.partition_pause_s.max < 14.22s
   - fuxi.request_latency_s.p95 < 100ms
   - fuxi.request_latency_s.max < 16s
