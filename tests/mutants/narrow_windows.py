@@ -67,7 +67,7 @@ MUTANTS = (
     _m("OWN-570", "a primary commits alone before its standby is removed from the in-sync list in Nuwa", "generic",
        ("RD1", "RD3"), _alone_before_nuwa_knows, _DATABASES),
     _m("OWN-571", "a standby is promoted before it has applied its log", "generic",
-       ("RD1", "RD2", "RD6"), _promoted_before_applying, _DATABASES),
+       ("RD1", "RD2", "RD6", "RD7"), _promoted_before_applying, _DATABASES),
     _m("OWN-572", "a repeated commit of an insert adds its rows again", "generic",
        ("OD1",), together(_repeated_commit_inserts_again, _scans_each_listing), "scenarios/check/queries.yaml"),
     _m("OWN-573", "a copy of a large object shares its source's files, with no snapshot", "generic",

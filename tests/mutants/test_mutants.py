@@ -41,8 +41,6 @@ _QUICK = (
     "OD-07", "EC-30", "EC-31", "AC-30",
 )  # fmt: skip
 _SEEDS = 40
-#: Known shortfall: since the checks draw settings and triggers, only a recorded seed beyond ``_SEEDS`` finds these.
-_FOUND_LATE = {"OWN-571"}
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
 #: entry that has gone out of date costs time and nothing else.
 _FOUND_BY = {
@@ -54,7 +52,7 @@ _FOUND_BY = {
     "OWN-213": 1, "DY-01": 3, "OWN-265": 4, "OWN-268": 3, "OWN-270": 3, "OWN-271": 4, "OWN-272": 2, "OWN-273": 1,
     "AC-02": 2, "AC-05": 2, "OD-03": 2, "RD-03": 4, "OWN-353": 2, "OWN-305": 2, "OWN-320": 2, "OWN-321": 7,
     "OWN-280": 2, "OWN-281": 2, "OWN-283": 13, "OWN-410": 4, "NW-10": 1, "OWN-361": 4, "OWN-362": 4, "PB-02": 2,
-    "PB-06": 1, "PB-08": 1, "PB-29": 4, "CAP-01": 2, "CAP-02": 2, "OWN-570": 10, "OWN-571": 60, "OWN-572": 5,
+    "PB-06": 1, "PB-08": 1, "PB-29": 4, "CAP-01": 2, "CAP-02": 2, "OWN-570": 10, "OWN-571": 31, "OWN-572": 5,
     "RD-20": 1, "FX-31": 1, "FX-33": 1,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
@@ -73,7 +71,7 @@ def test_ids_are_unique_and_accounted_for():
     assert not set(NOT_HERE) & set(ids)
     assert set(EQUIVALENT) <= set(ids)
     assert set(_FOUND_BY) <= set(_QUICK)
-    assert {name for name, seed in _FOUND_BY.items() if seed >= _SEEDS} == _FOUND_LATE
+    assert max(_FOUND_BY.values()) < _SEEDS
     assert sum(one.startswith("OWN-") for one in ids) >= 15
 
 
