@@ -6,8 +6,8 @@ description: >-
   and every repair accounted for. Disks fail by their age (Backblaze, "How long do disk drives last?", 2013) and are two
   and a half years old, so that wear-out sets in halfway. A machine is down every 4.3 months, in nine cases of ten for
   less than the 15 minutes after which it is declared dead, and a rack every 10.2 years (Ford et al., OSDI 2010). Sector
-  errors wait for the scrubber. Two racks are added after three months, and one is decommissioned after nine. It takes
-  five minutes and 5 GiB; `--set pangu.dataset.bytes=100TB` takes under one.
+  errors wait for the scrubber. Two racks are added after three months, and one is decommissioned after nine. The run
+  needs minutes and several GiB of memory; `--set pangu.dataset.bytes=100TB` makes it much cheaper.
 seed: 42
 duration: 1year
 
