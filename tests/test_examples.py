@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -60,6 +61,16 @@ def test_an_example_fails_on_what_it_does_not_declare(addition: str, reason: str
     outcome = outcome_of(_extend(queue, addition), tmp_path / "out")
     assert outcome.status == ("passed" if reason is None else "FAILED"), outcome.reasons
     assert reason is None or any(reason in text for text in outcome.reasons), outcome.reasons
+
+
+@pytest.mark.parametrize(("chosen", "reasons"), [("a purchase", []), (None, ["no purchase meets the requirements"])])
+def test_a_plan_passes_only_if_it_finds_a_purchase(
+    chosen: str | None, reasons: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    path = examples.examples()["pangu/plan"]
+    decision = SimpleNamespace(chosen=chosen, warnings=load(path).scenario.expected_warnings)
+    monkeypatch.setattr(examples.planner, "plan", lambda *_: (decision, tmp_path))
+    assert outcome_of(path, tmp_path).reasons == reasons
 
 
 def test_only_changed_or_failed_examples_run_again(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
