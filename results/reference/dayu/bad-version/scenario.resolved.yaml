@@ -1,9 +1,9 @@
 name: bad-version
 question: How far does a version get that fails only under load, and what does more caution cost?
 description: "Chunk servers in version 1.1 start well, and then answer one call in five with an error. Nothing crashes:
-  only Shennong's rule for failed answers shows it. The gate behind the canary finds the alarm, and the version
-  from before comes back. Later the corrected version 1.2 goes to all servers. `feitian compare scenarios/dayu/bad-version.yaml`
-  has what caution costs in time (dayu.rollout_s.max, that of the good version) and saves in machines (dayu.machines_hit_count)."
+  only Shennong's rule for failed calls shows it. The gate after the canary sees the alarm, and the release is rolled
+  back. Later the corrected version 1.2 goes to all servers. `feitian compare scenarios/dayu/bad-version.yaml` shows
+  what caution costs in time (dayu.rollout_s.max, that of the good version) and saves in machines (dayu.bad_version_machines_count)."
 seed: 42
 runs: 1
 duration: 11m
@@ -40,8 +40,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -62,15 +62,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -83,6 +85,8 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -106,8 +110,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -121,8 +129,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -131,11 +137,8 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -151,14 +154,19 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 shennong:
   servers: 3
@@ -167,23 +175,23 @@ shennong:
   period: 15s
   batched: true
   read_cpu: 2us
-  judge_cpu: 100ns
+  evaluate_cpu: 100ns
   rules:
   - name: failed-answers
-    figure: process.failed_answers_ratio
+    metric: process.failed_answers_ratio
     above: 5%
-    held: 0s
-    forget: 5m
+    for: 0s
+    stale_after: 5m
     where: pangu.chunkserver
     aggregate: mean
     period: 30s
     share: 0.5
-    silences: []
-    means:
+    inhibits: []
+    detects:
     - bad-release
     kind: threshold
   analysis:
-    figures:
+    metrics:
     - machine.cpu_busy_ratio
     - machine.memory_used_ratio
     - machine.sent_bytes_per_s
@@ -201,7 +209,7 @@ dayu:
     size: 400MB
     start: 0s
     memory: 0B
-    answer_delay: 0s
+    response_delay: 0s
     role: pangu.chunkserver
     errors: 0.2
     damaged: 0.0
@@ -209,13 +217,13 @@ dayu:
     needs: {}
     convert: 0s
     healthy_within: 2m
-    way_back: true
+    can_roll_back: true
   - module: pangu
     version: '1.2'
     size: 400MB
     start: 0s
     memory: 0B
-    answer_delay: 0s
+    response_delay: 0s
     role: ''
     errors: 0.0
     damaged: 0.0
@@ -223,16 +231,16 @@ dayu:
     needs: {}
     convert: 0s
     healthy_within: 2m
-    way_back: true
-  care:
+    can_roll_back: true
+  strategy:
     canary: 1
-    canary_for: 1m
+    canary_duration: 1m
     batch: 0.1
     soak: 10s
-    at_once: {}
+    max_unavailable: {}
     allow_outage: false
     on_alarm: rollback
-  orders:
+  commands:
   - kind: upgrade
     at: 1m
     versions:
@@ -244,18 +252,18 @@ dayu:
   spread:
     peers: true
     piece: 32MiB
-    at_once: 8
+    parallel_downloads: 8
     downloads: 1
     uploads: 1
     seeds: 1
-    forget: 10m
+    tracker_ttl: 10m
   unpack:
     ratio: 3.15
     rate: 1600Mbit/s
   bare: false
-  patience: 1m
+  node_timeout: 1m
   retry: 5s
-  ask: false
+  manual_approval: false
   answers: []
   log:
     heartbeat: 30ms
@@ -279,11 +287,12 @@ dayu:
 load:
 - name: downloads
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
     rate: 15.0/s
   ramp: 0s
-  max_in_flight: 10000
   class: normal
   kind: read
   read_size: 1MiB
@@ -293,14 +302,23 @@ load:
 faults: []
 operations: []
 expect:
-- dayu.machines_hit_count <= 4
+- dayu.bad_version_machines_count <= 4
 - pangu.operations_failed_count == 0
+show:
+- dayu.bad_version_machines_count
+- dayu.rollout_s.max
+expected_failures:
+- variant:
+    dayu.strategy.canary_duration: 10s
+  metric: dayu.bad_version_machines_count
+expected_warnings:
+- the first gate of pangu 1.1 opens after 10s
 sweep:
-  dayu.care.canary_for:
+  dayu.strategy.canary_duration:
   - 10s
   - 1m
-  dayu.care.batch:
+  dayu.strategy.batch:
   - 10%
   - 50%
-twin: false
+baseline: false
 calibrated: []

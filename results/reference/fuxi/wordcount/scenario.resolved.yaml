@@ -70,6 +70,8 @@ kuafu:
     backoff: 100ms
     backoff_multiplier: 2.0
     backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -83,6 +85,7 @@ zhongkui:
   check_cpu: 1us
 pangu:
   model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -125,8 +128,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -137,8 +138,6 @@ pangu:
     retry_after: 30s
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -154,14 +153,19 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
     location_cache_ttl: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    tie: false
   snapshot_bytes_per_chunk: 64B
 fuxi:
   masters: 2
@@ -171,6 +175,10 @@ fuxi:
   offer: 880us
   message: 20us
   concurrent_decisions: 4
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
   grace: 15s
   call: 5s
   retry: 1s
@@ -259,9 +267,12 @@ fuxi:
     check_every: 5s
     settle: 15s
     client:
-      call: 2s
+      attempt_timeout: 2s
       backoff: 40ms
+      backoff_multiplier: 2.0
       backoff_max: 1s
+      jitter: none
+      retry_reserve: 10
   heartbeat:
     every: 3s
     timeout: 30s
@@ -276,10 +287,11 @@ fuxi:
 load:
 - name: count
   start: 20s
+  stages: []
+  crowds: []
   clients: 1
   ramp: 0s
   limit: 1
-  max_in_flight: 10000
   kind: fuxi-jobs
   jobs:
   - weight: 1.0

@@ -40,8 +40,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -62,15 +62,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -89,7 +91,7 @@ nuwa:
   value_limit: 1MiB
   request_deadline: 2s
   retry: 100ms
-  longest_retry: 1s
+  backoff_max: 1s
   read_cpu: 10us
   write_cpu: 10us
   log:
@@ -111,14 +113,16 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  commands: []
 load:
 - name: writers
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
     rate: 200.0/s
   ramp: 0s
-  max_in_flight: 10000
   kind: nuwa
   ratios:
     get: 0.0
@@ -131,11 +135,12 @@ load:
   value_size: 1KiB
 - name: readers
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
     rate: 500.0/s
   ramp: 0s
-  max_in_flight: 10000
   kind: nuwa
   ratios:
     get: 9.0
@@ -149,27 +154,36 @@ load:
 faults:
 - name: leader-crash
   at: 20s
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   target:
     leader: nuwa.server
+    busy: false
   kind: machine-crash
   duration: 15s
 - name: leader-kill
   at: 1m
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   kind: process-kill
   target:
     leader: nuwa.server
+    busy: false
   restart_after: 20s
 - name: another
   at: 60001ms
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   kind: process-kill
   target:
     role: nuwa.server
+    busy: false
     mode: one
   restart_after: 20s
 operations: []
@@ -177,6 +191,9 @@ expect:
 - nuwa.acknowledged_lost_count == 0
 - nuwa.write_pause_s < 5s
 - nuwa.read_pause_s < 5s
+show: []
+expected_failures: []
+expected_warnings: []
 sweep: {}
-twin: false
+baseline: false
 calibrated: []

@@ -1,20 +1,19 @@
 name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to 
   readers?
-description: The same data, load and failures under four schemes. A disk fails, and later two machines in 
-  different racks are lost for good. Files that are written meanwhile have three replicas, and become stripes 
-  a minute after they are sealed. `feitian compare scenarios/pangu/coding.yaml` simulates it. `feitian place` 
-  on the same file counts what a burst of failures would destroy. The dataset is small, so that each piece can
-  be simulated; compare the schemes with each other, and take absolute risks and times from a full cluster.
+description: 'The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j
+  2`. 1 PB fills the 4.8 PB of 200 servers to 62.5 % with replicas-3, 31.3 % with rs-6-3, 29.2 % with rs-10-4 and
+  27.8 % with lrc-12-2-2. A rack is lost for good, and the run lasts until every scheme has repaired. Reads of the
+  missing pieces are decoded meanwhile. What a burst of four machines would destroy is counted from the layout (pangu.survey).'
 seed: 42
 runs: 3
-duration: 15m
+duration: 26h
 warmup: 0s
 warmup_rule: given
-sample_every: 5s
+sample_every: 10m
 cluster:
   racks: 20
-  machines_per_rack: 5
+  machines_per_rack: 10
   machine:
     cores: 24
     memory: 96GiB
@@ -36,14 +35,14 @@ cluster:
     - 184.0
     - 195.0
     kind: tree
-    oversubscription: 4.0
+    oversubscription: 2.0
   sharing:
     classes: true
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -53,6 +52,8 @@ cluster:
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5
     moved_tb_usd: 0.0
+  clients:
+    machines: 100
 kuafu:
   proxies: true
   cpu_per_message: 20us
@@ -62,15 +63,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -83,7 +86,8 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
-  model: explicit
+  model: batched
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -107,11 +111,11 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
   redundancy: rs-6-3
   coding:
-    delay: 1m
+    delay: 5m
     per_cluster: 32
     rate: 800Mbit/s
   chunk_size: 64MiB
@@ -127,8 +131,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -137,16 +139,13 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
-    bytes: 500GB
+    bytes: 1PB
     file_size: 1GiB
   log_file:
     acknowledged_by: all
@@ -163,79 +162,66 @@ pangu:
     - 3
     - 5
     - 10
+    fill_limit: 0.85
     racks_added: 1
+  share_layout: true
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 load:
-- name: ingest
-  start: 0s
-  arrival:
-    kind: poisson
-    rate: 0.1/s
-  ramp: 0s
-  stop: 11m
-  max_in_flight: 10000
-  class: normal
-  kind: write
-  file_size: 256MiB
 - name: serving
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
-    rate: 5.0/s
+    rate: 40000.0/s
   ramp: 0s
-  max_in_flight: 10000
+  max_in_flight: 1000000
   class: normal
   kind: read
-  read_size: 8MiB
+  read_size: 1MiB
   over: dataset
   popularity:
     kind: uniform
 faults:
-- at: 1m
+- at: 30m
   together: false
   age: 0s
   start: 0s
   jitter: 0s
   target:
-    machine: r7/m2
-    mode: one
-  kind: disk-fail
-  replace_after: 7d
-- at: 3m
-  together: false
-  age: 0s
-  start: 0s
-  jitter: 0s
-  target:
-    machine: r11/m3
-  kind: machine-loss
-- at: 3m
-  together: false
-  age: 0s
-  start: 0s
-  jitter: 0s
-  target:
-    machine: r15/m4
+    busy: false
+    rack: r3
+    mode: all
   kind: machine-loss
 operations: []
 expect:
 - pangu.chunks_lost == 0
-- pangu.wrong_bytes_count == 0
-- pangu.replicas_missing_count == 0
-- pangu.operations_failed_count == 0
+- pangu.under_replicated_chunks_count == 0
+show:
+- pangu.usd_per_tb_year
+- pangu.time_at_risk_s
+- pangu.repair_read_latency_s.p99
+- pangu.burst_loss_ratio
+- pangu.repair_cross_rack_bytes
+expected_failures: []
+expected_warnings: []
 sweep:
   pangu.redundancy:
   - replicas-3
   - rs-6-3
   - rs-10-4
   - lrc-12-2-2
-twin: false
+baseline: false
 calibrated: []

@@ -4,10 +4,10 @@ question: How long do users wait for small appends and reads while a repair keep
 description: 'A machine is lost, and for more than two minutes each disk serves four clones at once: two are read
   from it, two are written to it. `feitian compare scenarios/pangu/online-beside-repair.yaml` has the latencies
   beside those of a queueing model. With classes, a small request waits for the rest of one piece of a clone (1280
-  KiB, 8.7 ms at most). Without them, it waits for a piece of every clone. An append waits for the slowest of three
-  disks. The repair takes as long in both cases, since the small requests use the same time of the disks. The warm-up
-  ends when the repair is under way: that clients also wait for the lost machine until they leave it shows in the
-  figure, and is not measured here.'
+  KiB, 8.7 ms, and 12.7 ms more if the head must first return from another small request). Without them, it waits
+  for a piece of every clone. An append waits for the slowest of three disks. The repair takes as long in both cases,
+  since the small requests use the same time of the disks. The warm-up ends when the repair is in progress. Clients
+  also wait for the lost machine until they avoid it; the figure shows that, but it is not measured here.'
 seed: 42
 runs: 3
 duration: 4m
@@ -43,8 +43,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -63,15 +63,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -84,6 +86,8 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -107,8 +111,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 256MiB
   placement: rack-spread
   lease: 1m
@@ -122,9 +130,7 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
     per_cluster: 100
-    per_cluster_share: 0.4
     rate: 1200Mbit/s
     dispatch_cost: 0s
     delay: 0s
@@ -133,11 +139,8 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -153,23 +156,29 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 load:
 - name: pages
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
     rate: 20.0/s
   ramp: 0s
-  max_in_flight: 10000
   kind: online
   mix:
     append: 0.0
@@ -195,11 +204,12 @@ load:
   warm: 5s
 - name: log
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
     rate: 10.0/s
   ramp: 0s
-  max_in_flight: 10000
   kind: online
   mix:
     append: 1.0
@@ -216,9 +226,12 @@ load:
   warm: 5s
 faults:
 - at: 40s
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   target:
+    busy: false
     machine: r11/m0
   kind: machine-loss
 operations: []
@@ -226,122 +239,126 @@ expect:
 - pangu.chunks_lost == 0
 - pangu.wrong_bytes_count == 0
 - pangu.operations_failed_count == 0
+show: []
+expected_failures: []
+expected_warnings: []
 sweep:
   cluster.sharing.classes:
   - true
   - false
-twin: false
+baseline: false
 validation:
   source: A disk that serves four clones and small requests, piece by piece, and the slowest of three such 
     disks (tests/pangu/test_online_latency.py)
   quantities:
   - quantity: queueing model
     metric: pangu.repair_append_latency_s.p50
-    published: 24.2ms
+    published: 24.6ms
     given:
       cluster.sharing.classes: true
     tolerance:
       relative: 0.05
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_append_latency_s.p99
-    published: 33.7ms
+    published: 37.8ms
     given:
       cluster.sharing.classes: true
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_append_latency_s.p999
-    published: 38.1ms
+    published: 42.3ms
     given:
       cluster.sharing.classes: true
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_append_latency_s.p50
-    published: 50.8ms
+    published: 51.2ms
     given:
       cluster.sharing.classes: false
     tolerance:
       relative: 0.05
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_append_latency_s.p99
-    published: 68.7ms
+    published: 85.8ms
     given:
       cluster.sharing.classes: false
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_append_latency_s.p999
-    published: 78.9ms
+    published: 104.6ms
     given:
       cluster.sharing.classes: false
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_block_read_latency_s.p50
-    published: 17.5ms
+    published: 17.8ms
     given:
       cluster.sharing.classes: true
     tolerance:
       relative: 0.05
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_block_read_latency_s.p99
-    published: 31.4ms
+    published: 33.4ms
     given:
       cluster.sharing.classes: true
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_block_read_latency_s.p999
-    published: 36.9ms
+    published: 40.2ms
     given:
       cluster.sharing.classes: true
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_block_read_latency_s.p50
-    published: 44.4ms
+    published: 44.7ms
     given:
       cluster.sharing.classes: false
     tolerance:
       relative: 0.05
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_block_read_latency_s.p99
-    published: 64.6ms
+    published: 80.5ms
     given:
       cluster.sharing.classes: false
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
   - quantity: queueing model
     metric: pangu.repair_block_read_latency_s.p999
-    published: 76.1ms
+    published: 100.9ms
     given:
       cluster.sharing.classes: false
     tolerance:
       relative: 0.15
     source: see above
-    calibrated: false
+    class: analytic
+  not_expressed: []
   quick: true
 calibrated: []

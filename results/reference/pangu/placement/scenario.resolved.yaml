@@ -1,16 +1,19 @@
 name: placement
 question: Which placement of replicas recovers fastest, loses least in a burst, and costs the least?
-description: 'The default comparison: `feitian compare scenarios/pangu/placement.yaml`. Every policy meets the same
-  load, the same rack that loses power for good and the same machines that do not come back. What a burst of 1 %
-  of the machines would take is counted from the layout (pangu.survey), since it is too rare to be simulated. A
-  rule of rack-distinct replicas helps against the rack and not against the burst: a planner needs both.'
+description: 'The default comparison: `feitian compare scenarios/pangu/placement.yaml -j 2`. 400 servers hold 2
+  PB in 30 million chunks and are 62.5 % full. Every policy meets the same reads and the same rack that is lost
+  for good, and runs until it has repaired. What a burst of 1 % of the machines would take is counted from the layout
+  (pangu.survey), since it is too rare to be simulated. Replicas on distinct racks help against the rack and not
+  against the burst: a planner needs both. `random` keeps some chunks on the lost rack alone. They are never restored,
+  so its time at risk is a lower bound.'
 seed: 42
-runs: 10
-duration: 20m
-warmup: 1m
+runs: 3
+duration: 16h
+warmup: 0s
 warmup_rule: given
+sample_every: 5m
 cluster:
-  racks: 50
+  racks: 20
   machines_per_rack: 20
   machine:
     cores: 24
@@ -27,12 +30,20 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
     - 195.0
     kind: tree
-    oversubscription: 4.0
+    oversubscription: 2.0
+  sharing:
+    classes: true
+    online: 8.0
+    normal: 4.0
+    background: 1.0
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -42,6 +53,8 @@ cluster:
     kwh_usd: 0.08
     power_usage_effectiveness: 1.5
     moved_tb_usd: 0.0
+  clients:
+    machines: 200
 kuafu:
   proxies: true
   cpu_per_message: 20us
@@ -51,15 +64,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -72,6 +87,8 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: batched
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -95,8 +112,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -110,8 +131,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -120,17 +139,20 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
-    bytes: 4TB
+    bytes: 2PB
     file_size: 1GiB
+  log_file:
+    acknowledged_by: all
+    slow_after: 300ms
+  block_file:
+    slow_after: 1s
+    unflushed: 16MiB
   request:
     read_cost: 0s
     write_cost: 0s
@@ -138,66 +160,67 @@ pangu:
     bursts:
     - 0.01
     - 3
-    - 4
     - 5
+    - 10
     - 20
     - 50
-    - 100
-    - 200
+    fill_limit: 0.85
     racks_added: 1
+  share_layout: true
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 load:
-- name: ingest
-  start: 0s
-  arrival:
-    kind: poisson
-    rate: 0.5/s
-  ramp: 0s
-  max_in_flight: 10000
-  class: normal
-  kind: write
-  file_size: 64MiB
 - name: serving
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
-    rate: 1.0/s
+    rate: 100000.0/s
   ramp: 0s
-  max_in_flight: 10000
+  max_in_flight: 1000000
   class: normal
   kind: read
-  read_size: 64MiB
+  read_size: 1MiB
   over: dataset
   popularity:
     kind: uniform
 faults:
-- at: 3m
+- at: 15m
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
-  kind: rack-power-loss
   target:
+    busy: false
     rack: r3
-  duration: 1h
-- at: 9m
-  start: 0s
-  jitter: 0s
-  target:
-    role: pangu.chunkserver
-    mode: percent
-    value: 1.0
-  kind: machine-crash
-  duration: 1h
+    mode: all
+  kind: machine-loss
 operations: []
 expect:
-- pangu.wrong_bytes_count == 0
+- pangu.chunks_lost == 0
+show:
+- pangu.time_at_risk_s
+- pangu.repair_read_latency_s.p99
+- pangu.burst_loss_ratio
+- pangu.repair_cross_rack_bytes
+- pangu.usd_per_tb_year
+expected_failures:
+- variant:
+    pangu.placement: random
+  metric: pangu.chunks_lost
+expected_warnings: []
 sweep:
   pangu.placement:
   - rack-spread
@@ -205,5 +228,5 @@ sweep:
   - hdfs
   - pangu
   - copyset
-twin: false
+baseline: false
 calibrated: []

@@ -36,8 +36,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -56,15 +56,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -78,6 +80,7 @@ zhongkui:
   check_cpu: 1us
 pangu:
   model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -101,7 +104,7 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
   coding:
     delay: 5m
@@ -120,8 +123,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -130,11 +131,8 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -150,33 +148,40 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 load:
 - name: ingest
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
     rate: 2.0/s
   ramp: 0s
-  max_in_flight: 10000
   class: normal
   kind: write
   file_size: 256MiB
 - name: serving
   start: 0s
+  stages: []
+  crowds: []
   arrival:
     kind: poisson
     rate: 5.0/s
   ramp: 0s
-  max_in_flight: 10000
   class: normal
   kind: read
   read_size: 64MiB
@@ -191,16 +196,21 @@ faults:
   jitter: 0s
   kind: rack-power-loss
   target:
+    busy: false
     rack: r3
   duration: 40m
   by: rack
-  not_returning: 0.0
+  machine_loss_probability: 0.0
   replace_after: 7d
 operations: []
 expect:
+- pangu.time_at_risk_s < 45m
 - pangu.chunks_lost == 0
 - pangu.wrong_bytes_count == 0
-- pangu.recovery_s.p95 < 30m
+- pangu.chunk_repair_after_detection_s.p95 < 30m
+show: []
+expected_failures: []
+expected_warnings: []
 sweep: {}
-twin: false
+baseline: false
 calibrated: []

@@ -26,6 +26,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -37,8 +38,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -61,15 +62,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -82,6 +85,8 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -105,8 +110,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -120,8 +129,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -130,11 +137,8 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -150,29 +154,36 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 load:
 - name: ingest
   start: 0s
+  stages: []
+  crowds: []
   clients_per_server: 0.5
   ramp: 0s
-  max_in_flight: 10000
   class: normal
   kind: write
   file_size: 64MiB
 - name: serving
   start: 0s
+  stages: []
+  crowds: []
   clients_per_server: 0.5
   ramp: 0s
-  max_in_flight: 10000
   class: normal
   kind: read
   over: dataset
@@ -182,6 +193,9 @@ faults: []
 operations: []
 expect:
 - pangu.operations_failed_count == 0
+show: []
+expected_failures: []
+expected_warnings: []
 sweep:
   cluster.racks:
   - 4
@@ -190,5 +204,5 @@ sweep:
   - 40
   - 100
   - 200
-twin: false
+baseline: false
 calibrated: []

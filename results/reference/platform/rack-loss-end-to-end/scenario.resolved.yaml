@@ -72,6 +72,8 @@ kuafu:
     backoff: 100ms
     backoff_multiplier: 2.0
     backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -85,6 +87,7 @@ zhongkui:
   check_cpu: 1us
 pangu:
   model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -127,8 +130,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -139,8 +140,6 @@ pangu:
     retry_after: 30s
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -156,14 +155,19 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
     location_cache_ttl: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    tie: false
   snapshot_bytes_per_chunk: 64B
 fuxi:
   masters: 2
@@ -173,6 +177,10 @@ fuxi:
   offer: 880us
   message: 20us
   concurrent_decisions: 4
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
   grace: 15s
   call: 5s
   retry: 1s
@@ -258,9 +266,12 @@ fuxi:
     check_every: 5s
     settle: 15s
     client:
-      call: 2s
+      attempt_timeout: 2s
       backoff: 40ms
+      backoff_multiplier: 2.0
       backoff_max: 1s
+      jitter: none
+      retry_reserve: 10
   heartbeat:
     every: 3s
     timeout: 30s
@@ -276,6 +287,10 @@ ots:
   instance: ots
   workers: 6
   threads: 2
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
   resources:
     cpu: 2.0
     memory: 4GiB
@@ -321,7 +336,13 @@ ots:
     scan: 130us
     block: 0s
   client:
-    timeout: 30s
+    deadline: 30s
+    attempt_timeout: 2s
+    backoff: 40ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
     catalogue: 30s
 oss:
   servers: 4
@@ -340,8 +361,12 @@ oss:
     collect_after: 15m
     abort_uploads_after: 7d
   client:
-    deadline: 1m
     backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 5s
+    jitter: proportional
+    retry_reserve: 10
+    request_deadline: 1m
     part: 8MiB
     parallel: 4
 ecs:
@@ -395,7 +420,12 @@ ecs:
     instances: 100000
     cores: 1000000
   client:
-    deadline: 1m
+    backoff: 250ms
+    backoff_multiplier: 1.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
+    request_deadline: 1m
 rds:
   databases:
   - name: orders
@@ -431,9 +461,13 @@ rds:
       apply_cpu: 9us
       appliers: 4
   client:
-    call: 30s
     deadline: 5m
+    attempt_timeout: 30s
     backoff: 10ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: proportional
+    retry_reserve: 10
 odps:
   servers: 3
   session: 6s
@@ -471,7 +505,13 @@ odps:
     start: 470ms
     scan: 30.0
     exchange: 10.0
-  deadline: 1m
+  client:
+    backoff: 250ms
+    backoff_multiplier: 1.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
+    request_deadline: 1m
 ace:
   servers: 3
   session: 6s
@@ -521,6 +561,10 @@ ace:
         side_effects: false
     flavour: c-large
     threads: 32
+    admission:
+      drop_expired: passed
+      order: fifo
+      lifo_after: 100ms
     instances: 6
     versions:
     - version: '1.0'
@@ -537,13 +581,22 @@ ace:
       healthy_within: 5m
       errors: 0.05
     routing:
+      attempt_timeout: 10s
+      attempts: 2
+      backoff: 0s
+      backoff_multiplier: 2.0
+      backoff_max: 1s
+      jitter: proportional
+      retry_budget: 0.2
+      retry_reserve: 10
       balance: least-outstanding
       affinity: false
-      timeout: 10s
-      queue: 1000
+      admission:
+        max_queue: 1000
+        drop_expired: passed
+        order: fifo
+        lifo_after: 100ms
       queue_timeout: 5s
-      retries: 1
-      retry_budget: 0.2
       reload: 1s
       health:
         every: 5s
@@ -585,12 +638,13 @@ shennong:
 load:
 - name: users
   start: 45s
+  stages: []
+  crowds: []
   kind: web
   application: shop
   arrival:
     kind: poisson
     rate: 20.0/s
-  crowds: []
   pages:
     home: 4.0
     product: 8.0
@@ -609,10 +663,11 @@ load:
   max_in_flight: 10000
 - name: analysts
   start: 1m
+  stages: []
+  crowds: []
   clients: 2
   think: 10s
   ramp: 0s
-  max_in_flight: 10000
   kind: odps-queries
   project: default
   queries:
@@ -629,6 +684,7 @@ faults:
   jitter: 0s
   kind: rack-power-loss
   target:
+    busy: false
     rack: r0
   duration: 4m
   by: rack

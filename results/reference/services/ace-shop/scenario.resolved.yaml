@@ -2,7 +2,7 @@ name: ace-shop
 question: Does a shop follow its day and a flash crowd, and what do its users feel until more instances serve?
 description: The pages of a shop read rows of OTS, get pictures from OSS, and take orders in a database of 
   RDS. A day passes in eight minutes. In the second one a flash crowd comes, six times as many users as on 
-  average. The application has as many instances as its processors need.
+  average. The application has as many instances as its CPU load needs.
 seed: 42
 runs: 1
 duration: 16m
@@ -39,8 +39,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -61,15 +61,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -82,6 +84,8 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -105,8 +109,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -120,8 +128,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -130,11 +136,8 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -150,14 +153,19 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 fuxi:
   masters: 2
@@ -166,7 +174,11 @@ fuxi:
   decision: 880us
   offer: 880us
   message: 20us
-  decisions_at_once: 4
+  concurrent_decisions: 4
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
   grace: 15s
   call: 5s
   retry: 1s
@@ -188,11 +200,11 @@ fuxi:
   spread:
     peers: true
     piece: 16MiB
-    at_once: 8
+    parallel_downloads: 8
     downloads: 2
     uploads: 2
     seeds: 3
-    forget: 10m
+    tracker_ttl: 10m
   unpack:
     ratio: 3.15
     rate: 1600Mbit/s
@@ -202,7 +214,7 @@ fuxi:
     kill: 100ms
     watch_every: 3s
     memory_slack: 1.0
-    patience: 30s
+    allocation_timeout: 30s
     launch_timeout: 10s
   schedule:
     groups: []
@@ -222,8 +234,8 @@ fuxi:
     batch: 30s
     worker_idle: 0s
     stream_after: 0.05
-    stream_patience: 30s
-    adopt_within: 10s
+    stream_timeout: 30s
+    adopt_timeout: 10s
     backup:
       enabled: true
       finished: 0.9
@@ -232,7 +244,7 @@ fuxi:
     blacklist:
       task_after: 3
       job_after: 1
-      most: 0.1
+      max_share: 0.1
       enabled: true
     shuffle:
       fetches: 5
@@ -246,30 +258,37 @@ fuxi:
     drift: 0.01
     margin: 100ms
     session: 6s
-    gather: 10s
-    adopt_within: 10s
+    startup_timeout: 10s
+    adopt_timeout: 10s
     attempts: 4
-    look_every: 5s
+    check_every: 5s
     settle: 15s
     client:
-      call: 2s
+      attempt_timeout: 2s
       backoff: 40ms
+      backoff_multiplier: 2.0
       backoff_max: 1s
+      jitter: none
+      retry_reserve: 10
   heartbeat:
     every: 3s
     timeout: 30s
     scan: 1s
     elide: true
   disable:
-    marks: 3
+    blacklist_votes: 3
     window: 30m
     health: 40
     share: 0.1
-    back_after: 1h
+    reenable_after: 1h
 ots:
   instance: ots
   workers: 4
   threads: 2
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
   resources:
     cpu: 2.0
     memory: 4GiB
@@ -290,7 +309,7 @@ ots:
     fields: 2
     field_size: 100B
     partitions: 1
-  most: 1000
+  max_partitions: 1000
   split_bytes: 10GiB
   hot:
     kind: split-or-move
@@ -308,14 +327,20 @@ ots:
     merge_rate: 1600Mbit/s
     stall_files: 20
     stall_memtables: 2
-    remember: 2m
+    dedup_window: 2m
   cost:
     read: 185us
     write: 226us
     scan: 130us
     block: 0s
   client:
-    timeout: 30s
+    deadline: 30s
+    attempt_timeout: 2s
+    backoff: 40ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
     catalogue: 30s
 oss:
   servers: 4
@@ -323,19 +348,23 @@ oss:
   small: 1MiB
   shared_file: 256MiB
   block: 1MiB
-  smallest_part: 100KiB
+  min_part_size: 100KiB
   request_cpu: 200us
   digest_rate: 4800Mbit/s
-  remember_buckets: 2s
+  bucket_cache_ttl: 2s
   space:
-    living_below: 0.5
+    rewrite_threshold: 0.5
     count_every: 10s
     collect_every: 1m
     collect_after: 15m
     abort_uploads_after: 7d
   client:
-    deadline: 1m
     backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 5s
+    jitter: proportional
+    retry_reserve: 10
+    request_deadline: 1m
     part: 8MiB
     parallel: 4
 ecs:
@@ -373,28 +402,32 @@ ecs:
     heartbeat: 3s
     timeout: 18s
     lease: 12s
-    vacate_within: 10m
+    evacuation_timeout: 10m
   placement: best-fit
   system_disk: 20GiB
   migration:
     downtime: 300ms
     rounds: 29
-    most_sent: 3.0
+    max_transfer_ratio: 3.0
   quota:
     instances: 100000
     cores: 1000000
   client:
-    deadline: 1m
+    backoff: 250ms
+    backoff_multiplier: 1.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
+    request_deadline: 1m
 rds:
   databases:
   - name: orders
     cores: 4
     memory: 8GiB
-    disk: 20GiB
     log_disk: false
     standby: true
     replicas: 0
-    when_standby_silent: go-on-alone
+    on_standby_timeout: async
     allow_data_loss: false
     tables: []
     dataset:
@@ -414,16 +447,20 @@ rds:
       commit_cpu: 50us
     replication:
       acknowledge: flushed
-      silent_after: 10s
+      standby_timeout: 10s
       heartbeat: 1s
       session: 10s
       retry: 500ms
       apply_cpu: 9us
       appliers: 4
   client:
-    call: 30s
     deadline: 5m
+    attempt_timeout: 30s
     backoff: 10ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: proportional
+    retry_reserve: 10
 ace:
   servers: 3
   session: 6s
@@ -441,7 +478,7 @@ ace:
         - kind: compute
           time: 40ms
         size: 30kB
-        sends: false
+        side_effects: false
       product:
         steps:
         - kind: read-row
@@ -457,7 +494,7 @@ ace:
             kind: exponential
             mean: 60ms
         size: 30kB
-        sends: false
+        side_effects: false
       cart:
         steps:
         - kind: read-row
@@ -470,7 +507,7 @@ ace:
         - kind: compute
           time: 30ms
         size: 30kB
-        sends: false
+        side_effects: false
       buy:
         steps:
         - kind: read-row
@@ -486,9 +523,13 @@ ace:
         - kind: compute
           time: 80ms
         size: 30kB
-        sends: false
+        side_effects: false
     flavour: t-small
     threads: 32
+    admission:
+      drop_expired: passed
+      order: fifo
+      lifo_after: 100ms
     instances: 2
     scale:
       min: 2
@@ -497,13 +538,14 @@ ace:
       tolerance: 0.1
       cool_down_out: 20s
       cool_down_in: 1m
-      at_once: false
+      metric_window: 0s
+      immediate: false
     versions:
     - version: '1.0'
       start: 5s
       healthy: true
       errors: 0.0
-      slower: 1.0
+      slowdown: 1.0
       pages: {}
     releases: []
     rollout:
@@ -513,28 +555,38 @@ ace:
       healthy_within: 5m
       errors: 0.05
     routing:
+      attempt_timeout: 10s
+      attempts: 2
+      backoff: 0s
+      backoff_multiplier: 2.0
+      backoff_max: 1s
+      jitter: proportional
+      retry_budget: 0.2
+      retry_reserve: 10
       balance: least-outstanding
       affinity: true
-      timeout: 10s
-      queue: 1000
+      admission:
+        max_queue: 1000
+        drop_expired: passed
+        order: fifo
+        lifo_after: 100ms
       queue_timeout: 5s
-      retries: 1
-      retry_budget: 0.2
       reload: 1s
       health:
         every: 5s
         timeout: 2s
         rise: 2
         fall: 3
-        refusals: true
+        mark_down_on_error: true
 load:
 - name: users
   start: 0s
-  kind: web
-  application: shop
-  arrival:
-    kind: poisson
-    rate: 20.0/s
+  stages: []
+  crowds:
+  - at: 11m
+    factor: 6.0
+    rise: 20s
+    duration: 1m
   day:
     length: 8m
     factors:
@@ -562,11 +614,11 @@ load:
     - 1.6
     - 1.3
     - 0.9
-  crowds:
-  - at: 11m
-    factor: 6.0
-    rise: 20s
-    lasts: 1m
+  kind: web
+  application: shop
+  arrival:
+    kind: poisson
+    rate: 20.0/s
   pages:
     home: 4.0
     product: 10.0
@@ -581,7 +633,7 @@ load:
   popularity:
     kind: zipf
     exponent: 0.99
-  patience: 30s
+  timeout: 30s
   processes: 4
   max_in_flight: 10000
 faults: []
@@ -589,6 +641,9 @@ operations: []
 expect:
 - ace.errors_ratio < 0.01
 - ace.page_latency_s.p95 < 2s
+show: []
+expected_failures: []
+expected_warnings: []
 sweep: {}
-twin: false
+baseline: false
 calibrated: []

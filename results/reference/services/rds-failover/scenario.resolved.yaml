@@ -1,7 +1,7 @@
 name: rds-failover
-question: How long does a database stand still when the machine of its primary dies, and is anything lost?
+question: How long is a database unavailable when the machine of its primary dies, and is anything lost?
 description: Eight clients with transactions of TPC-C. After a minute the machine of the primary crashes. Its 
-  lease in Nuwa runs out, the standby takes over, and ECS boots the lost instance on another host, where it 
+  lease in Nuwa expires, the standby is promoted, and ECS boots the lost instance on another host, where it 
   becomes the standby.
 seed: 42
 runs: 1
@@ -39,8 +39,8 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
-    card_piece: 64KiB
+    disk_quantum: 1280KiB
+    nic_quantum: 64KiB
   power:
     racks_per_domain: 1
   costs:
@@ -61,15 +61,17 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  max_message_size: 64MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 200ms
   retry:
     attempts: 4
-    first: 100ms
-    growth: 2.0
-    longest: 1s
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: full
+    retry_reserve: 10
   keepalive: 6s
 zhongkui:
   servers: 3
@@ -82,6 +84,8 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
+  request_budget: 5000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -105,8 +109,12 @@ pangu:
   election:
     session: 4s
     retry: 1s
-    give_up: 5s
+    resign_after: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -120,8 +128,6 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    per_server: 2
-    per_cluster_share: 0.4
     rate: 400Mbit/s
     dispatch_cost: 1900ms
     delay: 0s
@@ -130,11 +136,8 @@ pangu:
     spread: even
     weight: 1.0
     retry_after: 30s
-    bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
-    per_server: 2
     per_cluster: 1000
     retry_after: 30s
     linger: 1m
@@ -147,14 +150,19 @@ pangu:
   request:
     read_cost: 0s
     write_cost: 0s
+  share_layout: false
   client:
+    deadline: 10m
+    backoff: 100ms
+    backoff_multiplier: 2.0
+    backoff_max: 10s
+    jitter: proportional
+    retry_reserve: 10
     call_deadline: 10s
     data_deadline: 1m
-    operation_deadline: 10m
     avoid: 1m
-    remember_locations: 1m
-    backoff: 100ms
-    backoff_max: 10s
+    location_cache_ttl: 1m
+    tie: false
   snapshot_bytes_per_chunk: 64B
 fuxi:
   masters: 2
@@ -163,7 +171,11 @@ fuxi:
   decision: 880us
   offer: 880us
   message: 20us
-  decisions_at_once: 4
+  concurrent_decisions: 4
+  admission:
+    drop_expired: passed
+    order: fifo
+    lifo_after: 100ms
   grace: 15s
   call: 5s
   retry: 1s
@@ -185,11 +197,11 @@ fuxi:
   spread:
     peers: true
     piece: 16MiB
-    at_once: 8
+    parallel_downloads: 8
     downloads: 2
     uploads: 2
     seeds: 3
-    forget: 10m
+    tracker_ttl: 10m
   unpack:
     ratio: 3.15
     rate: 1600Mbit/s
@@ -199,7 +211,7 @@ fuxi:
     kill: 100ms
     watch_every: 3s
     memory_slack: 1.0
-    patience: 30s
+    allocation_timeout: 30s
     launch_timeout: 10s
   schedule:
     groups: []
@@ -219,8 +231,8 @@ fuxi:
     batch: 30s
     worker_idle: 0s
     stream_after: 0.05
-    stream_patience: 30s
-    adopt_within: 10s
+    stream_timeout: 30s
+    adopt_timeout: 10s
     backup:
       enabled: true
       finished: 0.9
@@ -229,7 +241,7 @@ fuxi:
     blacklist:
       task_after: 3
       job_after: 1
-      most: 0.1
+      max_share: 0.1
       enabled: true
     shuffle:
       fetches: 5
@@ -243,26 +255,29 @@ fuxi:
     drift: 0.01
     margin: 100ms
     session: 6s
-    gather: 10s
-    adopt_within: 10s
+    startup_timeout: 10s
+    adopt_timeout: 10s
     attempts: 4
-    look_every: 5s
+    check_every: 5s
     settle: 15s
     client:
-      call: 2s
+      attempt_timeout: 2s
       backoff: 40ms
+      backoff_multiplier: 2.0
       backoff_max: 1s
+      jitter: none
+      retry_reserve: 10
   heartbeat:
     every: 3s
     timeout: 30s
     scan: 1s
     elide: true
   disable:
-    marks: 3
+    blacklist_votes: 3
     window: 30m
     health: 40
     share: 0.1
-    back_after: 1h
+    reenable_after: 1h
 ecs:
   servers: 3
   session: 6s
@@ -298,28 +313,32 @@ ecs:
     heartbeat: 3s
     timeout: 18s
     lease: 12s
-    vacate_within: 10m
+    evacuation_timeout: 10m
   placement: best-fit
   system_disk: 20GiB
   migration:
     downtime: 300ms
     rounds: 29
-    most_sent: 3.0
+    max_transfer_ratio: 3.0
   quota:
     instances: 100000
     cores: 1000000
   client:
-    deadline: 1m
+    backoff: 250ms
+    backoff_multiplier: 1.0
+    backoff_max: 1s
+    jitter: none
+    retry_reserve: 10
+    request_deadline: 1m
 rds:
   databases:
   - name: orders
     cores: 8
     memory: 32GiB
-    disk: 20GiB
     log_disk: false
     standby: true
     replicas: 1
-    when_standby_silent: go-on-alone
+    on_standby_timeout: async
     allow_data_loss: false
     tables: []
     dataset:
@@ -338,23 +357,28 @@ rds:
       commit_cpu: 50us
     replication:
       acknowledge: flushed
-      silent_after: 10s
+      standby_timeout: 10s
       heartbeat: 1s
       session: 10s
       retry: 500ms
       apply_cpu: 9us
       appliers: 4
   client:
-    call: 30s
     deadline: 5m
+    attempt_timeout: 30s
     backoff: 10ms
+    backoff_multiplier: 2.0
+    backoff_max: 1s
+    jitter: proportional
+    retry_reserve: 10
 load:
 - name: terminals
   start: 0s
+  stages: []
+  crowds: []
   clients: 8
   think: 200ms
   ramp: 0s
-  max_in_flight: 10000
   kind: rds-oltp
   database: orders
   weights:
@@ -367,16 +391,23 @@ load:
   processes: 4
 faults:
 - at: 1m
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   target:
     leader: rds.agent
+    busy: false
   kind: machine-crash
 operations: []
 expect:
 - rds.lost_transactions_count == 0
 - rds.longest_commit_pause_s < 20s
 - rds.failover_s.max < 20s
+show: []
+expected_failures: []
+expected_warnings:
+- which no machine has free; 1 of 24 machines cannot be used
 sweep: {}
-twin: false
+baseline: false
 calibrated: []
