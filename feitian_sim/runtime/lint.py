@@ -26,6 +26,9 @@ _Config = TypeVar("_Config")
 #: Keys and list indices from the top of a scenario down to one value.
 KeyPath = tuple[str | int, ...]
 
+#: Takes the place of the file name for a scenario that is given as a dict.
+DICT_NAME = "<dict>"
+
 
 @dataclass(frozen=True, slots=True, order=True)
 class Position:
@@ -52,7 +55,10 @@ class Problem:
     key: str = ""
 
     def __str__(self) -> str:
-        return f"{self.position}: {self.message}"
+        # A position in a dict is a key path, so the message need not start with that key or one of its parents.
+        key, _, rest = self.message.partition(": ")
+        is_named = rest and f"{self.position}.".startswith((f"{DICT_NAME} {key}.", f"{DICT_NAME} {key}["))
+        return f"{self.position}: {rest if is_named else self.message}"
 
 
 class ScenarioProblems(ScenarioError):

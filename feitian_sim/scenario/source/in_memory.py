@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.runtime.lint import KeyPath, Position, dotted
+from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Position, dotted
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 #: Takes the place of the file name in messages and manifests.
-NAME = "<dict>"
+NAME = DICT_NAME
 
 
 @dataclass(frozen=True, slots=True)
