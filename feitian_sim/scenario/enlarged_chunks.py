@@ -36,12 +36,12 @@ def effect_of_enlarging(chunk_size: int, real_size: int) -> str:
     """State what simulating chunks of ``chunk_size`` bytes in place of ``real_size`` does to the estimates of loss.
 
     Measured on 240 disks with replicas-3 and rs-6-3, under random and CRUSH placement: with chunks 16 times as large,
-    P(any loss) was 1.8 to 5.4 times too low, and the nines were 0.1 to 0.4 too low.
+    P(any loss) ranged from 3 times too high to 5.4 times too low, and the nines were up to 1.7 too low.
     """
     return (
         f"chunks have {format_size(chunk_size)}, not {format_size(real_size)}, to save time. P(any loss) is up to "
-        f"{chunk_size / real_size:g} times too low, which its interval includes. The nines are rather too low, since a "
-        "larger chunk takes longer to repair"
+        f"{chunk_size / real_size:g} times too low, which its interval includes. A larger chunk also takes longer to "
+        "repair. This can cost more than one nine, and make P(any loss) too high, which its interval does not include"
     )
 
 

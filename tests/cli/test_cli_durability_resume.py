@@ -84,6 +84,7 @@ def test_the_interval_with_enlarged_chunks_has_the_chance_of_loss_at_the_real_si
     assert chance["value"] / rough["value"] == pytest.approx(0.218 / 0.0153, rel=0.15)
     assert rough["interval"][0] < chance["value"] < rough["interval"][1]
     assert [any("up to 16 times too low" in note for note in found["notes"]) for found in (small, large)] == [False, True]
+    assert any("too high, which its interval does not include" in note for note in large["notes"])
 
 
 @pytest.mark.parametrize(

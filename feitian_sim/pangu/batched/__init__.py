@@ -24,7 +24,7 @@ The models differ as follows:
 - All missing pieces of a stripe wait from the detection of the first, not each from its own.
 - A piece on a dead server is dropped when its replacement is complete, not when the server returns.
 - A few candidate targets are chosen for each copy in advance. If none has a free slot when the copy is due, it waits and
-  other copies go ahead. When all slots of all servers are taken, this makes repairs 5 % slower and drains 17 % slower.
+  other copies go ahead. When all slots of all servers are taken, repairs are 3 to 5 % slower and drains 12 to 17 %.
 - A ``pangu.repair`` fact aggregates copies whose recovery times differ by at most 1 %, and reports the longest time.
 - Energy is not counted.
 
