@@ -3,22 +3,23 @@
 A history is linearizable when its operations can be put into one order in which each takes effect between its call and
 its return and each result is the one that a sequential model gives (Herlihy and Wing, TOPLAS 1990). The search is that of
 Wing and Gong ("Testing and verifying concurrent objects", JPDC 1993): among the operations called before the first return
-that is still ahead, one that the model allows comes next; if there is none, the search backtracks to the last choice.
+that is still ahead, one that the model allows comes next; if there is none, the search returns to an earlier choice.
 Lowe's cache ("Testing for linearizability", Concurrency and Computation 2017) makes it fast enough: the same set of
-ordered operations with the same state is searched only once. As in Porcupine (Athalye, 2017), calls and returns are a
-doubly linked list by time. Ordered operations are unlinked, and relinked on backtracking.
+ordered operations with the same state is searched only once.
 
-Five optimisations do not change any verdict:
+An operation of unknown outcome has no return, so it may come at any later point or never. A depth-first search would
+try all combinations of them at every dead end, although the cause is usually a wrong choice a few operations earlier.
+This search is therefore best-first: it continues from the order with the most successful operations, less a penalty for
+each unknown one. Short runs of unknown operations thus come before long ones, and the cache drops a run with a write
+that the next overwrites unseen. Without unknown operations the search is depth-first.
+
+Four optimisations do not change any verdict:
 
 * An operation that does not change the state (a read, a rejected request) is ordered as soon as it is legal, and is no
   backtracking point: if it could come later, it can come now.
-* An operation of unknown outcome has no return, so it never has to come next. It is tried only when no other is legal,
-  and only if it changes the state: otherwise the history is explained as well without it.
-* A run of consecutive unknown operations is not tried if it ends in the same state with one of them left out (a write
-  that the next overwrites unseen). A legal order with the fewest unknown operations has no such run, and no part of it
-  can be replaced by one that has, so this also holds together with the cache.
-* Of two equal unknown operations (two deletes of a path), the one called first comes first. A search that failed with
-  some unknown operations used also fails with more of them used.
+* An unknown operation is tried only if it changes the state: otherwise the history is explained as well without it.
+* Of two equal unknown operations (two deletes of a path), the one called first comes first. A state that was reached
+  with some unknown operations used is not searched again with more of them used.
 * The set of ordered operations is a bit mask above the first one in order of call that is not in it, so its size is that
   of the concurrency and not of the history.
 
@@ -36,9 +37,11 @@ and its operations of unknown outcome, each of which stays possible for ever, to
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from itertools import pairwise
+from heapq import heappop, heappush
+from itertools import count
+from math import inf
 from typing import Literal, NamedTuple
 
 from feitian_sim.checking.history import MULTI, UNKNOWN, Group, History, Operation
@@ -47,6 +50,9 @@ from feitian_sim.checking.register_zones import first_failure, spans_of
 
 #: Default budget of a search, in steps of the model: some seconds of CPU time.
 BUDGET_STEPS = 2_000_000
+#: Before it assumes an unknown operation, the search tries the other choices among this many of the latest known ones.
+#: It is the advised limit on concurrent clients, and affects only the number of steps.
+_PENALTY = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +89,7 @@ def check(operations: Sequence[Operation], model: Model, budget_steps: int = BUD
 def _by_zones(operations: Sequence[Operation], model: Register, budget_steps: int) -> Verdict | None:
     """Check a register's history with the Gibbons-Korach zone algorithm; return None if it does not apply.
 
-    The backtracking search is used only to find the longest valid order.
+    The search is used only to find the longest valid order.
     """
     initial, _ = model.initial()
     spans = spans_of(operations, initial)
@@ -155,211 +161,144 @@ def _evaluate(entries: list[_Entry], model: Model, budget_steps: int) -> Verdict
     return _Search(known, maybe, model, budget_steps).run()
 
 
-class _Move(NamedTuple):
-    """One search step: the operation that was linearized, and the state to restore on backtracking."""
+class _Order(NamedTuple):
+    """A legal order of some operations, as a linked list from its end; None stands for the empty order."""
 
-    #: A place in the list for a known operation, a number from ``_Search.maybes`` on for an unknown one.
-    place: int
-    forced: bool
-    state: State
+    last: Operation
+    rest: _Order | None
+
+
+class _Node(NamedTuple):
+    """A point of the search."""
+
+    #: Ordered are all known operations below ``first``, in order of call, and those from it on whose bit is set.
     first: int
     mask: int
-    #: If this move ends a run of unknown operations: the states in which the run ends with one of them left out.
-    shorter: frozenset[State] = frozenset()
+    #: The unknown operations that are ordered, as a bit mask.
+    happened: int
+    state: State
+    order: _Order | None
 
 
 class _Search:
-    """Iterative depth-first search for a linearization.
-
-    With n successful ("known") operations, event i in the linked list is the call of operation i, and n + i its return.
-    """
+    """Best-first search for a linearization of the successful ("known") operations and any of the unknown ones."""
 
     def __init__(self, known: list[_Entry], maybe: list[_Entry], model: Model, budget_steps: int) -> None:
-        self.known, self.maybe, self.step = known, maybe, model.step
-        self.count = len(known)
-        self.head = 2 * self.count
-        self.maybes = self.head + 1
-        self.rank, self.next, self.previous = self._linked()
+        self.known, self.maybe, self.model = known, maybe, model
+        self.called_ns = [entry.operation.called_ns for entry in known]
+        self.returned_ns = [entry.operation.returned_ns or 0 for entry in known]
         self.maybe_called_ns = [entry.operation.called_ns for entry in maybe]
-        self.returns_ns = [entry.operation.returned_ns or 0 for entry in known]
         #: For each known, then each unknown operation: own earlier operations that must precede it.
         self.before = _own_before(known, maybe)
-        self.same = _same_before(maybe, self.before[self.count :])
-        #: Ordered are all known operations below ``first``, in order of call, and those above it whose bit is set.
-        self.first, self.mask = 0, 0
-        #: The unknown operations that are ordered.
-        self.happened = 0
-        self.state = model.initial()
-        self.moves: list[_Move] = []
-        #: By the ordered known operations and the state: the sets of unknown operations with which it was tried.
+        self.same = _same_before(maybe, self.before[len(known) :])
+        #: By the ordered known operations and the state: the sets of unknown operations with which it was reached.
         self.seen: dict[tuple[int, int, State], list[int]] = {}
         self.steps, self.budget_steps = 0, budget_steps
-        #: The furthest point reached: the rank in time of the first return not passed, and the number of moves.
-        self.furthest = (-1, -1)
-        self.failed = 0
-        self.longest: list[_Move] = []
-
-    def _linked(self) -> tuple[list[int], list[int], list[int]]:
-        """Build a doubly linked list of call and return events in time order; calls sort first on ties.
-
-        Returns the rank, next and previous arrays, indexed by event.
-        """
-        count, known = self.count, self.known
-        times: list[tuple[int, int, int]] = []
-        for number, entry in enumerate(known):
-            assert entry.operation.returned_ns is not None, f"{entry.operation} is ok and has not returned"
-            times.append((entry.operation.called_ns, 0, number))
-            times.append((entry.operation.returned_ns, 1, count + number))
-        places = [self.head, *(place for _, _, place in sorted(times)), self.head]
-        following, preceding = [0] * (self.head + 1), [0] * (self.head + 1)
-        for place, after in pairwise(places):
-            following[place], preceding[after] = after, place
-        rank = [0] * (self.head + 1)
-        for order, place in enumerate(places[:-1]):
-            rank[place] = order
-        return rank, following, preceding
 
     def run(self) -> Verdict:
-        """Search until all successful operations are linearized, no choice is left, or the step budget runs out."""
-        resume = self.head
-        while True:
-            fresh = True
-            if resume == self.head:
-                self._observe()
-                if self.next[self.head] == self.head:
-                    return Verdict("legal", self._ordered(self.moves), None, self.steps)
-                fresh = self._is_fresh()
-            if self.steps >= self.budget_steps:
-                self._note()
-                return self._failure("unknown")
-            if fresh and self._advance(resume):
-                resume = self.head
+        """Search until all known operations are ordered, no choice is left, or the step budget runs out."""
+        # A heap of the successors that are still to try: the lowest cost first, and among equals the latest.
+        pending: list[tuple[int, int, Iterator[_Node]]] = [(0, 0, iter([_Node(0, 0, 0, self.model.initial(), None)]))]
+        serial = count(-1, -1)
+        # The furthest point reached: the time and index of the first return not passed, and the length of the order.
+        furthest, longest = (-inf, 0, 0), None
+        while pending:
+            if (node := next(pending[0][2], None)) is None:
+                heappop(pending)
                 continue
-            if resume == self.head:
-                self._note()
-            resume = self._back()
-            if resume < 0:
-                return self._failure("illegal")
+            node, writes, due = self._observe(node)
+            if due is None:
+                return Verdict("legal", _operations(node.order), None, self.steps)
+            ordered, assumed = node.first + node.mask.bit_count(), node.happened.bit_count()
+            if (reached := (self.returned_ns[due], due, ordered + assumed)) > furthest:
+                furthest, longest = reached, node.order
+            if self.steps >= self.budget_steps:
+                break
+            if self._is_fresh(node):
+                cost = _PENALTY * assumed - ordered
+                heappush(pending, (cost, next(serial), self._after_known(node, writes)))
+                if self.maybe:
+                    heappush(pending, (cost + _PENALTY, next(serial), self._after_unknown(node, self.returned_ns[due])))
+        failed = self.known[furthest[1]].operation
+        return Verdict("unknown" if pending else "illegal", _operations(longest), failed, self.steps)
 
-    def _is_fresh(self) -> bool:
-        """Whether this search state is new: not yet tried with these unknown-outcome operations or a subset."""
-        happened = self.happened
-        tried = self.seen.setdefault((self.first, self.mask, self.state), [])
-        if any(less & happened == less for less in tried):
-            return False
+    def _is_fresh(self, node: _Node) -> bool:
+        """Whether this search state is new: not yet reached with these unknown-outcome operations or a subset."""
+        happened = node.happened
+        tried = self.seen.setdefault((node.first, node.mask, node.state), [])
+        for fewer in tried:
+            if fewer & happened == fewer:
+                return False
         tried.append(happened)
         return True
 
-    def _failure(self, verdict: Literal["illegal", "unknown"]) -> Verdict:
-        return Verdict(verdict, self._ordered(self.longest), self.known[self.failed].operation, self.steps)
+    def _observe(self, node: _Node) -> tuple[_Node, list[int], int | None]:
+        """Order all read-only operations that are legal after ``node``.
 
-    def _ordered(self, moves: list[_Move]) -> tuple[Operation, ...]:
-        known, maybe, maybes = self.known, self.maybe, self.maybes
-        return tuple(
-            (known[move.place] if move.place < maybes else maybe[move.place - maybes]).operation for move in moves
-        )
-
-    def _note(self) -> None:
-        """Record the current search position if it is the furthest reached so far."""
-        place = self.next[self.head]
-        while place < self.count:
-            place = self.next[place]
-        reached = (self.rank[place], len(self.moves))
-        if reached > self.furthest:
-            self.furthest, self.failed, self.longest = reached, place - self.count, self.moves[:]
-
-    def _observe(self) -> None:
-        """Linearize all read-only operations that are legal now and were called before the next return event."""
-        following, known, count, state = self.next, self.known, self.count, self.state
-        place = following[self.head]
-        while place < count:
-            entry = known[place]
-            after = following[place]
-            if entry.observes and self._is_free(self.before[place]):
-                self.steps += 1
-                if self.step(state, entry.op, entry.argument, entry.result)[0]:
-                    self._lift(place, state)
-                    # Its return, now out of the list, may have been the next entry.
-                    after = following[self.previous[place]]
-            place = after
-
-    def _advance(self, resume: int) -> bool:
-        """Linearize the next legal state-changing operation after index ``resume``; False if there is none."""
-        following, known, count, state = self.next, self.known, self.count, self.state
-        certain = resume < self.maybes
-        place = following[resume if certain else self.head]
-        while place < count:
-            entry = known[place]
-            if certain and not entry.observes and self._is_free(self.before[place]):
-                self.steps += 1
-                legal, after = self.step(state, entry.op, entry.argument, entry.result)
-                if legal:
-                    self._lift(place, after)
-                    return True
-            place = following[place]
-        return self._assume(0 if certain else resume - self.maybes + 1, self.returns_ns[place - count])
-
-    def _assume(self, number: int, until_ns: int) -> bool:
-        """Linearize the first legal unknown-outcome operation; return False if there is none.
-
-        Candidates start at index ``number`` and must have been called by ``until_ns``.
+        Returns the new node, the known writes that may come next, and the unordered operation that returns first (None
+        if all are ordered).
         """
-        state, happened = self.state, self.happened
-        others = self.moves[-1].shorter if self.moves else frozenset()
-        for candidate in range(number, bisect_right(self.maybe_called_ns, until_ns)):
-            entry = self.maybe[candidate]
-            same = self.same[candidate]
-            if happened >> candidate & 1 or not (same < 0 or happened >> same & 1):
+        first, mask, happened, state, order = node
+        known, called_ns, returned_ns, before = self.known, self.called_ns, self.returned_ns, self.before
+        writes: list[int] = []
+        due, until_ns, unordered = None, inf, ~mask
+        while True:
+            bit = unordered & -unordered
+            place = first + bit.bit_length() - 1
+            if place >= len(known) or called_ns[place] > until_ns:
+                break
+            unordered ^= bit
+            entry = known[place]
+            if not before[place] or _all_ordered(before[place], first, mask):
+                if not entry.observes:
+                    writes.append(place)
+                else:
+                    self.steps += 1
+                    if self.model.step(state, entry.op, entry.argument, entry.result)[0]:
+                        mask, order = mask | bit, _Order(entry.operation, order)
+                        continue
+            if returned_ns[place] < until_ns:
+                due, until_ns = place, returned_ns[place]
+        # Shift the trailing ones out of the mask.
+        ones = (~mask & mask + 1).bit_length() - 1
+        return _Node(first + ones, mask >> ones, happened, state, order), writes, due
+
+    def _after_known(self, node: _Node, writes: list[int]) -> Iterator[_Node]:
+        """The successors of ``node`` by each legal one of the known operations ``writes``."""
+        first, mask, happened, state, order = node
+        for place in writes:
+            entry = self.known[place]
+            self.steps += 1
+            legal, after = self.model.step(state, entry.op, entry.argument, entry.result)
+            if legal:
+                yield _Node(first, mask | 1 << place - first, happened, after, _Order(entry.operation, order))
+
+    def _after_unknown(self, node: _Node, until_ns: int) -> Iterator[_Node]:
+        """The successors of ``node`` by each unknown operation that was called by ``until_ns`` and changes the state."""
+        first, mask, happened, state, order = node
+        for number in range(bisect_right(self.maybe_called_ns, until_ns)):
+            entry, same = self.maybe[number], self.same[number]
+            if happened >> number & 1 or not (same < 0 or happened >> same & 1):
                 continue
-            if not self._is_free(self.before[self.count + candidate]):
+            if not _all_ordered(self.before[len(self.known) + number], first, mask):
                 continue
             self.steps += 1
-            legal, after = self.step(state, entry.op, entry.argument, entry.result)
-            if not legal or after == state:
-                continue
-            self.steps += len(others)
-            stepped = (self.step(other, entry.op, entry.argument, entry.result) for other in others)
-            shorter = frozenset([state, *(end for allowed, end in stepped if allowed)])
-            if after not in shorter:
-                self.moves.append(_Move(self.maybes + candidate, False, state, self.first, self.mask, shorter))
-                self.happened, self.state = happened | 1 << candidate, after
-                return True
-        return False
+            legal, after = self.model.step(state, entry.op, entry.argument, entry.result)
+            if legal and after != state:
+                yield _Node(first, mask, happened | 1 << number, after, _Order(entry.operation, order))
 
-    def _is_free(self, before: tuple[int, ...]) -> bool:
-        """Whether all the predecessor operations listed in ``before`` are already linearized."""
-        return not before or all(place < self.first or self.mask >> place - self.first & 1 for place in before)
 
-    def _lift(self, place: int, after: State) -> None:
-        """Linearize a successful operation, and unlink its call and return events from the event list."""
-        following, previous = self.next, self.previous
-        self.moves.append(_Move(place, self.known[place].observes, self.state, self.first, self.mask))
-        for entry in (place, place + self.count):
-            following[previous[entry]] = following[entry]
-            previous[following[entry]] = previous[entry]
-        self.state = after
-        self.mask |= 1 << place - self.first
-        # Shift the trailing ones out of the mask.
-        ones = (~self.mask & self.mask + 1).bit_length() - 1
-        self.first += ones
-        self.mask >>= ones
+def _all_ordered(places: tuple[int, ...], first: int, mask: int) -> bool:
+    """Whether the known operations ``places`` are all ordered at a node with ``first`` and ``mask``."""
+    return not places or all(place < first or mask >> place - first & 1 for place in places)
 
-    def _back(self) -> int:
-        """Backtrack to the last choice point; return its list index, or -1 if no choice is left."""
-        following, previous = self.next, self.previous
-        while self.moves:
-            move = self.moves.pop()
-            place = move.place
-            self.state, self.first, self.mask = move.state, move.first, move.mask
-            if place >= self.maybes:
-                self.happened &= ~(1 << place - self.maybes)
-                return place
-            for entry in (place + self.count, place):
-                following[previous[entry]] = entry
-                previous[following[entry]] = entry
-            if not move.forced:
-                return place
-        return -1
+
+def _operations(order: _Order | None) -> tuple[Operation, ...]:
+    operations = []
+    while order is not None:
+        operations.append(order.last)
+        order = order.rest
+    return tuple(reversed(operations))
 
 
 def _own_before(known: list[_Entry], maybe: list[_Entry]) -> list[tuple[int, ...]]:

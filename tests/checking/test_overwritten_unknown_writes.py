@@ -10,10 +10,13 @@ import pytest
 
 from feitian_sim.checking.history import UNKNOWN
 from feitian_sim.checking.linearizability import check
-from feitian_sim.checking.models import Rejection
+from feitian_sim.checking.models import Deterministic, Rejection
+from feitian_sim.nuwa.invariants.histories import TreeNode
 from feitian_sim.services.ots.invariants import RowGroup
+from tests.benchmarks import histories
 from tests.checking.brute import explains
 from tests.checking.rows import Row, evaluated, seen
+from tests.checking.sample_models import TokenFile
 
 
 @pytest.mark.parametrize(("last", "expected"), [("old", "legal"), ("never written", "illegal")])
@@ -30,6 +33,13 @@ def test_a_long_outage_is_decided(last: str, expected: str) -> None:
     )
     # At most 12 values of r1 at the insert, 12 * 12 states after each, 22 candidates in each, 3 steps for a candidate.
     assert check(history.operations, RowGroup(), budget_steps=150_000).verdict == expected
+
+
+@pytest.mark.parametrize(("model", "choice"), [(TreeNode(), histories.tree_node), (TokenFile(), histories.token_file)])
+def test_a_wrong_choice_is_undone_before_unknown_writes_are_combined(model: Deterministic, choice: histories.Choice):
+    """About 100 of 10,000 operations are unknown writes. A depth-first search needs millions of steps."""
+    history = histories.legal(model, choice, unknown=0.02)
+    assert check(history.operations, model, budget_steps=200_000).verdict == "legal"
 
 
 def _on_rows(world: dict[str, Any], op: str, argument: Any) -> object:
