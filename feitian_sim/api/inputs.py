@@ -20,8 +20,9 @@ import pandas as pd
 
 from feitian_sim.experiments.studies.study import Axes, Point
 from feitian_sim.kernel import ScenarioError, units
+from feitian_sim.runtime.lint import DICT_NAME
 from feitian_sim.scenario.session_classes import PREFIX, SessionClasses
-from feitian_sim.scenario.source.in_memory import NAME, InMemory, Origin
+from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH
 from feitian_sim.trust import announcing
 
@@ -82,7 +83,7 @@ class Call:
             }
         if _is_list(value):
             return [self.plain(item, f"{key}[{index}]", depth + 1) for index, item in enumerate(value)]
-        return self._scalar(value, key or NAME)
+        return self._scalar(value, key or DICT_NAME)
 
     def _scalar(self, value: Any, key: str) -> Any:
         if value is None or isinstance(value, str):

@@ -19,7 +19,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.pangu.config import DatasetConfig
-from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, in_order
+from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Position, Problem, ScenarioProblems, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
@@ -32,7 +32,7 @@ from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.source.extends import read_extended
-from feitian_sim.scenario.source.in_memory import NAME, InMemory, Origin, origin_of
+from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
 from feitian_sim.scenario.source.overrides import apply, key_path, put
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.schema_walk import default_at
@@ -172,7 +172,7 @@ def load(
     Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
     origin, model = origin_of(path), scenario_model(tuple(subsystems))
-    file, in_memory = (Path(NAME), origin) if isinstance(origin, InMemory) else (origin, None)
+    file, in_memory = (Path(DICT_NAME), origin) if isinstance(origin, InMemory) else (origin, None)
     source, problems = read_extended(origin, str(path))
     overrides, own = tuple(overrides), _own(source)
     problems = _with_options(source, model, problems, overrides, seed, runs)

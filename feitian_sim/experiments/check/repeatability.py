@@ -14,9 +14,10 @@ from pathlib import Path
 from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.runs.same_code import environment
+from feitian_sim.runtime.lint import DICT_NAME
 from feitian_sim.scenario import load
 from feitian_sim.scenario.session_classes import active_classes
-from feitian_sim.scenario.source.in_memory import NAME, InMemory
+from feitian_sim.scenario.source.in_memory import InMemory
 
 _HASH_SEEDS = ("11", "12")
 
@@ -58,7 +59,7 @@ def _elsewhere(generator: TrialGenerator, seed: int) -> str:
 def main() -> None:
     """Entry point of the determinism check's subprocess: print the digest of one seed."""
     path, profile, seed, *overrides = sys.argv[1:]
-    origin = InMemory(sys.stdin.read(), Path(path).parent) if Path(path).name == NAME else path
+    origin = InMemory(sys.stdin.read(), Path(path).parent) if Path(path).name == DICT_NAME else path
     generator = TrialGenerator(load(origin, overrides), profile)
     sys.stdout.write(evaluate_trial(generator, generator.trial(int(seed))).digest)
 

@@ -13,8 +13,8 @@ from typing import Any
 
 from feitian_sim.kernel.data_files import is_within
 from feitian_sim.kernel.value_errors import describe
-from feitian_sim.runtime.lint import KeyPath, Problem, ScenarioProblems
-from feitian_sim.scenario.source.in_memory import NAME, InMemory, Origin
+from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Problem, ScenarioProblems
+from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.parse import read
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
@@ -28,7 +28,7 @@ def read_extended(path: Origin, shown: str | None = None) -> tuple[Source, list[
     Raises ScenarioProblems when a file of the chain cannot be read, or extends itself.
     """
     if isinstance(path, InMemory):
-        return _extended(path.source(), [], path.parent / NAME, NAME, ())
+        return _extended(path.source(), [], path.parent / DICT_NAME, DICT_NAME, ())
     return _read(path, shown or str(path), ())
 
 

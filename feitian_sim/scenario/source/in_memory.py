@@ -11,9 +11,6 @@ from typing import Any
 from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Position, dotted
 from feitian_sim.scenario.source.yaml_nodes import Source
 
-#: Takes the place of the file name in messages and manifests.
-NAME = DICT_NAME
-
 
 @dataclass(frozen=True, slots=True)
 class InMemory:
@@ -23,7 +20,7 @@ class InMemory:
     parent: Path
 
     def __str__(self) -> str:
-        return str(self.parent / NAME)
+        return str(self.parent / DICT_NAME)
 
     def absolute(self) -> InMemory:
         """The same scenario, independent of the current folder."""
@@ -32,7 +29,7 @@ class InMemory:
     def source(self) -> Source:
         """A new copy of the data. The position of each value is its key path."""
         data = {key: value for key, value in json.loads(self.text).items() if not key.startswith("x-")}
-        places = {path: Position(f"{NAME} {dotted(path)}".rstrip()) for path in _paths(data, ())}
+        places = {path: Position(f"{DICT_NAME} {dotted(path)}".rstrip()) for path in _paths(data, ())}
         return Source(data, dict(places), places)
 
 
