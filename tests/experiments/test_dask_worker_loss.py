@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -39,7 +40,9 @@ def _kill_a_busy_worker(client: Client, output: Path, stop: Event) -> bool:
     """Kill a worker that holds a task, once some run has finished. Returns whether there was one before ``stop``."""
     processes = {nanny.worker_address: psutil.Process(nanny.pid) for nanny in client.cluster.workers.values()}
     while not stop.wait(0.01):
-        if any(output.rglob("DONE")) and (busy := [address for address, keys in client.processing().items() if keys]):
+        # Unlike Path.rglob, os.walk skips a folder that a worker renames meanwhile.
+        has_finished = any("DONE" in files for _, _, files in os.walk(output))
+        if has_finished and (busy := [address for address, keys in client.processing().items() if keys]):
             processes[busy[0]].kill()
             return True
     return False
