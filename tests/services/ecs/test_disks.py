@@ -105,3 +105,16 @@ def test_the_system_disk_goes_with_its_instance_and_the_others_stay(bench):
     bench.do(user.change(name, "delete"))
     assert bench.do(user.describe(system), user.describe(data))[0] == (None, "gone")
     assert bench.do(user.describe(data))[0][1] == "available"
+
+
+@pytest.mark.parametrize("operation", ["read", "write", "preload", "flush"])
+def test_closing_waits_for_an_operation_that_was_issued_at_the_same_instant(bench, operation):
+    (name,) = bench.do(bench.user().run("t-small", disks=[(GIB, "")]))
+    disk = bench.guest(name).disk("vdb")
+
+    def issue_and_close():
+        ended = next(disk.flush() if operation == "flush" else getattr(disk, operation)(0, BLOCK))
+        yield from disk.close()
+        return ended.triggered
+
+    assert bench.do(issue_and_close()) == [True]

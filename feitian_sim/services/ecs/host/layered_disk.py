@@ -171,7 +171,12 @@ class LayeredDisk:
         """Resume I/O, starting the operations that were queued while the disk was quiesced or closed."""
         held, self._held = self._held, None
         for steps in held or ():
-            self.run(steps)
+            self._dispatch(steps)
+
+    def _dispatch(self, steps: Steps) -> None:
+        # Count it now: the disk could be closed before its process takes the first step.
+        self._in_flight += 1
+        self.run(steps)
 
     # Operations of the instance
 
@@ -201,13 +206,12 @@ class LayeredDisk:
             self._stalls.start(ended)
         running = self._execute(steps, ended)
         if self._held is None:
-            self.run(running)
+            self._dispatch(running)
         else:
             self._held.append(running)
         return ended
 
     def _execute(self, steps: Steps, ended: CallEvent) -> Steps:
-        self._in_flight += 1
         try:
             result = yield from steps
         except SimulatedError as error:
