@@ -10,7 +10,7 @@ import pyarrow as pa
 
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.wiring import PanguCell
@@ -19,6 +19,7 @@ from feitian_sim.services.common.startup import Latch, write_initial_file
 from feitian_sim.services.odps.client import OdpsClient
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.config import OdpsConfig
+from feitian_sim.services.odps.errors import TIMEOUT, UNAVAILABLE, OdpsError
 from feitian_sim.services.odps.facts import ProjectSampled, QueryStarted, TablePreloaded
 from feitian_sim.services.odps.master import ELECTION, SERVICE, MasterContext, OdpsMaster
 from feitian_sim.services.odps.ports import FIRST_CLIENT_PORT, MASTER_ROLE
@@ -90,9 +91,19 @@ class OdpsCell:
             found.append(Partition(partition_id(table, values), table.id, values, tuple(written)))
         yield self._sim.all_of(writing)
         client = self.client(machine, table.project, _USER, f"odps.load.{table.id}")
-        yield from client.upload(table, tuple(found))
+        yield from self._register(client, table, tuple(found))
         if table.has_rows and self._sim.facts.wants(TablePreloaded):
             self._sim.emit(_reported(table, found, self.contents))
+
+    def _register(self, client: OdpsClient, table: Table, partitions: tuple[Partition, ...]) -> Generator[Any, Any, None]:
+        """Register a table, retrying every second while no master is available."""
+        while True:
+            try:
+                return (yield from client.upload(table, partitions))
+            except OdpsError as error:
+                if error.code not in (TIMEOUT, UNAVAILABLE):
+                    raise ScenarioError(f"odps: the table {table.name} cannot be created: {error}") from None
+                yield self._sim.timeout(SECOND)
 
     def _write_file(self, number: int, path: str, size_bytes: int) -> Generator[Any, Any, None]:
         """Write a file from a server. If that goes down, perhaps for good, start again from the setup machine."""

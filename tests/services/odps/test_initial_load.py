@@ -1,4 +1,4 @@
-"""The initial tables are loaded even if a server that the load uses is lost for good."""
+"""The initial tables are loaded even if a server that the load uses is lost for good, or the masters are late."""
 
 from __future__ import annotations
 
@@ -37,3 +37,26 @@ def test_the_load_ends_without_a_lost_server(machine: str, at: str) -> None:
     assert platform.facts is not None
     assert platform.facts.columns("odps.table_changed")["size_bytes"].tolist() == [800_000_000]
     assert metrics["pangu.chunks_lost"] == 0
+
+
+def test_the_load_waits_for_masters_that_are_down_for_longer_than_the_deadline() -> None:
+    text = """\
+name: odps-late-masters
+duration: 1m
+cluster: {racks: 4, machines_per_rack: 2}
+pangu: {}
+fuxi: {}
+odps:
+  client: {deadline: 2s}
+  tables: [{name: small, rows: 1000, columns: 'id BIGINT'}]
+faults:
+  - {kind: process-kill, at: 1ms, restart_after: 20s, target: {role: odps.master, mode: all}}
+"""
+    platform = build(load_text(text))
+    ready_s: list[float] = []
+    platform.cell(OdpsCell).when_ready(lambda: ready_s.append(platform.sim.now / 1e9))
+    platform.run()
+    assert len(ready_s) == 1
+    assert 20 < ready_s[0] < 40
+    assert platform.facts is not None
+    assert platform.facts.columns("odps.table_changed")["size_bytes"].tolist() == [8000]
