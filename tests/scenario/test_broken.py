@@ -63,6 +63,8 @@ CASES = [
     ("load:\n", "load:\n  - {kind: online, clients: 1, mix: {▸raed: 1}}\n", "did you mean 'read'?"),
     ("load:\n", "load:\n  - {kind: online, clients: 1, mix: ▸oltq}\n", "there is no mix 'oltq' (mixes: oltp, tpcc"),
     ("load:\n", "load:\n  - {kind: online, clients: 1, mix: oltp, block_size: ▸3000B}\n", "blocks must divide a chunk"),
+    ("load:\n", "load:\n  - {kind: online, clients: 1, mix: oltp, block_size: ▸1B}\n", "must be at least 512"),
+    ("load:\n", "load:\n  - {kind: block-history, block_size: ▸1B}\n", "must be at least 512"),
     ("load:\n", "load:\n  - ▸{kind: block-history, file_size: 10KiB}\n", "blocks of 4096 bytes do not divide a file"),
     ("name: corpus", "name: ▸Über Name", "does not fit: Names the results folder"),
     ("name: corpus", "name: ▸2026", "must be text; found 2026 (write '2026' in quotes)"),

@@ -21,7 +21,9 @@ class BlockHistoryLoad(Load):
     clients: int = Field(default=3, ge=1, le=64, description="Number of clients (count); default 3.")
     files: int = Field(default=2, ge=1, description="Number of files that they share (count); default 2.")
     file_size: Size = Field(default=written("64KiB"), gt=0, description="Size of each file; default 64KiB.")
-    block_size: Size = Field(default=written("4KiB"), gt=0, description="Size of the blocks; default 4KiB.")
+    block_size: Size = Field(
+        default=written("4KiB"), ge=512, description="Size of the blocks, at least a disk sector of 512B; default 4KiB."
+    )
     max_opens: int = Field(
         default=10, ge=1, description="How often each client opens a file, at most (count); default 10."
     )

@@ -150,7 +150,9 @@ class OnlineLoad(PacedLoad):
         "default 4MiB. Source: own assumption: in the model of a disk a larger file is not slower.",
     )
     block_size: Size = Field(
-        default=written("4KiB"), gt=0, description="Its blocks, in size units; default 4KiB. Source: a page of memory."
+        default=written("4KiB"),
+        ge=512,
+        description="Its blocks, at least a disk sector of 512B, in size units; default 4KiB. Source: a page of memory.",
     )
     appends_to: Literal["log", "file"] = Field(
         default="log",
