@@ -228,3 +228,18 @@ def test_a_dask_address_where_nobody_listens(queue: Path, tmp_path: Path, monkey
     monkeypatch.setattr("feitian_sim.experiments.runs.executors._DASK_TIMEOUT_S", 1)
     with pytest.raises(EnvironmentFailure, match="no Dask scheduler answers"):
         sweep(queue, SweepOptions(axes=AXES, engine=DaskEngine("tcp://127.0.0.1:1", 2), output=tmp_path))
+
+
+def test_the_status_survives_a_run_folder_that_a_worker_renames(queue: Path, tmp_path: Path, monkeypatch):
+    directory = sweep(queue, options(tmp_path)).directory
+    finished, scandir = status_of(directory).finished, os.scandir
+    vanishing = next(directory.rglob("DONE")).parent / "vanishing"
+    vanishing.mkdir()
+
+    def racing(path):
+        if Path(path) == vanishing:
+            raise FileNotFoundError(path)
+        return scandir(path)
+
+    monkeypatch.setattr(os, "scandir", racing)
+    assert status_of(directory).finished == finished

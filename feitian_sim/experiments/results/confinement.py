@@ -81,6 +81,12 @@ def check_tree(root: Path) -> Path:
     return root
 
 
+def folders_with(root: Path, name: str) -> list[Path]:
+    """Return the folders under ``root`` that have an entry ``name``, sorted. Other processes may move them meanwhile."""
+    # os.walk skips a folder that has disappeared; Path.rglob raises.
+    return sorted(Path(where) for where, folders, files in os.walk(root) if name in files or name in folders)
+
+
 def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
     """Create a folder with its parents, and return its path. Raises EnvironmentFailure or OSError."""
     path = confined(root, *names)

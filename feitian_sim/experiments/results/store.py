@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from feitian_sim.experiments.results.confinement import check_tree, child, make_folder, move, remove
+from feitian_sim.experiments.results.confinement import check_tree, child, folders_with, make_folder, move, remove
 from feitian_sim.experiments.results.lock import FolderLock
 from feitian_sim.experiments.results.signals import deferred
 from feitian_sim.kernel import EnvironmentFailure
@@ -78,7 +78,7 @@ class StagedFolder:
 
     def abandon(self, *, keeping: bool = False) -> None:
         """Remove the hidden working folder, unless ``keeping`` is set and it contains a finished run."""
-        if not (keeping and any(self.path.rglob("DONE"))):
+        if not (keeping and folders_with(self.path, "DONE")):
             remove(self._root, self.path.name)
 
 
@@ -171,7 +171,8 @@ def is_results_folder(path: Path) -> bool:
 def _flushed_tables(path: Path) -> str:
     """Return a note on the tables of unfinished runs of the results folder ``path``, or of one inside it; or ""."""
     staged = (path, path.parent / f".{path.name}.partial", *sorted(path.glob(".*.partial")))
-    found = [facts for folder in staged for facts in sorted(folder.glob("runs/**/.run=*/facts"))]
+    runs = [run for folder in staged for run in folders_with(folder / "runs", "facts")]
+    found = [run / "facts" for run in runs if run.name.startswith(".run=")]
     if not found:
         return ""
     folders = "".join(f"\n  {facts}" for facts in found[:8])

@@ -17,7 +17,15 @@ from pathlib import Path
 from time import time_ns
 from typing import Any
 
-from feitian_sim.experiments.results.confinement import child, confined, make_folder, move, remove, write_file
+from feitian_sim.experiments.results.confinement import (
+    child,
+    confined,
+    folders_with,
+    make_folder,
+    move,
+    remove,
+    write_file,
+)
 from feitian_sim.experiments.results.event_files import write_events
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import plain, write_json
@@ -101,9 +109,7 @@ def _write_answers(path: Path, tables: Tables) -> None:
 
 def finished_runs(folder: Path) -> list[Path]:
     """Folders of the finished runs under ``folder``, in order; other processes may write or move runs meanwhile."""
-    # os.walk skips a folder that has disappeared meanwhile; Path.rglob raises.
-    found = (Path(where) for where, _, files in os.walk(folder) if "DONE" in files)
-    return sorted(path for path in found if not path.name.startswith(_UNFINISHED))
+    return [path for path in folders_with(folder, "DONE") if not path.name.startswith(_UNFINISHED)]
 
 
 def stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:

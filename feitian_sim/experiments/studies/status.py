@@ -7,6 +7,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.experiments.results.confinement import folders_with
 from feitian_sim.experiments.results.lock import is_held
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.runs.run_folder import ASSESSMENT, finished_runs, read_assessment, read_record
@@ -43,7 +44,7 @@ def status_of(directory: Path) -> Status:
     if plan["kind"] in ("durability", "plan"):
         # An assessment with all its runs is one unit of work, and a search does not know how many it will need.
         plan["runs_of_each"] = 1
-    found = [read_assessment(path.parent) for path in present.glob(f"runs/**/{ASSESSMENT}")]
+    found = [read_assessment(folder) for folder in folders_with(present / "runs", ASSESSMENT)]
     spent_s = [document["cpu_seconds"] for document in found if document is not None]
     spent_s += [record.cpu_seconds for record in map(read_record, finished_runs(present)) if record is not None]
     if not present.is_dir():
