@@ -14,6 +14,7 @@ from feitian_sim.fuxi.messages import NOT_SERVING, OVERLOADED, GetAppStatus, Kin
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
+from feitian_sim.zhongkui.verify import Reason
 
 #: Gets the answer of the FuxiMaster, or the reason for a rejection.
 Done = Callable[[Any], object]
@@ -46,6 +47,20 @@ class FuxiClient:
     ) -> None:
         """Submit an application, and call ``done(Submitted)`` once the FuxiMaster has persisted it."""
         self._request(Submit(app, kind, self.user, description, size_bytes, group), self._config.call, done)
+
+    def submit_service(self, app: str, description: Any, done: Done, *, group: str = "") -> None:
+        """Submit a service, and retry while the client's capability has expired and awaits its renewal."""
+
+        def submit() -> None:
+            self.submit(app, "service", description, answered, group=group)
+
+        def answered(answer: object) -> None:
+            if isinstance(answer, Denied) and answer == Reason.EXPIRED:
+                self._endpoint.owner.call_later(self._config.retry, submit)
+            else:
+                done(answer)
+
+        submit()
 
     def stop(self, app: str, done: Done) -> None:
         """Stop an application."""

@@ -67,7 +67,7 @@ class FuxiService:
             ServicePlaces, self.name, service.name, " ".join(integer_key(low).hex() for low in self._bounds[:-1])
         )
         number = self._sim.unfinished.start(self._sim.now, AppSubmitted.kind, service.name, self.name)
-        self._submitter.submit(service.name, "service", service, partial(self._submitted, number), group=service.group)
+        self._submitter.submit_service(service.name, service, partial(self._submitted, number), group=service.group)
 
     def _submitted(self, number: int, answer: object) -> None:
         self._sim.unfinished.end(number)

@@ -8,6 +8,8 @@ from contextlib import suppress
 from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
+from feitian_sim.runtime.service_error import ServiceError
+from feitian_sim.zhongkui.verify import Reason
 
 
 class Latch:
@@ -29,6 +31,11 @@ class Latch:
         self.is_open = True
         while self._waiting:
             run(self._waiting.pop(0))
+
+
+def is_capability_expired(error: ServiceError) -> bool:
+    """Whether a request was denied for an expired capability, which is renewed when an authority answers again."""
+    return error.text.rpartition(": ")[2] == Reason.EXPIRED
 
 
 def write_initial_file(sim: Simulation, pangu: PanguClient, path: str, size_bytes: int) -> Steps:

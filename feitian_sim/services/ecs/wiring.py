@@ -138,7 +138,7 @@ class EcsCell:
         self._count = self.config.hosts.count or len(self.hosts)
         role = {"instances": self._count, "resources": self._resources, "program": HOST_ROLE}
         service = ServiceDescription.model_validate({"name": _HOSTS, "user": _USER, "roles": {"host": role}})
-        self._fuxi.client(machine, _USER, owner).submit(_HOSTS, "service", service, self._submitted)
+        self._fuxi.client(machine, _USER, owner).submit_service(_HOSTS, service, self._submitted)
         self._sim.process(self._write_images(machine))
 
     @cached_property

@@ -15,7 +15,7 @@ from feitian_sim.kernel.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.services.common.startup import Latch, write_initial_file
+from feitian_sim.services.common.startup import Latch, is_capability_expired, write_initial_file
 from feitian_sim.services.odps.client import OdpsClient
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.config import OdpsConfig
@@ -96,12 +96,12 @@ class OdpsCell:
             self._sim.emit(_reported(table, found, self.contents))
 
     def _register(self, client: OdpsClient, table: Table, partitions: tuple[Partition, ...]) -> Generator[Any, Any, None]:
-        """Register a table, retrying every second while no master is available."""
+        """Register a table, retrying every second while no master is available or the capability has expired."""
         while True:
             try:
                 return (yield from client.upload(table, partitions))
             except OdpsError as error:
-                if error.code not in (TIMEOUT, UNAVAILABLE):
+                if error.code not in (TIMEOUT, UNAVAILABLE) and not is_capability_expired(error):
                     raise ScenarioError(f"odps: the table {table.name} cannot be created: {error}") from None
                 yield self._sim.timeout(SECOND)
 

@@ -11,14 +11,14 @@ from feitian_sim.fuxi.messages import Submitted
 from feitian_sim.fuxi.service.client import ServiceClient
 from feitian_sim.fuxi.service.description import ServiceDescription
 from feitian_sim.fuxi.wiring import FuxiCell
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import SECOND, ScenarioError, Simulation
 from feitian_sim.kernel.units import format_size
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.services.common.startup import Latch
+from feitian_sim.services.common.startup import Latch, is_capability_expired
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsClientConfig, OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TRANSIENT, OtsError
@@ -99,7 +99,7 @@ class OtsCell:
         owner = self._sim.owner("ots.setup")
         endpoint = self._context.kuafu.endpoint(owner, machine, _PORT, self._context.identities.user(_USER))
         submitted = partial(self._submitted, self.client(endpoint, internal=True))
-        self._fuxi.client(machine, _USER, owner).submit(self._service.name, "service", self._service, submitted)
+        self._fuxi.client(machine, _USER, owner).submit_service(self._service.name, self._service, submitted)
 
     def _submitted(self, tables: TableClient, answer: object) -> None:
         if not isinstance(answer, Submitted):
@@ -108,11 +108,12 @@ class OtsCell:
 
     def _create_tables(self, tables: TableClient) -> Generator[Any, Any, None]:
         for table in self._tables.values():
-            yield from retry_on_timeout(partial(tables.create_table, table.name, table.key))
+            yield from retry_setup(self._sim, partial(tables.create_table, table.name, table.key))
             # A partition that answers is served.
             keys = [decoded_key(low) for low in self._bounds[table.name]][1:]
             for first in range(0, len(keys), MAX_ROWS_READ):
-                yield from retry_on_timeout(partial(tables.get_batch, table.name, keys[first : first + MAX_ROWS_READ]))
+                read = partial(tables.get_batch, table.name, keys[first : first + MAX_ROWS_READ])
+                yield from retry_setup(self._sim, read)
         self._ready.open()
 
 
@@ -127,6 +128,17 @@ def retry_on_timeout(operation: Callable[[], Generator[Any, Any, Any]]) -> Gener
             if error.code != ALREADY_EXIST:
                 raise
         return
+
+
+def retry_setup(sim: Simulation, operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
+    """Like :func:`retry_on_timeout`, but also retry every second while the client's capability has expired."""
+    while True:
+        try:
+            return (yield from retry_on_timeout(operation))
+        except OtsError as error:
+            if not is_capability_expired(error):
+                raise
+        yield sim.timeout(SECOND)
 
 
 def _records(table: TableConfig) -> Records:

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation
+from feitian_sim.services.common.startup import is_capability_expired
 from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.errors import NO_STOCK, THROTTLING, TIMEOUT, EcsError
 from feitian_sim.services.ecs.placement import PlacementGroup
@@ -106,7 +107,7 @@ class DatabaseInstances:
                     token=f"rds-{instance.name}",
                 )
             except EcsError as error:
-                if error.code not in (NO_STOCK, THROTTLING, TIMEOUT):
+                if error.code not in (NO_STOCK, THROTTLING, TIMEOUT) and not is_capability_expired(error):
                     raise ScenarioError(f"rds: {instance.name}: ECS rejects its instance: {error.text}") from error
                 if not is_rejected:
                     is_rejected = True
