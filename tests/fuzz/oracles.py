@@ -22,6 +22,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.runs import task
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
+from feitian_sim.pangu.durability.cycles import _Sampler
 from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.metrics import library
@@ -33,7 +34,7 @@ from tests.metric_rules import caused_by, violations
 EVENT_CAP = 15_000
 #: This many events at one instant are a hang. It is the limit of invariant G8.
 STALL_EVENTS = 200_000
-#: Code that takes this many CPU seconds outside the event loop, or for one slice of events, is reported as stuck.
+#: Code that takes this many CPU seconds without completing a slice of events or cycles is reported as stuck.
 STUCK_CPU_S = 6
 #: A case that still advances after this many CPU seconds is abandoned without a finding.
 CASE_CPU_S = 8
@@ -106,6 +107,7 @@ class _Monitor:
     @contextmanager
     def installed(self) -> Iterator[None]:
         process, run, run_once, explained = Simulation._process, Platform.run, task.run_once, error_handler.explained
+        sample = _Sampler.run
 
         def capped_process(sim: Simulation, count: int) -> None:
             if count >= 0:
@@ -125,6 +127,13 @@ class _Monitor:
                 at_instant = at_instant + _SLICE_EVENTS if sim.now == now else 0
                 if at_instant >= STALL_EVENTS:
                     raise _Finding(f"time stands still in {_next_callback(sim)}", f"{at_instant} events at {now} ns")
+
+        def capped_sample(sampler: _Sampler, count: int) -> Any:
+            # Failure biasing has no events; it advances in batches of cycles.
+            self._progress_s = process_time()
+            if self._progress_s > self._deadline_s:
+                raise _AbandonedError
+            return sample(sampler, count)
 
         def checked_run(platform: Platform, **options: Any) -> RunResult:
             result = run(platform, **options)
@@ -154,6 +163,7 @@ class _Monitor:
 
         with ExitStack() as stack:
             stack.enter_context(patch.object(Simulation, "_process", capped_process))
+            stack.enter_context(patch.object(_Sampler, "run", capped_sample))
             stack.enter_context(patch.object(Platform, "run", checked_run))
             stack.enter_context(patch.object(task, "run_once", checked_run_once))
             stack.enter_context(patch.object(error_handler, "explained", checked_explained))

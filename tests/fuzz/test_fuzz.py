@@ -9,6 +9,7 @@ import pytest
 
 from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.pangu.durability.cycles import _Sampler
 from feitian_sim.scenario.platform.wiring import Platform, RunResult
 from tests.fuzz import oracles
 from tests.fuzz.campaign import read_finding, write_finding
@@ -106,3 +107,20 @@ def test_many_faults_are_matched_with_their_ends_without_getting_stuck():
     tables = {"faults.started": names | {"time_s": starts_s}, "faults.ended": names | {"time_s": starts_s + 0.5}}
     windows = fault_windows(Tables(tables.__getitem__, duration_s=1e6, warmup_s=0), 1e6)
     assert [window.end_s for window in windows] == list(starts_s + 0.5)
+
+
+@pytest.mark.slow
+def test_long_failure_biasing_is_abandoned_and_a_stuck_batch_is_found(monkeypatch: pytest.MonkeyPatch):
+    scenario = {
+        "name": "biasing",
+        "duration": "1d",
+        "cluster": {"racks": 4, "machines_per_rack": 2},
+        "pangu": {"model": "batched", "dataset": {"bytes": "1GiB", "file_size": "1GiB"}},
+        "faults": [{"kind": "disk-fail", "rate": "4%/year", "target": {"role": "pangu.chunkserver", "mode": "all"}}],
+        "durability": {"cycles": 100_000_000, "precision": 1e-6},
+    }
+    case = Case(scenario, "durability", ("--no-figures", "--runs", "1"))
+    monkeypatch.setattr(oracles, "STUCK_CPU_S", 3)
+    assert evaluate(case) == Verdict("abandoned")
+    monkeypatch.setattr(_Sampler, "_advance", lambda *_: _loop_of_code(None))
+    assert evaluate(case).cause == "no progress in pangu/durability/cycles.py"
