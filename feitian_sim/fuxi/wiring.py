@@ -36,7 +36,7 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Owner
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
-from feitian_sim.pangu.client.retry import PanguError
+from feitian_sim.pangu.client.initial_file import write_initial_file
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
@@ -182,13 +182,9 @@ class FuxiCell:
         client = pangu.client(self._datacenter.setup_machine, "fuxi.packages")
         for name, package in self.config.packages.items():
             for copy in range(package.copies):
-                written = False
-                while not written:
-                    try:
-                        yield from client.write_file(package_path(name, copy), package.size)
-                        written = True
-                    except PanguError:
-                        yield self._sim.timeout(self.config.retry)
+                yield from write_initial_file(
+                    self._sim, client, package_path(name, copy), package.size, self.config.retry
+                )
 
     # Making masters
 

@@ -15,6 +15,7 @@ import simpy
 
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.pangu.loads.config import AppendLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.context import files, own_files, run_and_report
 from feitian_sim.pangu.loads.files import Files, OwnFiles
@@ -109,7 +110,10 @@ class FileLoad:
                 try:
                     yield from client.create(path)
                     break
-                except SimulatedError:
+                except SimulatedError as error:
+                    if isinstance(error, PanguRejected) and error.code == "exists":
+                        # An attempt that timed out has created it.
+                        break
                     # An append load needs its files, so it waits for a master that does not answer.
                     yield self._sim.timeout(_ERROR_BACKOFF_NS if self._sim.now == started_ns else 0)
             self._appended.add(path, 0)

@@ -15,12 +15,13 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kuafu import Credential, Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.pangu.client.initial_file import write_initial_file
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext, TrackedVacate
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.retry import send_until_answered
-from feitian_sim.services.common.startup import Latch, write_initial_file
+from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.history_program import HistoryProgram

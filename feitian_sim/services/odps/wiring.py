@@ -13,9 +13,10 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
+from feitian_sim.pangu.client.initial_file import write_initial_file
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.services.common.startup import Latch, is_capability_expired, write_initial_file
+from feitian_sim.services.common.startup import Latch, is_capability_expired
 from feitian_sim.services.odps.client import OdpsClient
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.config import OdpsConfig
