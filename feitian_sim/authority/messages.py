@@ -17,7 +17,12 @@ _ENTRY_BYTES = 64
 
 @dataclass(frozen=True, slots=True)
 class Renew:
-    """Process to authority: renew the capabilities of the authenticated subject."""
+    """Process to authority: renew the capabilities of the authenticated subject.
+
+    ``has_expired``: they have expired, and the request goes to each authority server, whether it leads or not.
+    """
+
+    has_expired: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,12 +1,14 @@
 """Capability renewal: every process renews its capabilities before they expire, and retries until it succeeds.
 
 Renewal requires only proof of key ownership, so a process recovers unaided even if its capabilities expired while it was
-down. The renewal time is jittered per subject, so that capabilities issued together are not renewed together.
+down. Resolving the authority's name needs a valid capability at Nuwa, so a process whose capabilities have expired also
+asks each authority server by its address. The renewal time is jittered per subject, so that capabilities issued together
+are not renewed together.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.config import ZhongkuiConfig
@@ -15,7 +17,7 @@ from feitian_sim.authority.facts import RenewalDue
 from feitian_sim.authority.messages import Renew, Renewed
 from feitian_sim.authority.trust_agent import AUTHORITY
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import MINUTE, SECOND, Simulation
+from feitian_sim.kernel import MINUTE, SECOND, Simulation, noop
 from feitian_sim.kuafu import CallError, Endpoint, Holder, NameResolver, ServiceCaller
 
 _DEADLINE_NS = 5 * SECOND
@@ -29,12 +31,15 @@ class Renewals:
         sim: Simulation,
         config: ZhongkuiConfig,
         resolver: Callable[[Machine], NameResolver | None],
+        authorities: Callable[[], Sequence[str]],
         authorizer: Authorizer,
         until_ns: int,
     ) -> None:
         self.sim = sim
         self.config = config
         self.resolver = resolver
+        #: Returns the addresses of the authority's servers.
+        self.authorities = authorities
         self.authorizer = authorizer
         self.until_ns = until_ns
         #: The deadline of a request, and the pause after one that failed. Several fit before the capabilities expire.
@@ -87,7 +92,7 @@ class Renewal:
 
     def _due(self) -> None:
         if self._credential.renewals != self._seen:
-            # Another process of the same subject has renewed them.
+            # Another process of the same subject, or a request by address, has renewed them.
             self._take()
             return
         if self._caller is None:
@@ -96,10 +101,13 @@ class Renewal:
         self._caller.call(AUTHORITY, Renew(), self._all.deadline_ns, self._renewed, self._not_renewed, repeatable=True)
 
     def _renewed(self, reply: Renewed) -> None:
+        self._store(reply)
+        self._take()
+
+    def _store(self, reply: Renewed) -> None:
         if reply.updates is not None:
             self._all.authorizer.learn(self._endpoint.machine.name, reply.updates.keyring, reply.updates.revocations)
         self._credential.renew(reply.capabilities)
-        self._take()
 
     def _take(self) -> None:
         """Use the new capabilities from now on."""
@@ -108,4 +116,8 @@ class Renewal:
         self.arm()
 
     def _not_renewed(self, _: CallError) -> None:
+        if self._all.sim.now > self._credential.expires_ns:
+            # These calls end within the pause, after which ``_due`` takes what they have stored.
+            for address in self._all.authorities():
+                self._endpoint.call(address, Renew(has_expired=True), self._all.deadline_ns, self._store, noop)
         self._endpoint.owner.call_later(self._all.pause_ns, self._due)

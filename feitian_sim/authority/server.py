@@ -4,6 +4,9 @@ Its processes elect a leader through Nuwa, and the leader serves. The durable st
 compare-and-swap on its version, so that a deposed server cannot change it. A change is committed when Nuwa has stored it;
 the authority then pushes it to every machine until each has replied. An authenticated subject can renew its own
 capabilities, unless it is barred.
+
+An election needs valid capabilities for Nuwa's servers and for the candidates' sessions. If these expire while no server
+leads, a server that cannot reach Nuwa renews them, and no others, so that the cell can recover.
 """
 
 from __future__ import annotations
@@ -22,6 +25,7 @@ from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kuafu import IncomingCall, Kuafu
 from feitian_sim.nuwa.results import Answer
+from feitian_sim.nuwa.server import NUWA_ROLE
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
@@ -36,6 +40,8 @@ STATE_PATH = "/zhongkui/state"
 _PUSH_DEADLINE_NS = 2 * SECOND
 _LONGEST_PAUSE_NS = 60 * SECOND
 NOT_SERVING = "not the elected authority"
+#: Prefixes of the subjects without whose capabilities no authority can be elected.
+_ELECTORS = (f"module:{NUWA_ROLE}@", f"user:nuwa/{SERVICE}@")
 
 
 class AuthorityServer(ElectedServer[AuthorityState]):
@@ -65,7 +71,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._peers = peers
         self._authorizer = authorizer
         self._is_changing = False
-        self.serve(Renew, self._renew, NEEDS[Renew])
+        process.serve(Renew, self._request_renewal, NEEDS[Renew])
         process.serve(GetKeyUpdates, self._request_updates, NEEDS[GetKeyUpdates])
         self.serve(Rotate, self._rotate, NEEDS[Rotate], once=True)
         self.serve(Revoke, self._revoke, NEEDS[Revoke], once=True)
@@ -90,6 +96,22 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             self._publish(self.term)
 
     # Requests
+
+    def _request_renewal(self, call: IncomingCall) -> None:
+        """Renew as the leader or, while Nuwa is out of reach, renew an expired capability that an election needs.
+
+        Only the leader knows who is barred. Any other server therefore signs under epoch 0 alone, which every revocation
+        of the subject voids, including one that this machine has missed.
+        """
+        if self.term is not None:
+            self._renew(self.term, call)
+            return
+        trust = self._authorizer.trust(self.machine.name)
+        blocks_election = call.message.has_expired and call.subject.startswith(_ELECTORS)
+        if blocks_election and not self.client.is_connected and not trust.revocations.min_epoch(call.subject):
+            self._renew(AuthorityState(trust.keyring, trust.revocations), call)
+        else:
+            call.fail(NOT_SERVING)
 
     def _renew(self, state: AuthorityState, call: IncomingCall) -> None:
         subject = call.subject

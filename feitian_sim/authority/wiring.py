@@ -27,7 +27,8 @@ class AuthorityCell:
         self._nuwa.make(STATE_PATH, to_bytes(AuthorityState(issuer.keyring, issuer.revocations)))
         machines = (*datacenter.machines, *datacenter.client_machines)
         peers = context.machines(AUTHORITY_ROLE)
-        addresses = [f"tcp://{machine.name}:{AUTHORITY_PORT}" for machine in peers]
+        #: The addresses of the authority's servers, which are part of every machine's configuration.
+        self.addresses = addresses = [f"tcp://{machine.name}:{AUTHORITY_PORT}" for machine in peers]
         # The agents first: a machine that restarts starts its processes in the order in which they were made.
         self.agents = [
             KeyUpdateAgent(sim, kuafu, machine, issuer, authorizer, self.resolver, addresses) for machine in machines

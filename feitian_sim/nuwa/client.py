@@ -48,6 +48,8 @@ Notice = Callable[[Fired], object]
 
 #: Pings per session timeout.
 _PINGS = 3
+#: Denials that are not final: a server that has missed a key rotation catches up, and an expired capability is renewed.
+_PASSING_DENIALS = (Reason.KEY_UNKNOWN.value, Reason.EXPIRED.value)
 
 
 @dataclass(slots=True, eq=False, repr=False)
@@ -505,8 +507,7 @@ class NuwaClient:
             self._parked.append(operation)
 
     def _failed(self, operation: PendingOperation, server: int, error: CallError) -> None:
-        # A server that does not know the signing key has missed a rotation and will catch up: that denial is not final.
-        if error.kind in ("denied", "too-large") and error.text != Reason.KEY_UNKNOWN.value:
+        if error.kind in ("denied", "too-large") and error.text not in _PASSING_DENIALS:
             if isinstance(operation.message, Write) and operation.message.sequence not in self._unanswered:
                 # Another attempt has been answered, or it has ended with the session.
                 return

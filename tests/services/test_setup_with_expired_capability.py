@@ -6,6 +6,7 @@ import pytest
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
+from feitian_sim.services.ots.wiring import OtsCell
 
 TEXT = """\
 name: expired-capability
@@ -44,3 +45,19 @@ def test_the_run_reaches_its_end(services: str, role: str) -> None:
     platform = build(load_text(TEXT.format(services=services, role=role)))
     platform.run()
     assert platform.sim.now == 10 * SECOND
+
+
+OUTAGE = TEXT.format(services=TABLES, role="fuxi.master").replace("duration: 10s", "duration: 40s")
+PARTITION = OUTAGE.partition("faults:")[0] + (
+    "faults: [{kind: network-partition, at: 1ms, duration: 6s, split: one, target: {machine: clients/m0}}]"
+)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("text", [pytest.param(OUTAGE, id="authority-down"), pytest.param(PARTITION, id="partition")])
+def test_the_service_becomes_ready_after_the_fault(text: str) -> None:
+    platform = build(load_text(text))
+    ready: list[int] = []
+    platform.cell(OtsCell).when_ready(lambda: ready.append(platform.sim.now))
+    platform.run()
+    assert ready

@@ -16,6 +16,7 @@ from typing import Any
 
 from feitian_sim.authority import Authorizer, CredentialIssuer
 from feitian_sim.authority.renewal import Renewals
+from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.checking.checker import Checker
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.dayu.subsystem import DAYU
@@ -186,7 +187,9 @@ class Platform:
         if renews and scenario.check is not None and scenario.check.liveness is not None:
             # After the faults that end at that instant.
             self.sim.call_at(scenario.check.liveness.after + 1, self._set_clocks, scenario.check.liveness.core)
-        renewals = Renewals(self.sim, scenario.zhongkui, self._resolver, self.authorizer, scenario.duration)
+        renewals = Renewals(
+            self.sim, scenario.zhongkui, self._resolver, self._authorities, self.authorizer, scenario.duration
+        )
         if scenario.coordination is not None:
             # Without Nuwa there is no authority, and capabilities cannot be renewed.
             self.authorizer.on_hold.append(renewals.hold)
@@ -276,6 +279,9 @@ class Platform:
             clock = self.datacenter.machine(name).clock
             if abs(self.sim.now - clock.wall_ns) > self.authorizer.skew_ns:
                 clock.step_wall(self.sim.now - clock.wall_ns)
+
+    def _authorities(self) -> list[str]:
+        return self.context.cell(AuthorityCell).addresses
 
     def _resolver(self, machine: Machine) -> NameResolver:
         return self.context.cell(NuwaCell).agent(machine).resolver
