@@ -85,7 +85,7 @@ def _axis(key: str, values: Sequence[str]) -> _Axis | None:
     scales = sorted({_written_scale(value) for value in values})
     # Among the units in which values were written, the one that suits the middle value: 30s, 1m, 5m is shown in
     # minutes.
-    middle = sorted(numbers.values())[len(numbers) // 2]
+    middle = sorted(numbers.values())[(len(numbers) - 1) // 2]
     return _Axis(key, numbers, ([scale for scale in scales if scale.factor <= middle] or scales[:1])[-1])
 
 
