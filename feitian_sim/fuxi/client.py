@@ -55,7 +55,7 @@ class FuxiClient:
             self.submit(app, "service", description, answered, group=group)
 
         def answered(answer: object) -> None:
-            if isinstance(answer, Denied) and answer == Reason.EXPIRED:
+            if isinstance(answer, Denied) and answer == Reason.EXPIRED.value:
                 self._endpoint.owner.call_later(self._config.retry, submit)
             else:
                 done(answer)

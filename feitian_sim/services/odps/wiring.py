@@ -100,7 +100,8 @@ class OdpsCell:
         """Register a table, retrying every second while no master is available or the capability has expired."""
         while True:
             try:
-                return (yield from client.upload(table, partitions))
+                yield from client.upload(table, partitions)
+                return
             except OdpsError as error:
                 if error.code not in (TIMEOUT, UNAVAILABLE) and not is_capability_expired(error):
                     raise ScenarioError(f"odps: the table {table.name} cannot be created: {error}") from None
