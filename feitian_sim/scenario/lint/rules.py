@@ -99,7 +99,7 @@ def sampling_fits(draft: PartialScenario) -> Iterator[Problem]:
 def sampled_machines_exist(draft: PartialScenario) -> Iterator[Problem]:
     """Check that every pattern in ``cluster.sample_machines`` matches a server."""
     cluster = draft.scenario.cluster
-    if not draft.is_valid(("cluster",)) or not cluster.sample_machines or _is_absurd(draft):
+    if not draft.is_valid(("cluster",)) or not cluster.sample_machines:
         return
     servers = [(name, kind.name) for name, kind in cluster.inventory.named()]
     for place, pattern in enumerate(cluster.sample_machines):
@@ -128,22 +128,15 @@ def _amounts(draft: PartialScenario) -> Iterator[tuple[KeyPath, int, int]]:
         yield ("cluster", "machines_per_rack"), cluster.server_count, _MAX_MACHINES
         yield ("cluster", "machine", "disks"), cluster.disk_count, _MAX_DISKS
         yield ("cluster", "machine", "cores"), max(kind.machine.cores for kind in cluster.kinds), _MAX_CORES
-        yield ("cluster", "clients", "machines"), cluster.client_config.machines, _MAX_MACHINES
+        clients = cluster.client_config
+        key = "machines" if clients.per_server is None else "per_server"
+        yield ("cluster", "clients", key), clients.machines, _MAX_MACHINES
     if pangu is not None and pangu.dataset is not None and draft.is_valid(("pangu",)):
         yield ("pangu", "dataset", "bytes"), pangu.dataset.bytes // pangu.chunk_size, _MAX_CHUNKS
     if draft.is_valid(("duration",), ("sample_every",)):
         yield ("sample_every",), scenario.duration // scenario.sampling_ns, _MAX_SAMPLES
     for path, load in draft.items("load"):
         yield (*path, "clients"), getattr(load, "clients", None) or 0, _MAX_CLIENTS
-
-
-def _is_absurd(draft: PartialScenario) -> bool:
-    return any(found > maximum for _, found, maximum in _amounts(draft))
-
-
-def replicas_fit(draft: PartialScenario) -> Iterator[Problem]:
-    """Check that the cluster and the placement policy can keep the pieces of a chunk or stripe as far apart as needed."""
-    yield from () if _is_absurd(draft) else rule_can_be_kept(draft)
 
 
 def surveyed_disks_are_filled(draft: PartialScenario) -> Iterator[Problem]:
@@ -160,7 +153,7 @@ def surveyed_disks_are_filled(draft: PartialScenario) -> Iterator[Problem]:
 def new_masters_have_no_dataset(draft: PartialScenario) -> Iterator[Problem]:
     """Reject a preloaded dataset if Pangu is not installed at the start of the run."""
     pangu = draft.scenario.pangu
-    if pangu is None or pangu.dataset is None or not draft.is_valid(("pangu",), ("cluster",)) or _is_absurd(draft):
+    if pangu is None or pangu.dataset is None or not draft.is_valid(("pangu",), ("cluster",)):
         return
     bare = dict.fromkeys(bare_machines(draft.scenario))
     if all(name in bare for name in roles(draft.scenario)[MASTER_ROLE]):
@@ -170,7 +163,7 @@ def new_masters_have_no_dataset(draft: PartialScenario) -> Iterator[Problem]:
 
 def loads_make_sense(draft: PartialScenario) -> Iterator[Problem]:
     """Check that every load has a unique name, and that the subsystems and files that it uses exist."""
-    if not draft.is_valid(*_MACHINES, ("pangu",), ("load",)) or _is_absurd(draft):
+    if not draft.is_valid(*_MACHINES, ("pangu",), ("load",)):
         return
     scenario = draft.scenario
     for position, (path, _) in enumerate(draft.items("load")):
@@ -230,7 +223,7 @@ def initial_data_fits(draft: PartialScenario) -> Iterator[Problem]:
 def targets_exist(draft: PartialScenario) -> Iterator[Problem]:
     """Check that the target of every fault exists."""
     cluster = draft.scenario.cluster
-    if not draft.is_valid(*_MACHINES) or _is_absurd(draft):
+    if not draft.is_valid(*_MACHINES):
         return
     known = roles(draft.scenario)
     elected = [
@@ -286,7 +279,7 @@ def _target_depends_on(fault: Fault) -> tuple[KeyPath, ...]:
 def operations_make_sense(draft: PartialScenario) -> Iterator[Problem]:
     """Check that every operation targets storage machines that can be removed or added."""
     scenario = draft.scenario
-    if not draft.is_valid(*_MACHINES, *_MADE_OF, ("pangu",)) or _is_absurd(draft):
+    if not draft.is_valid(*_MACHINES, *_MADE_OF, ("pangu",)):
         return
     valid = []
     for path, operation in draft.items("operations"):
@@ -318,7 +311,7 @@ def _servers_needed(draft: PartialScenario) -> dict[str, int]:
 def drains_can_end(draft: PartialScenario) -> Iterator[Problem]:
     """Warn if drains leave too few machines or racks, so that they can never finish."""
     scenario, pangu = draft.scenario, draft.scenario.pangu
-    if pangu is None or not draft.is_valid(*_MACHINES, ("pangu",), ("operations",)) or _is_absurd(draft):
+    if pangu is None or not draft.is_valid(*_MACHINES, ("pangu",), ("operations",)):
         return
     operations = [operation for _, operation in draft.items("operations")]
     machines, racks = racks_left(operations, scenario.cluster, roles(scenario))
@@ -543,9 +536,8 @@ CHECKS: tuple[Check, ...] = (
     warmup_ends,
     sampling_fits,
     sampled_machines_exist,
-    cluster_is_not_absurd,
     policies_are_known,
-    replicas_fit,
+    rule_can_be_kept,
     new_masters_have_no_dataset,
     loads_make_sense,
     classes_have_an_effect,
@@ -592,13 +584,19 @@ WARNINGS: tuple[Check, ...] = (
 
 def errors_of(draft: PartialScenario) -> Iterator[Problem]:
     """The errors that the general rules and those of the subsystems find."""
-    return _apply(draft, CHECKS, [subsystem.lint for subsystem in draft.scenario.used])
+    return _errors(draft, CHECKS)
 
 
 def errors_of_settings(draft: PartialScenario) -> Iterator[Problem]:
     """As :func:`errors_of`, without two costly rules that no combination of individually valid settings violates."""
     checks = [check for check in CHECKS if check not in (check_is_possible, times_are_long_enough)]
-    return _apply(draft, checks, [subsystem.lint for subsystem in draft.scenario.used])
+    return _errors(draft, checks)
+
+
+def _errors(draft: PartialScenario, checks: Sequence[Check]) -> Iterator[Problem]:
+    # Other rules enumerate machines and chunks, so they run only if these fit into memory.
+    too_large = list(cluster_is_not_absurd(draft))
+    yield from too_large or _apply(draft, checks, [subsystem.lint for subsystem in draft.scenario.used])
 
 
 def warnings_of(draft: PartialScenario) -> Iterator[Problem]:
