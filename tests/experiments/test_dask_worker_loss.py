@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -15,6 +14,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.results.confinement import folders_with
 from tests.conftest import QUEUE
 from tests.experiments.test_planner import QUICK_REPAIR, SMALL
 
@@ -40,8 +40,7 @@ def _kill_a_busy_worker(client: Client, output: Path, stop: Event) -> bool:
     """Kill a worker that holds a task, once some run has finished. Returns whether there was one before ``stop``."""
     processes = {nanny.worker_address: psutil.Process(nanny.pid) for nanny in client.cluster.workers.values()}
     while not stop.wait(0.01):
-        # Unlike Path.rglob, os.walk skips a folder that a worker renames meanwhile.
-        has_finished = any("DONE" in files for _, _, files in os.walk(output))
+        has_finished = bool(folders_with(output, "DONE"))
         if has_finished and (busy := [address for address, keys in client.processing().items() if keys]):
             processes[busy[0]].kill()
             return True

@@ -91,7 +91,11 @@ def evaluate(case: Case) -> Verdict:
 
 def _has_many_chunks(file: Path) -> bool:
     """Placing or checking such a dataset is finite work, but takes longer than the fuzzer waits for an event."""
-    pangu = load(file, data=[DATA], lint=False).scenario.pangu
+    try:
+        pangu = load(file, data=[DATA]).scenario.pangu
+    except (MemoryError, ScenarioError):
+        # A scenario that cannot be loaded had to be rejected, so the finding stands.
+        return False
     return pangu is not None and chunk_count(pangu) > 200_000
 
 

@@ -117,28 +117,20 @@ class OtsCell:
         self._ready.open()
 
 
-def retry_on_timeout(operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
-    """Execute an operation, retrying on timeout or overload. A table that exists already is no error."""
+def retry_setup(sim: Simulation, operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
+    """Execute an operation, retrying on timeout, overload or an expired capability. An existing table is no error."""
     while True:
         try:
             yield from operation()
         except OtsError as error:
             if error.code in TRANSIENT:
                 continue
+            if is_capability_expired(error):
+                yield sim.timeout(SECOND)
+                continue
             if error.code != ALREADY_EXIST:
                 raise
         return
-
-
-def retry_setup(sim: Simulation, operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
-    """Like :func:`retry_on_timeout`, but also retry every second while the client's capability has expired."""
-    while True:
-        try:
-            return (yield from retry_on_timeout(operation))
-        except OtsError as error:
-            if not is_capability_expired(error):
-                raise
-        yield sim.timeout(SECOND)
 
 
 def _records(table: TableConfig) -> Records:

@@ -11,7 +11,7 @@ from feitian_sim.services.ots import errors
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Row
-from feitian_sim.services.ots.wiring import OtsCell, retry_on_timeout
+from feitian_sim.services.ots.wiring import OtsCell, retry_setup
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.invalid_requests.tenant import InvalidRequest, Tenant, wrong
 
@@ -38,8 +38,8 @@ class OtsTenant(Tenant):
 
     def make(self) -> Generator[Any, Any, str]:
         """See :class:`Tenant`."""
-        yield from retry_on_timeout(
-            partial(self._client.create_table, self._table, {"group": "string", "row": "integer"})
+        yield from retry_setup(
+            self.sim, partial(self._client.create_table, self._table, {"group": "string", "row": "integer"})
         )
         yield from self._client.put(self._table, _THERE, _RIGHT)
         return str([(_THERE, _RIGHT)])
