@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from textwrap import dedent
+
 import numpy as np
 import pytest
 
@@ -110,3 +112,34 @@ def test_legs_end_as_in_a_stepped_processor_sharing_queue(seed):
     copy_shares.serve_link(shares, legs, 0, 13_000 * step_ns)
     assert legs.end_ns[cancels < 0] / step_ns == pytest.approx(ends[cancels < 0], rel=0.01)
     assert estimates[cancels < 0] == pytest.approx(ends[cancels < 0], rel=0.01)
+
+
+def _lose_a_machine(racks: int, *settings: str):
+    text = f"""
+    name: loss
+    duration: 20m
+    cluster: {{racks: {racks}, machines_per_rack: 2, machine: {{disks: 4, disk: ssd-1tb}}}}
+    pangu: {{repair: {{per_cluster: 40}}, dataset: {{bytes: 24GiB, file_size: 768MiB}}}}
+    faults: [{{kind: machine-loss, at: 20s, target: {{machine: r2/m1}}}}]
+    """
+    return run(dedent(text), *settings).metrics
+
+
+@both_models
+@pytest.mark.parametrize("placement", ["pangu", "rack-spread"])
+@pytest.mark.parametrize(("racks", "scheme", "reads"), [(3, "replicas-3", 1), (5, "rs-3-2", 3)])
+def test_repairs_wait_for_the_only_server_on_an_unused_rack(model, placement, racks, scheme, reads):
+    metrics = _lose_a_machine(racks, model, f"pangu.placement={placement}", f"pangu.redundancy={scheme}")
+    expected_s = metrics["pangu.replicas_repaired_count"] / 4 * (reads * 2**26 / 50e6 + 1.9)
+    assert metrics["pangu.restore_after_detection_s"] == pytest.approx(expected_s, rel=0.1)
+
+
+@both_models
+def test_copies_on_a_shared_link_do_not_stay_in_lockstep(model):
+    # Mean value analysis (Reiser and Lavenberg, JACM 1980) of two slots that alternate between dispatch and one link.
+    link_s = dispatch_s = 1.9
+    response_s = link_s * (1 + link_s / (link_s + dispatch_s))
+    settings = f"cluster.machine.nic={int(2**26 / link_s)}B/s", "pangu.dataset.bytes=40GiB", "duration=1h"
+    metrics = run(REPLACEMENT, model, *settings).metrics
+    expected_s = metrics["pangu.replicas_repaired_count"] / 2 * (response_s + dispatch_s)
+    assert metrics["pangu.restore_after_detection_s"] == pytest.approx(expected_s, rel=0.06)

@@ -190,11 +190,15 @@ class Targets:
             # The policy is not called for groups that are on every free server already.
             rows = rows[np.isin(holders[rows], free).sum(axis=1) < len(free)]
         for row in rows.tolist() if len(free) else ():
-            # Under a spread rule a busy legal server is better than an idle one that breaks the rule.
+            # A busy legal server is better than an idle one that breaks the rule.
             busy = np.flatnonzero(taken >= self._max_clones).tolist() if policy.rule is None else []
             requested = holders[row].tolist(), int(sizes[row])
             target = self._one(*requested, busy)
-            targets[row] = target = self._one(*requested, []) if target < 0 and busy else target
+            if busy and (target < 0 or not policy.satisfied(view, (*requested[0], target))):
+                unrestricted = self._one(*requested, [])
+                if target < 0 or policy.satisfied(view, (*requested[0], unrestricted)):
+                    target = unrestricted
+            targets[row] = target
             if target >= 0:
                 recent.append(target)
                 taken[target] += 1

@@ -14,7 +14,7 @@ A missing erasure-coded fragment waits in the same queues, ranked by the fewest 
 stripe. Its repair takes a slot on every server that it reads from, and ``source`` does not apply. While it waits for
 these slots, they are withheld from less urgent repairs, which would starve it. Each fragment is rebuilt separately.
 
-Under a spread rule, a repair waits for a busy legal target rather than take an illegal one, and counts the targets of the
+A repair waits for a busy legal target rather than take an illegal one. Under a spread rule, it counts the targets of the
 repairs and moves of its stripe that are in progress. If no legal server is left it takes the most even place
 (:mod:`.legal_targets`, :mod:`.misplaced`). With zones, it reads from the target's zone where it can.
 
@@ -51,7 +51,7 @@ from feitian_sim.pangu.repair_plan import DirectRepair, PieceRepair, RepairPlan,
 _MAX_CHECKS = 64
 #: A legal target that has failed this many times to store a chunk no longer keeps it from a worse place.
 _MAX_FAILURES = 2
-_BEING_WRITTEN, _SOURCES_BUSY = "is being written", "all sources are busy"
+_BEING_WRITTEN, _SOURCES_BUSY, _TARGETS_BUSY = "is being written", "all sources are busy", "all legal targets are busy"
 
 
 @record
@@ -430,6 +430,7 @@ class RepairPlanner:
         try:
             busy = self._full_targets() | self._worse_targets(policy, chunk, holders, length_bytes)
             target = self._untried_target(policy, chunk, holders, busy, length_bytes)
+            self._check_no_better_is_busy(policy, chunk, holders, target)
         except PlacementImpossible as error:
             self._defer(str(error))
             self._block(chunk, holders)
@@ -467,6 +468,7 @@ class RepairPlanner:
         try:
             busy = self._full_targets() | self._worse_targets(policy, chunk, beside, length_bytes)
             target = self._untried_target(policy, chunk, beside, busy, length_bytes)
+            self._check_no_better_is_busy(policy, chunk, beside, target)
         except PlacementImpossible as error:
             self._defer(str(error))
             self._block(chunk, beside)
@@ -524,6 +526,17 @@ class RepairPlanner:
             return taken
         return np.zeros(view.count, dtype=np.bool_)
 
+    def _check_no_better_is_busy(
+        self, policy: PlacementPolicy, chunk: int, holders: tuple[int, ...], target: int
+    ) -> None:
+        """Raise PlacementImpossible if ``target`` breaks the policy's own rule, and a busy server would keep it."""
+        view, busy = self._view, self._full_targets()
+        if policy.rule is not None or not busy.any() or policy.satisfied(view, (*holders, target)):
+            return
+        busy &= view.usable((*holders, *self.avoided(chunk)), int(self._chunks.lengths[chunk]))
+        if any(policy.satisfied(view, (*holders, server)) for server in np.flatnonzero(busy).tolist()):
+            raise PlacementImpossible(_TARGETS_BUSY)
+
     def _full_targets(self) -> npt.NDArray[np.bool_]:
         return self._view.clones_in >= self.max_clones
 
@@ -567,7 +580,7 @@ class RepairPlanner:
         """Choose a server that is not ``busy`` and can store the replica. Raises PlacementImpossible."""
         view = self._view
         if busy.all():
-            raise PlacementImpossible("all legal targets are busy")
+            raise PlacementImpossible(_TARGETS_BUSY)
         if self._config.target == "same-rack":
             free = view.candidates(_barred(policy, holders), length_bytes)
             near = free[np.isin(view.rack[free], view.rack[list(holders)]) & ~busy[free]]
