@@ -128,8 +128,9 @@ class RepairConfig(StrictModel):
     dispatch_cost: Duration = Field(
         default=written("1.9s"),
         description="Time that a clone occupies its slot beside moving bytes: being planned, commanded, set up, "
-        "synced and reported; default 1.9s. Source: calibrated, the one free parameter, to the recovery of GFS, SOSP "
-        "2003, sec. 6.2.5 (23.2 minutes where the limits alone allow 18.0).",
+        "synced and reported; for repairs that had to queue it varies uniformly by half of this; default 1.9s. Source: "
+        "calibrated, the one free parameter, to the recovery of GFS, SOSP 2003, sec. 6.2.5 (23.2 minutes where the "
+        "limits alone allow 18.0).",
     )
     delay: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
         default=written("0s"),

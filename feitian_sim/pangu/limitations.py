@@ -206,7 +206,7 @@ LIMITATIONS = (
     Limitation(
         "batched-repair",
         _REPAIR,
-        "batched repair times can be off by 25 %: disks, links or copy slots are saturated",
+        "batched repair times can be off by 20 %: disks, links or copy slots are saturated",
         lambda run: (
             run.scenario.is_batched
             and _is_repair_limited_by(

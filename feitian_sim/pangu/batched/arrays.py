@@ -59,7 +59,7 @@ WRITE_NS, UNSTALLED_NS = range(15, 17)
 MIN_NS, READ_LEGS = range(17, 19)
 # The real copies that it stands for, and how many of them run one after the other. Its bytes are those of all.
 WEIGHT, ROUNDS = range(19, 21)
-# The dispatch costs of all rounds but the first, which follow its transfers.
+# The part of its dispatch costs that follows its transfers: all but ``LEAD_NS``.
 IDLE_NS = 21
 COPY_COLUMNS = 22
 #: A link in :mod:`.copy_shares`: the service that each active leg has had at ``updated_ns``, when all of them will have
@@ -95,7 +95,12 @@ MAX_LEGS = 21
 CODING_BPS = 22
 # The real copies of a weighted row that a repair runs at once, in thousandths (:mod:`.weights`).
 PARALLEL = 23
-COPY_COUNTS = 24
+# The time from the start of a copy to its transfers: the shortest dispatch cost. The delay of repairs.
+LEAD_NS, DELAY_NS = range(24, 26)
+# The state of the generator that draws dispatch costs.
+RANDOM = 26
+COPY_COUNTS = 27
+RANDOM_MODULUS = 2**31 - 1
 # Values of ``SOURCE_RULE``.
 LEAST_BUSY, ANY_SOURCE, SAME_RACK = range(3)
 # Passed instead of a ticket for groups that keep theirs: they are requeued, or their delay may be over.

@@ -1,6 +1,7 @@
 """The duration of a copy in :mod:`.copy_loop`, from its share of the disks and links that it crosses.
 
-The rounds of a weighted row are taken together: first all their transfers, then the dispatch costs of all but the first.
+Half a dispatch cost precedes the transfers of a copy, and the rest follows them, so that transfers start in the order of
+their copies. The rounds of a weighted row are taken together: first all their transfers, then their dispatch costs.
 """
 
 from __future__ import annotations
@@ -79,7 +80,7 @@ def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, 
     """
     if link < 0 or c.capacity[link] <= 0:
         return 0
-    rounds, from_ns = c.running[row, a.ROUNDS], c.counts[a.CLOCK_NS] + c.counts[a.DISPATCH_NS]
+    rounds, from_ns = c.running[row, a.ROUNDS], c.counts[a.CLOCK_NS] + c.counts[a.LEAD_NS]
     dispatch_ns = rounds * c.counts[a.DISPATCH_NS]
     whole_ns = rounds * (size_bytes + c.positioning_bytes[link]) * 1e9 / c.capacity[link]
     if whole_ns > c.counts[a.ALONE_NS]:
@@ -200,19 +201,28 @@ def reserve_links(t: Table, c: Copies, row: int) -> None:
     dispatch_ns = rounds * c.counts[a.DISPATCH_NS]
     bound_by = limits.copy_limits(dispatch_ns, takes_ns, alone_ns, rounds * read_bytes, slowest, busiest)
     c.running[row, a.BOUND_BY], c.running[row, a.BOUND_BY_QUEUED] = bound_by
-    idle_ns = dispatch_ns - c.counts[a.DISPATCH_NS]
+    c.running[row, a.IDLE_NS] = _draw_dispatch_ns(t, c, row) - c.counts[a.LEAD_NS]
+
+
+@inlined
+def _draw_dispatch_ns(t: Table, c: Copies, row: int) -> int:
+    """Return the dispatch costs of all rounds of a copy. They vary by up to a half, so that copies leave lockstep."""
+    group, rounds, cost_ns = c.running[row, a.GROUP], c.running[row, a.ROUNDS], c.counts[a.DISPATCH_NS]
     if c.running[row, a.LANE] != a.REPAIR:
-        # Moves start together. Single ones soon drift apart, but a few long rows would stay in lockstep and leave their
-        # common link idle. So the time varies by up to a half, evenly over the groups (Fibonacci hashing).
-        idle_ns = int(idle_ns * (0.5 + group * 40_503 % 65_536 / 65_536))
-    c.running[row, a.IDLE_NS] = idle_ns
+        # A few long rows would leave their common link idle. They vary evenly over the groups (Fibonacci hashing).
+        return int(cost_ns + (rounds - 1) * cost_ns * (0.5 + group * 40_503 % 65_536 / 65_536))
+    if c.counts[a.CLOCK_NS] - c.ticket_ns[t.tickets[group]] <= c.counts[a.DELAY_NS]:
+        return int(rounds * cost_ns)
+    # As in RepairPlanner. The generator is MINSTD (Park, Miller and Stockmeyer, CACM 1993).
+    c.counts[a.RANDOM] = c.counts[a.RANDOM] * 48_271 % a.RANDOM_MODULUS
+    return int(rounds * cost_ns * (0.5 + c.counts[a.RANDOM] / a.RANDOM_MODULUS))
 
 
 @inlined
 def update_end_ns(c: Copies, row: int) -> int:
     """Return the earliest end of a copy, given the copies that have started so far, and update its ``WRITE_NS``."""
-    from_ns = c.running[row, a.STARTED_NS] + c.counts[a.DISPATCH_NS]
-    now_ns, read_ns, write_ns = c.counts[a.CLOCK_NS] + c.counts[a.DISPATCH_NS], c.running[row, a.MIN_NS], 0
+    from_ns = c.running[row, a.STARTED_NS] + c.counts[a.LEAD_NS]
+    now_ns, read_ns, write_ns = c.counts[a.CLOCK_NS] + c.counts[a.LEAD_NS], c.running[row, a.MIN_NS], 0
     for place in range(c.running[row, a.LINKS]):
         leg_ns = estimate_end_ns(c.shares, c.legs, row * c.counts[a.MAX_LEGS] + place, now_ns) - from_ns
         if place < c.running[row, a.READ_LEGS]:
@@ -227,7 +237,7 @@ def update_end_ns(c: Copies, row: int) -> int:
 def find_move_limit(c: Copies, row: int) -> int:
     """Return the limit of a move that ends now. It is not the rate limit if a link has kept the move below that rate."""
     limit: int = c.running[row, a.BOUND_BY]
-    last_ns = c.running[row, a.STARTED_NS] + c.counts[a.DISPATCH_NS] + int(limits.BELOW_RATE * c.running[row, a.MIN_NS])
+    last_ns = c.running[row, a.STARTED_NS] + c.counts[a.LEAD_NS] + int(limits.BELOW_RATE * c.running[row, a.MIN_NS])
     for place in range(c.running[row, a.LINKS] if limit == limits.RATE else 0):
         leg = c.legs[row * c.counts[a.MAX_LEGS] + place]
         if leg.end_ns > last_ns:

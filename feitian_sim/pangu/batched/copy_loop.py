@@ -124,7 +124,7 @@ def _use_slots(t: Table, c: Copies, row: int, by: int) -> None:
         leg = row * c.counts[a.MAX_LEGS] + place
         c.on_link[c.legs[leg].link] -= 1
         if not c.legs[leg].end_ns:
-            cancel_leg(c.shares, c.legs, leg, c.counts[a.CLOCK_NS] + c.counts[a.DISPATCH_NS])
+            cancel_leg(c.shares, c.legs, leg, c.counts[a.CLOCK_NS] + c.counts[a.LEAD_NS])
 
 
 @inlined

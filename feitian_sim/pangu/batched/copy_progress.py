@@ -24,7 +24,7 @@ def measure_lanes(copies: Copies, now_ns: int) -> Ints:
     """
     lanes, count = copies.lanes.copy(), copies.counts[a.HEAP]
     running, end_ns = copies.running[copies.heap_rows[:count]], copies.heap_ns[:count]
-    start_ns, write_ns = running[:, a.STARTED_NS] + copies.counts[a.DISPATCH_NS], running[:, a.WRITE_NS]
+    start_ns, write_ns = running[:, a.STARTED_NS] + copies.counts[a.LEAD_NS], running[:, a.WRITE_NS]
     # The heap has the earliest ends. A leg is expected to keep its present share of its link.
     legs = copies.legs.reshape(len(copies.running), -1)[copies.heap_rows[:count]]
     shares = copies.shares[legs["link"]]

@@ -3,7 +3,7 @@
 A *leg* is the work of one copy on one link. The legs of a link advance at equal rates, so one virtual clock per link
 gives the progress of all (Parekh and Gallager, IEEE/ACM Trans. Netw. 1993), and they end in the order of a sorted list.
 A copy that starts thus delays the others without touching them; each finds out when it is due. A leg is added when its
-copy is dispatched, so the links run ahead of the loop's clock by the dispatch cost.
+copy is dispatched, so the links run ahead of the loop's clock by half the dispatch cost.
 """
 
 from __future__ import annotations

@@ -62,6 +62,7 @@ class Scheduler:
         self._on_log = on_log
         self.copies = _copies(datacenter, config, moves, table, view, _LOG_ROWS if on_log is not None else 0)
         self.copies.counts[a.MERGES] = merges
+        self.copies.counts[a.RANDOM] = 1 + sim.stream("pangu.placement", "", "dispatch").integer(a.RANDOM_MODULUS - 1)
         self._counted = np.zeros_like(self.copies.lanes)
         self._links = datacenter.network.links
         self._is_network_ample = _is_network_ample(self.copies)
@@ -452,6 +453,7 @@ def _copies(
     slots, rows = int(maximum.sum()), BATCH + 64
     counts = np.zeros(a.COPY_COUNTS, dtype=np.int64)
     counts[a.TICKETS], counts[a.DISPATCH_NS] = 1, config.dispatch_cost
+    counts[a.LEAD_NS], counts[a.DELAY_NS] = config.dispatch_cost // 2, config.delay
     counts[a.SOURCE_RULE], counts[a.CORE_LINK] = _SOURCE_RULES[config.source], pairs.get("core", [-1])[0]
     counts[a.UPLINK_LIMIT] = repair_limits.FABRIC if network.topology.has_choice else repair_limits.UPLINKS
     counts[a.WAITS_FOR], counts[a.SHARES_SERVERS] = repair_limits.NONE, table.shares_servers

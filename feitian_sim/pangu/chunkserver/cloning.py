@@ -1,7 +1,7 @@
 """Cloning: a chunk server restores a replica on the master's command: pull, verify, sync, report.
 
 A clone is limited to the configured repair rate, or to the rate of the move that it belongs to. The master waits for the
-fixed overhead ``dispatch_cost`` before it sends the command. The received data must match the checksum that came with it.
+overhead ``dispatch_cost`` before it sends the command. The received data must match the checksum that came with it.
 A source whose own replica is damaged reports the damage instead of sending.
 """
 

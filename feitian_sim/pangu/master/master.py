@@ -451,7 +451,7 @@ class Master:
             # A server came back with its own replica meanwhile.
             return context.clone_without_use(clone.target, clone.chunk, reply, now_ns)
         effects = self._replicas.restored(clone.chunk, clone.target, now_ns)
-        if not context.knows_reservation(clone.target, clone.started_ns):
+        if not context.knows_reservation(clone.target, clone.started_ns, clone.dispatch_ns):
             context.view.used_bytes[clone.target] += reply.length_bytes
         if self._is_short(clone.chunk):
             context.repair.add([clone.chunk], now_ns, clone.queued_ns)
@@ -532,7 +532,7 @@ class Master:
             if len(clone.trees) > 1:
                 # The requests for later slices time out later, and only they identify a silent helper.
                 deadline_ns += self.context.config.client.data_deadline
-            effects += self._prepared(Send(clone.target, command, deadline_ns, hold_ns=repair.dispatch_cost), now_ns)
+            effects += self._prepared(Send(clone.target, command, deadline_ns, hold_ns=clone.dispatch_ns), now_ns)
         return effects
 
     def _is_changing(self, chunk: int, now_ns: int) -> bool:

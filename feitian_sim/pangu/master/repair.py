@@ -66,6 +66,8 @@ class Clone:
     target: int
     queued_ns: int
     started_ns: int
+    #: The time until its command is sent; ``pangu.repair.dispatch_cost`` on average.
+    dispatch_ns: int
     #: Of a piece that is rebuilt: its stripe, what is read, and the tree of each slice.
     stripe: StripePlace | None = None
     reads: Ranges | None = None
@@ -103,6 +105,7 @@ class RepairPlanner:
         self._locations = locations
         self._view = view
         self._policy = policy
+        self._dispatch_stream = stream.child("dispatch")
         #: The policy for zonal files in each zone that can hold them.
         self.homes = homes or {}
         self._stream = stream
@@ -437,6 +440,7 @@ class RepairPlanner:
             return None
         if self._config.source == "same-rack" or self._has_zones:
             source = self._source_near(target, chunk, holders, tried)
+        queued_ns = self._waiting.pop(chunk)
         clone = Clone(
             chunk=chunk,
             version=int(self._chunks.versions[chunk]),
@@ -444,8 +448,9 @@ class RepairPlanner:
             copies_left=len(holders),
             source=source,
             target=target,
-            queued_ns=self._waiting.pop(chunk),
+            queued_ns=queued_ns,
             started_ns=now_ns,
+            dispatch_ns=self._draw_dispatch_ns(now_ns - queued_ns),
         )
         return self._take_slots(clone)
 
@@ -485,9 +490,15 @@ class RepairPlanner:
             self._waiting.pop(chunk),
             stripe.to_ranges(stripes.code, reads),
         )
+        times_ns = queued_ns, now_ns, self._draw_dispatch_ns(now_ns - queued_ns)
         return self._take_slots(
-            Clone(chunk, version, length_bytes, left, source, target, queued_ns, now_ns, stripe, ranges, trees)
+            Clone(chunk, version, length_bytes, left, source, target, *times_ns, stripe, ranges, trees)
         )
+
+    def _draw_dispatch_ns(self, waited_ns: int) -> int:
+        """Draw the dispatch cost of a clone. If it were constant, clones that start together would stay in lockstep."""
+        cost_ns = self._config.dispatch_cost
+        return int(cost_ns * (0.5 + self._dispatch_stream.uniform())) if waited_ns > self._config.delay else cost_ns
 
     def _worse_targets(
         self, policy: PlacementPolicy, chunk: int, holders: tuple[int, ...], length_bytes: int

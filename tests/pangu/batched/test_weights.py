@@ -23,16 +23,20 @@ def run(pangu: dict[str, Any], *faults: dict[str, Any], **more: Any) -> Any:
     return build(loaded({**WEIGHTED, **pangu}, cluster=HUNDRED, faults=faults, **{"duration": "2d", **more})).run()
 
 
-def test_a_row_is_copied_in_the_time_of_its_real_chunks():
-    """With one slot, each chunk takes 1 s of dispatch, a seek, and 64 MiB at 8 MiB/s; the mean one ends halfway."""
-    repair = {"per_cluster": 1, "dispatch_cost": "1s", "rate": "8MiB/s"}
+@pytest.mark.parametrize(("dispatch_s", "tolerance"), [(0, 1e-6), (1, 0.015)])
+def test_a_row_is_copied_in_the_time_of_its_real_chunks(dispatch_s: int, tolerance: float):
+    """With one slot, each chunk takes its dispatch, a seek, and 64 MiB at 8 MiB/s; the mean one ends halfway.
+
+    The dispatch costs of 60 rows vary by 0.29 / sqrt(60) of their sum, which is 0.4 % of the whole time.
+    """
+    repair = {"per_cluster": 1, "dispatch_cost": f"{dispatch_s}s", "rate": "8MiB/s"}
     runs = BatchedRuns(loaded({**WEIGHTED, "repair": repair}, cluster=HUNDRED, faults=[LOSS], duration="2d"))
     pieces, outcome = int(runs.layout.held[180:184].sum()), runs.simulate(0)
-    each_s = 9 + runs.datacenter.machines[0].disks[0].config.seek / 1e9
+    each_s = 8 + dispatch_s + runs.datacenter.machines[0].disks[0].config.seek / 1e9
     assert (len(runs.layout.table), runs.layout.weight, runs.layout.chunks) == (2000, 50, 100_000)
     assert (outcome.repaired_pieces, outcome.repaired_bytes) == (pieces, pieces * CHUNK)
-    assert outcome.recovery_max_s == pytest.approx(pieces * each_s)
-    assert outcome.recovery_mean_s == pytest.approx((pieces + 1) / 2 * each_s)
+    assert outcome.recovery_max_s == pytest.approx(pieces * each_s, rel=tolerance)
+    assert outcome.recovery_mean_s == pytest.approx((pieces + 1) / 2 * each_s, rel=tolerance)
 
 
 def test_a_few_rows_use_the_slots_that_their_chunks_would():

@@ -46,10 +46,13 @@ def test_a_fixed_scenario_has_no_findings(number):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("number", "oracle"), [(24, "lengthening"), (25, "batched-model"), (72, "batched-model"), (81, "figures")]
+    ("number", "oracle"),
+    [(24, "lengthening"), (25, "batched-model"), (72, "batched-model"), (81, "figures"), (111, "batched-model")],
 )
 def test_a_finding_stays_fixed(number, oracle):
-    """Visits after a stop, a warm-up without the zones, repairs to a server without disks, an unweighted progress."""
+    """Visits after a stop, a warm-up without the zones, repairs to a server without disks, an unweighted progress,
+    and repairs in lockstep.
+    """
     assert evaluate(Trial(draw(1, number)), [oracle]) == {}
 
 

@@ -47,7 +47,7 @@ def note_copies(table: Table, copies: Copies, traffic: Traffic, now_ns: int, wei
     count, shift_ns = 0, traffic.progress.now_ns - now_ns
     for position in range(copies.counts[arrays.HEAP]):
         row, end_ns = copies.heap_rows[position], copies.heap_ns[position] + shift_ns
-        start_ns = copies.running[row, arrays.STARTED_NS] + copies.counts[arrays.DISPATCH_NS] + shift_ns
+        start_ns = copies.running[row, arrays.STARTED_NS] + copies.counts[arrays.LEAD_NS] + shift_ns
         sources, target = copies.running[row, arrays.SOURCES], copies.running[row, arrays.TARGET]
         rounds = copies.running[row, arrays.ROUNDS]
         end_ns -= copies.running[row, arrays.IDLE_NS]
