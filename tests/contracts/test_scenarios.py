@@ -15,7 +15,7 @@ from feitian_sim.experiments.shipped_scenarios import shipped_scenario
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.scenario import load, scenario_schema
 from tests.support.outside_data import skip_without
-from tests.tools.digests import SCENARIOS, SLOW, from_resolved, path_of, recorded, shipped, short_variant, unreached
+from tests.tools.digests import SCENARIOS, SLOW, from_resolved, path_of, recorded, shipped
 from tests.tools.metric_properties import check
 
 
@@ -48,26 +48,11 @@ def test_the_digest_file_has_exactly_the_shipped_scenarios():
     assert list(recorded()) == shipped(), "run `make digests`"
 
 
-@pytest.mark.parametrize("name", [name for name in shipped() if name not in SLOW])
-def test_the_short_variant_gives_the_recorded_digest(name: str, tmp_path: Path):
+@pytest.mark.parametrize("name", [pytest.param(name, marks=[pytest.mark.slow] * (name in SLOW)) for name in shipped()])
+def test_the_short_variant_gives_the_recorded_digest_and_valid_metrics(name: str, tmp_path: Path):
     """The digest was recorded by another process, from the resolved text and without writing results."""
-    settings = short_variant(name)
     try:
-        done = feitian_sim.run(path_of(name), overrides=settings, output=tmp_path)
-    except MissingDataError:
-        skip_without(shipped_scenario(name).outside_data)
-        raise
-    assert done.digest == recorded()[name], "if the change is intended, run `make digests` and say why in the commit"
-    fact_kinds = [path.stem for path in Path(done.directory).glob("runs/base/*/facts/*.parquet")]
-    assert unreached(load(path_of(name), settings).scenario, fact_kinds) == []
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("name", shipped())
-def test_all_metrics_of_the_short_variant_obey_the_rules(name: str):
-    """This also compares the digests of the slow variants, so that they need no further run."""
-    try:
-        checked = check(name)
+        checked = check(name, tmp_path)
     except MissingDataError:
         skip_without(shipped_scenario(name).outside_data)
         raise

@@ -134,7 +134,7 @@ OVERRIDES = {
     "validation/yahoo-hdfs": "duration=1year pangu.dataset.bytes=100GB cluster.machines_per_rack=1",
     "validation/zookeeper-throughput": "duration=60ms sample_every=30ms",
 }
-#: Variants that take over 2 s. ``make test-all`` compares them, in the test of the metrics' rules.
+#: Variants that take over 2 s. They are in the slow tier.
 SLOW = (
     "check/everything", "check/objects", "check/queries", "platform/day-in-the-life", "platform/noisy-neighbour",
     "platform/online-beside-batch", "platform/rack-loss-end-to-end", "services/ecs-arrivals", "services/odps-queries",

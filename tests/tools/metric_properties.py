@@ -1,7 +1,7 @@
 """The rules of all metrics, checked on the short variants of all shipped scenarios.
 
 ``python -m tests.tools.metric_properties [-j N] [PREFIX...]`` prints the violations, grouped by metric.
-``tests/contracts/test_scenarios.py`` runs the same check in the slow tier. The rules are in
+``tests/contracts/test_scenarios.py`` runs the same check. The rules are in
 :mod:`tests.support.metric_rules`.
 """
 
@@ -11,7 +11,10 @@ import argparse
 import sys
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
+import feitian_sim
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.metrics import library
@@ -33,8 +36,10 @@ class Checked:
     violations: list[Violation]
 
 
-def check(name: str) -> Checked:
+def check(name: str, output: Path) -> Checked:
     """Run the short variant of a scenario with two values of ``sample_every``. Raises MissingDataError.
+
+    One of the runs writes its results into ``output``, as a user's does.
 
     A scenario with a ``check`` section runs once: it may order simultaneous events by draws, which samples take part in.
     So does a batched one with loads, whose request windows and histograms follow the samples and the warm-up.
@@ -46,28 +51,29 @@ def check(name: str) -> Checked:
     if is_varied:
         # The warm-up ends between two samples of either run.
         settings = [*settings, f"warmup={scenario.duration * 13 // 57}ns"]
-    result = build(load(path_of(name), settings)).run()
-    values = result.metrics
-    found = violations(metrics, values, caused)
+    written = feitian_sim.run(path_of(name), overrides=settings, output=output)
+    fact_kinds = [path.stem for path in Path(written.directory).glob("runs/base/*/facts/*.parquet")]
+    found = violations(metrics, written.metrics, caused)
     if is_varied:
         # The duration is no multiple of this period, so the last interval is partial.
         period_ns = min(scenario.sampling_ns, scenario.duration) * 7 // 19
         other = build(load(path_of(name), [*settings, f"sample_every={period_ns}ns"])).run()
-        found += sampling_violations(metrics, values, other.metrics)
-        if other.digest != result.digest:
+        found += sampling_violations(metrics, written.metrics, other.metrics)
+        if other.digest != written.digest:
             found.append(Violation("digest", "digest", "depends on sample_every"))
         # Start-up is not an outage either.
-        result.tables.warmup_s = 0.0
+        other.tables.warmup_s = 0.0
         names = [violation.name for violation in found]
-        found += [violation for violation in violations(metrics, result.metrics, caused) if violation.name not in names]
+        found += [violation for violation in violations(metrics, other.metrics, caused) if violation.name not in names]
     expected, _ = EXPECTED_FAILURES.get(name, ((), ""))
     found = [violation for violation in found if not (violation.metric in expected and "causes no" in violation.problem)]
-    return Checked(result.digest, unreached(scenario, result.facts.kinds()), found)
+    return Checked(written.digest, unreached(scenario, fact_kinds), found)
 
 
 def _violations_of(name: str) -> list[Violation] | None:
     try:
-        return check(name).violations
+        with TemporaryDirectory() as output:
+            return check(name, Path(output)).violations
     except MissingDataError:
         return None
 
