@@ -60,6 +60,7 @@ NUWA = Subsystem(
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     is_failure="feitian_sim.nuwa.metrics:is_failure",
+    limitations="feitian_sim.nuwa.metrics:LIMITATIONS",
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.nuwa.messages:error_codes_in",

@@ -31,6 +31,10 @@ GANG = (
     "load=[{kind: fuxi-jobs, clients: 1, jobs: [{kind: dag, name: j, tasks: {a: {instances: 2, time: 1s, gang: %s}}}]}]"
 )
 DATABASE = "rds={databases: [{name: db, storage: {buffer: %s}, dataset: {kind: bank}}]}"
+APPLICATION = (
+    "ace={applications: [{name: app, instances: 1, pages: {p: {steps: [{kind: compute, time: 1ms}]}}, "
+    "scale: {min: 1, max: 24, cpu: 50%}}]}"
+)
 #: For each limitation: settings and values with which it applies, and a setting or a value that removes its condition.
 CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("rpc-threads", [], READS | {"hardware.busiest_cpu_ratio": 0.7, "hardware.busiest_proxy_ratio": 0.4},
@@ -91,6 +95,10 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("warm-start", [FUXI, "ecs={}", DATABASE % "6GiB"], {"rds.cache_hits_ratio": 0.7}, DATABASE % "128MiB"),
     ("guest-memory", [FUXI, "ecs={}"], {"ecs.migration_s.mean": 3, "ecs.migrations_count": 1},
      {"ecs.migrations_count": 0}),
+    ("lease-extension", [],
+     {"nuwa.session_expiry_s.max": 7, "nuwa.sessions_expired_count": 1, "replog.elections_count": 1},
+     {"replog.elections_count": 0}),
+    ("autoscaler-lag", [FUXI, "ecs={}", APPLICATION], {"ace.instances_count.max": 24}, {"ace.instances_count.max": 1}),
 ]  # fmt: skip
 
 

@@ -21,6 +21,7 @@ from feitian_sim.kernel.metric import (
 )
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
 from feitian_sim.runtime.incident import Incident, Span, counted, waves
+from feitian_sim.runtime.limitations import Limitation, MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 
 _PAGE, _REQUESTED, _SERVING = "ace.page", "ace.instance_requested", "ace.instance_serving"
@@ -241,3 +242,19 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
     if pages and (retried := pages["tries"] > 1).any():
         cause = f"{counted(int(retried.sum()), 'page')} sent to another instance"
         yield from waves("retries", pages["start_s"][retried], pages["time_s"][retried], lambda _: cause, max_waves=1)
+
+
+def _has_scaled_out(run: MeasuredRun) -> bool:
+    applications = run.scenario.ace.applications
+    scales = any(application.scale is not None and application.scale.cpu is not None for application in applications)
+    return scales and run.value("ace.instances_count.max") > sum(application.instances for application in applications)
+
+
+LIMITATIONS = (
+    Limitation(
+        "autoscaler-lag",
+        "ace.instances_count.* ace.page_latency_s.* ace.errors_ratio",
+        "scale-out is faster than in Kubernetes, whose autoscaler sees a pod's CPU only after a lag",
+        _has_scaled_out,
+    ),
+)

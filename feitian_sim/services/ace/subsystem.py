@@ -28,6 +28,7 @@ ACE = Subsystem(
     ),
     thread_pools=(ResourceType("application", "app threads", "ace.applications.threads"),),
     metrics="feitian_sim.services.ace.metrics:METRICS",
+    limitations="feitian_sim.services.ace.metrics:LIMITATIONS",
     loads=(
         LoadKind(
             "feitian_sim.services.ace.loads.config:WebLoad",
