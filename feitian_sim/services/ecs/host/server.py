@@ -77,6 +77,8 @@ class EcsHost:
         self._cores = SharedCores(machine)
         self._images = {image_path(name): image.size for name, image in parts.config.images.items()}
         self.guests: dict[str, Guest] = {}
+        # For each instance, the last boot that the master has stopped in this registration.
+        self._stopped: dict[str, int] = {}
         # Copies of detached disks, by layer.
         self._copiers: dict[str, Owner] = {}
         self.process = ServerProcess(parts.kuafu, parts.identities, machine, HOST_ROLE, HOST_PORT)
@@ -163,6 +165,7 @@ class EcsHost:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
         # Commands that arrive before the reply were issued without knowledge of this message.
         self._session = 0
+        self._stopped.clear()
         self._end_copies()
         self._reported = self.held
         running = tuple([(guest.id, guest.boot, guest.is_up) for guest in self.guests.values()])
@@ -233,7 +236,10 @@ class EcsHost:
         if there is None and not self._held:
             call.fail("Fuxi holds nothing for this host")
             return
-        if there is None:
+        if there is None and record.boot <= self._stopped.get(record.id, 0):
+            # The stop has overtaken this command, and the master may have sold the resources again.
+            self._notify_master(m.InstanceEnded(self.machine.name, record.id, record.boot, "stopped"))
+        elif there is None:
             self._start_instance(record, order.disks)
         elif there.boot != record.boot:
             call.fail(f"boot {there.boot} of {record.id} runs here")
@@ -341,6 +347,7 @@ class EcsHost:
 
     def _end(self, call: IncomingCall) -> None:
         order: m.EndInstance = call.message
+        self._stopped[order.instance] = max(order.boot, self._stopped.get(order.instance, 0))
         guest = self.guests.get(order.instance)
         if guest is None or guest.boot != order.boot:
             call.reply(m.Done())
