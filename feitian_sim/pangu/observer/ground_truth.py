@@ -319,9 +319,12 @@ class GroundTruth:
             held = replicas.store.holdings()[0].tolist()
             coming = [*context.coming_to(server), *context.written_to(server)]
             orphans = [chunk for chunk in held if server not in context.locations.servers(chunk) and chunk not in coming]
-            # Of a chunk without a good replica the master keeps whatever is left.
+            # Of a chunk without a good replica the master keeps whatever is left. A deletion counts once it is durable.
             orphans = [
-                chunk for chunk in orphans if context.locations.copies(chunk) or not context.state.chunks.knows(chunk)
+                chunk
+                for chunk in orphans
+                if context.locations.copies(chunk)
+                or not (context.state.chunks.knows(chunk) or self._durable.state().chunks.knows(chunk))
             ]
             if replicas.machine.up:
                 self._sim.emit(ReplicasStatus(replicas.machine.name, len(held), " ".join(map(str, orphans))))
