@@ -58,3 +58,7 @@ check:
   faults_until: 4s
   converge: 6s
   budget: {servers_down: 1, disks_lost: 0, replicas: 3}
+
+expected_warnings:
+  # The check is about writes without a third place.
+  - no spare failure domain

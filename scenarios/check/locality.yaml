@@ -46,7 +46,7 @@ fuxi:
   application_master: {cores: 1, memory: 1GB, start: 60ms, attempts: 30}
   heartbeat: {every: 150ms, timeout: 700ms, scan: 100ms}
   tubo: {process_start: 20ms, kill: 10ms, allocation_timeout: 1500ms, launch_timeout: 200ms}
-  schedule: {adjust_every: 400ms, machine_wait: 50ms, rack_wait: 50ms}
+  schedule: {adjust_every: 400ms, machine_wait: 50ms, rack_wait: 50ms, master_share: 50%}  # the default admits one job at a time
   disable: {reenable_after: 1s}
   jobs: {snapshot_every: 200ms, attempts: 40, adopt_timeout: 600ms}
 
