@@ -217,7 +217,10 @@ class TaskMaster:
         if table.finished < len(self.workers) or waiting.has_places or self.is_streamed or self.plan.is_gang:
             return {}
         mean_ns = table.finished_ns // table.finished
-        maximum = min(len(waiting) // (2 * len(self.workers)), self._config.batch // max(1, mean_ns), _LARGEST_BATCH)
+        # Workers that are granted later find no work in the batches of others. So while some may come, a batch is at
+        # most what a worker has finished so far.
+        shared = min(len(waiting), 2 * table.finished) if self.requested else len(waiting)
+        maximum = min(shared // (2 * len(self.workers)), self._config.batch // max(1, mean_ns), _LARGEST_BATCH)
         for instance in waiting.take_oldest(maximum - 1, self._may_run_on(worker.machine)):
             # An instance is not a straggler until it actually starts.
             now_ns += mean_ns

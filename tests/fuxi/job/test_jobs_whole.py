@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 from collections import Counter
+from textwrap import dedent
 from typing import Any
 from weakref import ref
 
@@ -16,6 +17,7 @@ from feitian_sim.fuxi.job.program import InstanceView
 from feitian_sim.fuxi.job.worker_calls import Report, WorkerCalls
 from feitian_sim.fuxi.worker_messages import Results, WorkersReady
 from feitian_sim.kernel import GIB, MIB, MILLISECOND, SECOND
+from feitian_sim.scenario import build, load_text
 from tests.support.fuxi.job_harness import JobHarness
 
 ONE = (1000, 2 * GIB, 0)
@@ -445,3 +447,22 @@ def test_consumers_that_hold_every_worker_release_some_for_the_producers() -> No
     harness = JobHarness(machine={"cores": 3}, per_rack=2)
     _lose_outputs_at_the_barrier(harness, _plan(reduces=40))
     assert [row for row in harness.table("fuxi.instance_ended") if row["reason"] == INPUT_LOST]
+
+
+def test_batches_leave_work_for_workers_that_are_granted_later() -> None:
+    """The second job starts on two free cores of 16. All 184 core seconds fit into 12 rounds, and some start-up."""
+    text = """
+    name: late-workers
+    duration: 1m
+    cluster: {racks: 2, machines_per_rack: 2, machine: {cores: 4}}
+    fuxi: {application_master: {cores: 0, memory: 0B}}
+    load:
+      - kind: fuxi-jobs
+        order: round-robin
+        arrival: {kind: constant, rate: 1/s}
+        limit: 2
+        jobs:
+          - {kind: dag, name: a, tasks: {t: {instances: 14, time: 6s, resources: &unit {cpu: 1, memory: 1GB}}}}
+          - {kind: dag, name: b, tasks: {t: {instances: 100, time: 1s, resources: *unit}}}
+    """
+    assert 12 < build(load_text(dedent(text))).run().metrics["fuxi.makespan_s"] < 15
