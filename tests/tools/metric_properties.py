@@ -13,9 +13,12 @@ from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import Any
+from unittest.mock import patch
 
 import feitian_sim
 from feitian_sim.kernel import MissingDataError
+from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.metrics import library
 from tests.support.metric_rules import Violation, caused_by, sampling_violations, violations
@@ -57,9 +60,12 @@ def check(name: str, output: Path) -> Checked:
     if is_varied:
         # The duration is no multiple of this period, so the last interval is partial.
         period_ns = min(scenario.sampling_ns, scenario.duration) * 7 // 19
-        other = build(load(path_of(name), [*settings, f"sample_every={period_ns}ns"])).run()
+        resampled = [*settings, f"sample_every={period_ns}ns"]
+        other = build(load(path_of(name), resampled)).run()
         found += sampling_violations(metrics, written.metrics, other.metrics)
-        if other.digest != written.digest:
+        if other.digest != written.digest and (
+            not scenario.is_batched or _hash_single_copies(name, settings) != _hash_single_copies(name, resampled)
+        ):
             found.append(Violation("digest", "digest", "depends on sample_every"))
         # Start-up is not an outage either.
         other.tables.warmup_s = 0.0
@@ -68,6 +74,16 @@ def check(name: str, output: Path) -> Checked:
     expected, _ = EXPECTED_FAILURES.get(name, ((), ""))
     found = [violation for violation in found if not (violation.metric in expected and "causes no" in violation.problem)]
     return Checked(written.digest, unreached(scenario, fact_kinds), found)
+
+
+def _hash_single_copies(name: str, settings: list[str]) -> str:
+    """Return the digest of a batched run with a fact for each copy. Merged facts end at every sample."""
+
+    def build_cell(*parts: Any, merges: bool) -> BatchedCell:
+        return BatchedCell(*parts, merges=False)
+
+    with patch("feitian_sim.scenario.platform.batched.BatchedCell", build_cell):
+        return build(load(path_of(name), settings)).run().digest
 
 
 def _violations_of(name: str) -> list[Violation] | None:
