@@ -130,6 +130,8 @@ def test_both_models_misplace_as_much_after_the_loss_of_a_zone_and_move_it_back(
 @pytest.mark.slow
 def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
     repair = {"per_server": 1, "per_cluster": 1000, "source": "same-rack", "target": "same-rack"}
+    # Copies of equal duration, so that the time counts the rounds.
+    repair |= {"dispatch_cost": "0s", "rate": "20MB/s"}
     cluster = {"racks": 25, "machines_per_rack": 8, "machine": {"disks": 1}}
     pangu = {"placement": "hdfs", "dataset": {"bytes": "2TB"}, "repair": repair}
     explicit, batched = (ran.metrics for ran in both(pangu, cluster=cluster, faults=[LOSS], duration="20m"))
@@ -145,7 +147,7 @@ def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
 @pytest.mark.parametrize(("limits", "tolerance"), [(FEW_SLOTS, 0.06), ({}, 0.08)], ids=["few-slots", "default-slots"])
 def test_where_links_limit_repair_the_times_differ_by_what_is_documented(limits, tolerance):
     cluster = {**HUNDRED, "network": {"kind": "tree", "uplink": "1Gbit/s"}}
-    pairs = [both({"repair": limits}, cluster=cluster, faults=[LOSS], seed=seed) for seed in (1, 2, 3)]
+    pairs = [both({"repair": limits}, cluster=cluster, faults=[LOSS], seed=seed) for seed in range(1, 7)]
     for name in TIMES:
         explicit, batched = np.mean([[ran.metrics[f"pangu.{name}"] for ran in pair] for pair in pairs], axis=0)
         assert batched == pytest.approx(explicit, rel=tolerance), name

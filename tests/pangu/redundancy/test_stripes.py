@@ -66,7 +66,7 @@ def test_a_dataset_takes_the_space_of_its_code_and_a_short_stripe_has_all_pariti
 @pytest.mark.slow
 @pytest.mark.parametrize(("code", "racks"), [("rs-6-3", 9), ("lrc-12-2-2", 17)])
 def test_a_repair_reads_k_pieces_or_the_local_group_at_the_rate_of_repairs(code: str, racks: int):
-    harness = coded(code, chunks=240, racks=racks)
+    harness = coded(code, chunks=240, racks=racks, repair={"dispatch_cost": "0s"})
     held = harness.core.context.locations.held_by(5).tolist()
     harness.at(1, harness.machine(5).crash, "a test")
     harness.run(900)
@@ -75,8 +75,8 @@ def test_a_repair_reads_k_pieces_or_the_local_group_at_the_rate_of_repairs(code:
     for row, repair in zip(rebuilt, harness.table("pangu.repair"), strict=True):
         reads = 12 if row["piece"] >= 14 else 6
         assert (row["reads"], row["read_bytes"]) == (reads, reads * CHUNK)
-        # The time of the flows: the order, the reads at 50 MB/s together, and the write to a disk.
-        assert 0 < repair["time_s"] - repair["started_s"] - 1.9 - reads * CHUNK / 50e6 < 1.5
+        # The time of the flows: the reads at 50 MB/s together, and the write to a disk.
+        assert 0 < repair["time_s"] - repair["started_s"] - reads * CHUNK / 50e6 < 1.5
     assert_whole(harness)
 
 
