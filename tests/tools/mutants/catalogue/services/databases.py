@@ -126,7 +126,7 @@ def _repeated_without_a_question(patch: Patch, hit: Hit) -> None:
 def _recovery_leaves_one_out(patch: Patch, hit: Hit) -> None:
     opened = Storage.open
 
-    def less(self: Storage) -> Any:
+    def less(self: Storage, *arguments: Any) -> Any:
         apply, left = self.apply, [True]
 
         def all_but_the_first(record: Any) -> Any:
@@ -139,7 +139,7 @@ def _recovery_leaves_one_out(patch: Patch, hit: Hit) -> None:
 
         self.apply = all_but_the_first  # type: ignore[method-assign]
         try:
-            return (yield from opened(self))
+            return (yield from opened(self, *arguments))
         finally:
             del self.apply
 

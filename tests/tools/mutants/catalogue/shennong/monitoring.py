@@ -166,7 +166,7 @@ def _alarm_fires_once(patch: Patch, hit: Hit) -> None:
     def once(self: Any, now_ns: int, seen: Any, silenced: Any) -> Any:
         over = vars(self).setdefault("over", set())
         changed = evaluate(self, now_ns, seen, {*silenced, *over})
-        if any(alarm.subject in over for alarm in self.pending()):
+        if any(self._within[row][0] in over for row in np.flatnonzero((self._since_ns >= 0) & (self._fired_ns < 0))):
             hit()
         over.update(alarm.subject for alarm in changed if alarm.state == "resolved")
         return changed
