@@ -39,3 +39,7 @@ faults:
 
 sweep:
   pangu.redundancy: [replicas-2, replicas-3, rs-6-3, rs-8-4, lrc-12-2-2]
+
+expected_warnings:
+  # A plain run of replicas-2 comes near a loss. The answer comes from `feitian durability`, as the warning advises.
+  - the rows of the table are weighted

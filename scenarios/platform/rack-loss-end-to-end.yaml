@@ -76,3 +76,7 @@ expect:
   - pangu.chunks_lost == 0
   - rds.lost_transactions_count == 0
   - odps.statements_failed_count == 0
+
+expected_warnings:
+  # Partitions and databases restart with empty caches, which is part of the incident.
+  - is still rising

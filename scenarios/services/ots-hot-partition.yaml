@@ -36,3 +36,7 @@ expect:
   - fuxi.concurrent_owners_max_count == 1
   - fuxi.partitions_split_count > 2
   - fuxi.partitions_migrated_count > 2
+
+expected_warnings:
+  # A partition that has split or moved starts with an empty cache.
+  - is still rising
