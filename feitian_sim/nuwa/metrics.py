@@ -10,7 +10,6 @@ from feitian_sim.kernel.columns import among, peek, select
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, find_loads, per_active_s, request_latencies
 from feitian_sim.nuwa.facts import STATE_ERRORS
-from feitian_sim.runtime.limitations import Limitation
 
 _OPERATION = "nuwa.operation"
 _WRITES = ("create", "put", "delete", "multi")
@@ -222,15 +221,5 @@ METRICS: tuple[Metric, ...] = (
         count("nuwa.watch_fired"),
         label="Nuwa watch events of all clients",
         category="total",
-    ),
-)
-
-
-LIMITATIONS = (
-    Limitation(
-        "lease-extension",
-        "nuwa.session_expiry_s.*",
-        "sessions expire sooner than etcd's leases, which a new leader extends after a failover",
-        lambda run: run.value("nuwa.sessions_expired_count") > 0 and run.value("replog.elections_count") > 0,
     ),
 )

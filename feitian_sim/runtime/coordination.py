@@ -9,6 +9,7 @@ from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.results import SERVER_ERRORS
 from feitian_sim.replog import metrics as log_metrics
 from feitian_sim.runtime.health import inspect_log
+from feitian_sim.runtime.limitations import Limitation
 from feitian_sim.runtime.subsystem import Number, Subsystem, one_per_rack, quorum_choice
 
 if TYPE_CHECKING:
@@ -45,6 +46,15 @@ def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
     return nuwa
 
 
+_LIMITATIONS = (
+    Limitation(
+        "lease-extension",
+        "nuwa.session_expiry_s.*",
+        "sessions expire sooner than etcd's leases, which a new leader extends after a failover",
+        lambda run: run.value("nuwa.sessions_expired_count") > 0 and run.value("replog.elections_count") > 0,
+    ),
+)
+
 NUWA = Subsystem(
     name="nuwa",
     config=NuwaConfig,
@@ -60,7 +70,7 @@ NUWA = Subsystem(
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     is_failure="feitian_sim.nuwa.metrics:is_failure",
-    limitations="feitian_sim.nuwa.metrics:LIMITATIONS",
+    limitations=_LIMITATIONS,
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.nuwa.messages:error_codes_in",
