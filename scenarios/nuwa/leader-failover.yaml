@@ -23,7 +23,7 @@ load:
 faults:
   - {kind: machine-crash, name: leader-crash, at: 20s, duration: 15s, target: {leader: nuwa.server}}
   - {kind: process-kill, name: leader-kill, at: 60s, restart_after: 20s, target: {leader: nuwa.server}}
-  - {kind: process-kill, name: another, at: 60001ms, restart_after: 20s, target: {role: nuwa.server, mode: one}}
+  - {kind: process-kill, name: another, at: 59999ms, restart_after: 20s, target: {follower: nuwa.server}}
 
 expect:
   - nuwa.acknowledged_lost_count == 0

@@ -84,9 +84,9 @@ class Scheduler:
         self._delayed: dict[int, list[Numbers]] = {}
         # Until when a large loss belongs to the same burst as the last one, and whether one has joined it.
         self._burst_until_ns, self._needs_sorting = 0, False
-        # Groups without a source or a target for now, and the pause before they are tried again.
+        # Groups that currently have no source or target, and the backoff before their next retry.
         self._parked: list[Numbers] = []
-        self._pause_ns = config.retry_after
+        self._backoff_ns = config.retry_after
         self._retry: Timer | None = None
         # Groups with a piece on every server that could take one. They wait for a server, a disk or a move, not a timer.
         self._blocked: list[Numbers] = []
@@ -254,7 +254,7 @@ class Scheduler:
 
         The backoff keeps a year of retries cheap to simulate.
         """
-        self._pause_ns = min(2 * self._pause_ns, max(DAY, self._config.retry_after))
+        self._backoff_ns = min(2 * self._backoff_ns, max(DAY, self._config.retry_after))
         self.interrupt()
         self._unpark()
         self.resume()
@@ -400,9 +400,9 @@ class Scheduler:
             # Moves have freed space.
             self._parked, self._blocked, self._moved = self._parked + self._blocked, [], moved
         if not self._parked:
-            self._pause_ns = self._config.retry_after
+            self._backoff_ns = self._config.retry_after
         elif self._retry is None or not self._retry.active:
-            self._retry = sim.timer(self.clock_ns + self._pause_ns - sim.now, self._try_again)
+            self._retry = sim.timer(self.clock_ns + self._backoff_ns - sim.now, self._try_again)
         for callback in self.after_run:
             callback()
 
