@@ -45,7 +45,8 @@ class ResourceRequests:
             self._applications.end(app, False, wrong)
             context.do(Reject(ticket, wrong))
             return
-        coming = app.grants.coming() if again else {}
+        # If the answer to its registration was lost, it has grants coming although it names an earlier epoch.
+        coming = app.grants.coming()
         totals = []
         for demand in message.demands:
             unit = app.units[demand.unit]
