@@ -289,10 +289,11 @@ def masters_leave_room(scenario: LintContext) -> Iterator[Problem]:
 
 
 def bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
-    """Warn of a bundled shuffle with too few concurrent fetches to keep its disks busy, which bundles assume.
+    """Warn of a bundled shuffle with too few concurrent fetches to keep its disks busy.
 
     N fetches keep M equal disks busy for N / (N + M - 1) of the time (Zahorjan et al., "Balanced job bound analysis of
-    queueing networks", CACM 1982). Below 85 % that can exceed the tolerance of 15 %.
+    queueing networks", CACM 1982). Bundles follow this mean. Below 85 %, the order of single transfers matters enough to
+    exceed the tolerance of 15 %.
     The size in the message was measured by ``tests.tools.accuracy``.
     """
     fuxi, cluster = fuxi_in_cluster(scenario), scenario.cluster

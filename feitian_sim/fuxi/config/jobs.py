@@ -91,8 +91,8 @@ class ShuffleConfig(StrictModel):
     )
     window: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("1s"),
-        description="Consumers of a rack that start within this time share their bundles, in time units; default 1s. "
-        "Source: small against the seconds to minutes of a bundle.",
+        description="The longest that consumers of a rack wait for others to share their bundles, in time units; default "
+        "1s. They wait at most 3 % of the time that their fetches need. Source: small against the minutes of a bundle.",
     )
     retry: Annotated[Duration, Times(0.25, 0.5)] = Field(
         default=written("2s"),

@@ -208,6 +208,7 @@ class _Run:
         before = self._parts(offer, read)
         sizes = [1 if part is None else max(1, part.size_bytes) for part in before]
         real = Offer(offer.app, offer.task, offer.instances, offer.machines, np.array(sizes, dtype=np.int64))
+        real.is_one_to_one = offer.is_one_to_one
 
         def pulled(lost: tuple[int, ...]) -> None:
             # A part that arrived before its machine went down is kept. One that was recomputed meanwhile counts, too.

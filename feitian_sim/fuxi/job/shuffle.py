@@ -11,19 +11,20 @@ These times follow the present speed of each NIC and of each machine's slowest d
 
 Each consumer reads its part of every output separately, so the producer's disk seeks for each part (:class:`Parts`).
 Seeks are costed at queue depth 1. Seeks between the streams of large parts follow the mean number of transfers per disk.
+Fetches also meet at some disks and leave others idle, so a consumer waits for the queues there (:mod:`.disk_queues`).
 
 A machine that does not answer is *silent*, whether it has crashed or is cut off. The consumer notices that after the
 stall timeout. Only a machine that answers can report that its outputs are missing.
 
-Bundles are less exact in four ways. No disk is idle because transfers happen to meet at another.
-Other traffic on a single NIC or disk has no effect. A bundle pays its path latency once,
-not per transfer. Consumers that share bundles mostly finish together, and each waits up to one window at the start. With
-many small transfers these differences even out; a test compares both forms on 100 machines.
+Bundles are less exact in four ways. Fetches queue at disks as if at random, also where single transfers stay in step.
+Other traffic on a single NIC or disk has no effect. A bundle pays its path latency once, not per transfer. Consumers that
+share bundles mostly finish together, and wait for the window to end, which is short against the time of their fetches.
+With many small transfers these differences even out; a test compares both forms on 100 machines.
 """
 
 from __future__ import annotations
 
-from collections import Counter, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
@@ -32,13 +33,14 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
+from feitian_sim.fuxi.job.disk_queues import DiskQueues, Readers
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import HEAD_LINK, READ_LINK, Disk
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
 from feitian_sim.hardware.flows.engine import Flow
 from feitian_sim.kernel import SECOND, Owner, noop
-from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.portable_math import FloatArray, plain_sum
 from feitian_sim.kernel.units import bytes_per_s
 
 Ints = npt.NDArray[np.int64]
@@ -54,6 +56,9 @@ _REQUEST_BYTES = 128
 _MAX_SLOWDOWN = 1e4
 #: Fetches pile up at disks that are this much slower than the median. Source: own choice, beyond the usual spread.
 _PILE_UP_SLOWDOWN = 2.0
+#: A batch waits for more consumers for this share of the least time that its fetches need. Source: own choice, small
+#: against the tolerance of 15 % for bundles.
+_WINDOW_SHARE = 0.03
 
 
 class Offer:
@@ -62,7 +67,10 @@ class Offer:
     An offer is immutable, and is shared by all consumers that read the same outputs.
     """
 
-    __slots__ = ("_by_machine", "app", "instances", "is_hot", "machines", "mean_bytes", "sizes", "task", "total_bytes")
+    __slots__ = (
+        "_by_machine", "app", "instances", "is_hot", "is_one_to_one", "machines", "mean_bytes", "sizes", "task",
+        "total_bytes",
+    )  # fmt: skip
 
     def __init__(self, app: str, task: int, instances: Ints, machines: Ints, sizes: Ints) -> None:
         self.app = app
@@ -73,6 +81,8 @@ class Offer:
         self.total_bytes = int(sizes.sum())
         #: Whether the consumer reads far more than the others. It joins no bundle, so that its own NIC limits it.
         self.is_hot = False
+        #: Whether the consumer has producers of its own, so that its fetches do not move over the disks of all producers.
+        self.is_one_to_one = False
         #: The mean size of the consumer's part of one output.
         self.mean_bytes = max(1, self.total_bytes // max(1, len(sizes)))
         self._by_machine: list[tuple[int, int]] | None = None
@@ -310,8 +320,8 @@ class _Batch:
     """The shuffle consumers in one rack whose fetches are merged into shared rack-to-rack flows."""
 
     __slots__ = (
-        "callbacks", "due_ns", "flows", "left", "local_bytes", "machines", "moves", "offers", "streams", "total_bytes",
-        "work_ns",
+        "callbacks", "due_ns", "flows", "left", "local_bytes", "machines", "moves", "offers", "readers", "streams",
+        "total_bytes", "work_ns",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -332,6 +342,8 @@ class _Batch:
         #: The streams that its consumers keep on disks.
         self.streams = 0.0
         self.offers: Counter[Offer] = Counter()
+        #: Its consumers, by the application and the task whose outputs they read.
+        self.readers: defaultdict[tuple[str, int], Readers] = defaultdict(Readers)
         self.left = 0
 
 
@@ -362,7 +374,7 @@ class Bundles:
         self._slowdowns = np.ones(self._rates.shape)
         self._streams = 0.0
         self._has_slow_disks = False
-        # The batches that have started and whose consumers still wait, and the number of those that have flows.
+        # The batches that have started and whose consumers still wait, and the number of those that still fetch.
         self._unfinished: dict[_Batch, None] = {}
         self._batches = 0
         # Since no batch was in flight: the machines that receive, the machine of each output by task and instance (-1 if
@@ -371,6 +383,8 @@ class Bundles:
         self._outputs: dict[tuple[str, int], Ints] = {}
         self._disk_counts = np.array([max(1, len(machine.disks)) for machine in datacenter.machines], dtype=np.int64)
         self._read_disks = np.zeros_like(self._racks)
+        # The queues at the disks, by the application and the task whose outputs are read.
+        self._queues: dict[tuple[str, int], DiskQueues] = {}
         self.started = 0
 
     def pull(self, machine: Machine, owner: Owner, offer: Offer, done: Callable[[], object], parts: Parts | None) -> None:
@@ -378,13 +392,18 @@ class Bundles:
         batch = self._gathering.get(machine.rack)
         if batch is None:
             batch = self._gathering[machine.rack] = _Batch()
-            self._owner.call_later(self._config.window, self._go, machine.rack)
+            self._owner.call_later(0, self._close_window, machine.rack, self._datacenter.sim.now)
         batch.callbacks.append((machine.index, owner, done))
         batch.offers[offer] += 1
-        if parts is not None:
-            streams = min(self._config.fetches, len(offer.by_machine())) * weigh_stream(parts.contiguous_bytes(offer))
-            batch.streams += streams
-            self._streams += streams
+        fetches = min(self._config.fetches, len(offer.by_machine()))
+        streams = fetches * weigh_stream(parts.contiguous_bytes(offer)) if parts is not None else 0.0
+        batch.streams += streams
+        self._streams += streams
+        if not offer.is_one_to_one:
+            readers = batch.readers[offer.app, offer.task]
+            readers.consumers += 1
+            readers.fetches += fetches
+            readers.streams += streams
         batch.machines[machine.index] += offer.total_bytes
         for index, size_bytes in offer.by_machine():
             rack = int(self._racks[index])
@@ -395,6 +414,31 @@ class Bundles:
             if parts is not None:
                 batch.moves[rack] = batch.moves.get(rack, 0) + parts.moves_for(offer, size_bytes)
 
+    def _close_window(self, rack: int, opened_ns: int) -> None:
+        """Start a rack's batch if its window has ended. Each consumer that joins adds work, and so extends the window."""
+        least_ns = self._compute_least_ns(rack, self._gathering[rack])
+        window_ns = min(self._config.window, int(_WINDOW_SHARE * least_ns))
+        left_ns = opened_ns + window_ns - self._datacenter.sim.now
+        if left_ns > 0:
+            self._owner.call_later(left_ns, self._close_window, rack, opened_ns)
+        else:
+            self._go(rack)
+
+    def _compute_least_ns(self, rack: int, batch: _Batch) -> float:
+        """Return the time that a batch needs in an idle cell for its disk reads, its NICs or a link between racks."""
+        network = self._datacenter.network
+        disks_ns = 0.0
+        link_bytes: Counter[int] = Counter()
+        for source, size_bytes in batch.total_bytes.items():
+            if disk_bps := self._disk_bps[source]:
+                disks_ns += size_bytes * SECOND / bytes_per_s(disk_bps)
+                disks_ns += batch.moves.get(source, 0) * self._seek_ns[source]
+            for link in network.topology.between_racks(source, rack, source):
+                link_bytes[link] += size_bytes
+        times_s = [size_bytes / network.links.nominal_bytes_per_s(link) for link, size_bytes in link_bytes.items()]
+        times_s += [size_bytes / self._rates.item(2, machine) for machine, size_bytes in batch.machines.items()]
+        return max(max(times_s) * SECOND, disks_ns / (len(batch.callbacks) * self._config.fetches))
+
     def _go(self, rack: int) -> None:
         batch = self._gathering.pop(rack)
         outputs = self._resize_links(batch)
@@ -402,6 +446,7 @@ class Bundles:
             self._datacenter.network.on_speed_change.append(self._update_speeds)
         if not self.started or self._has_slow_disks:
             self._update_speeds()
+        self._queue_at_disks(batch)
         self._add_stream_seeks(batch)
         self._reserve_machines(batch, outputs)
         self._unfinished[batch] = None
@@ -430,6 +475,7 @@ class Bundles:
         if not self._batches:
             receives.fill(False)
             self._outputs.clear()
+            self._queues.clear()
         receives[list(batch.machines)] = True
         for offer in batch.offers:
             machines = self._outputs.get((offer.app, offer.task), np.zeros(0, dtype=np.int64))
@@ -448,6 +494,36 @@ class Bundles:
                 self._datacenter.network.set_capacity(link, rate)
         return outputs
 
+    def _queue_at_disks(self, batch: _Batch) -> None:
+        """Make a batch wait until its fetches have passed through the queues at the producers' disks."""
+        byte_ns = self._compute_disk_byte_ns(batch)
+        for task, readers in batch.readers.items():
+            read_bytes = np.zeros_like(self._racks)
+            for offer, consumers in batch.offers.items():
+                if (offer.app, offer.task) == task and not offer.is_one_to_one:
+                    np.add.at(read_bytes, offer.machines, offer.sizes * consumers)
+            machines_ns = (read_bytes * byte_ns).astype(np.int64)
+            if not machines_ns.any():
+                readers.left_share = 0.0
+                continue
+            if task not in self._queues:
+                seeks_ns = [self._stream_seek_ns[rack] for rack in self._racks.tolist()]
+                self._queues[task] = DiskQueues(self._datacenter.sim, self._disk_counts, seeks_ns)
+            batch.left += 1
+            self._queues[task].add(
+                readers,
+                machines_ns=machines_ns,
+                outputs=np.bincount(self._outputs[task] + 1, minlength=len(self._racks) + 1)[1:],
+                done=lambda: self._ended(batch),
+            )
+
+    def _compute_disk_byte_ns(self, batch: _Batch) -> FloatArray:
+        """Return the disk time per byte of a batch on each machine, with the seeks that the batch has so far."""
+        seeks_ns = np.zeros(len(self._seek_ns))
+        for rack, moves in batch.moves.items():
+            seeks_ns[rack] = self._seek_ns[rack] * moves / batch.total_bytes[rack]
+        return np.asarray(SECOND / self._rates[0] + seeks_ns[self._racks])
+
     def _add_stream_seeks(self, batch: _Batch) -> None:
         streams = self._streams / max(1, int(self._read_disks.sum()))
         for rack in batch.moves:
@@ -464,11 +540,15 @@ class Bundles:
         nics = [1 / (network.links.factor(network.topology.pairs[f"{machine.name}/nic"][0]) or 1) for machine in machines]
         self._add_seeks_of_slow_disks(disks)
         before, self._slowdowns = self._slowdowns, np.minimum([disks, nics, nics], _MAX_SLOWDOWN)
-        # A disk or NIC that had time to spare has done only as much of its work as the flows have carried.
+        # A disk or NIC that had time to spare has done only the same share of its work as the whole batch.
         busy_until_ns = np.full(before.shape, now_ns)
+        for queues in self._queues.values():
+            queues.advance()
         for batch in self._unfinished:
             left_bytes = sum(flow.size_bytes - flow.carried_bytes for flow in batch.flows if flow.active)
-            left_ns = batch.work_ns * before * (left_bytes / sum(batch.total_bytes.values())) * (self._slowdowns > before)
+            left_share = left_bytes / sum(batch.total_bytes.values())
+            left_share = max([left_share, *(readers.left_share for readers in batch.readers.values())])
+            left_ns = batch.work_ns * before * left_share * (self._slowdowns > before)
             busy_until_ns += left_ns.astype(np.int64)
             batch.due_ns = np.maximum(batch.due_ns, busy_until_ns * (left_ns > 0))
         self._free_ns = np.maximum(self._free_ns, busy_until_ns)
@@ -498,11 +578,8 @@ class Bundles:
         for machine, size_bytes in batch.machines.items():
             received[machine], local[machine] = size_bytes, batch.local_bytes[machine]
         fullest_share = -(-outputs // self._disk_counts) / np.maximum(outputs, 1)
-        seeks_ns = np.zeros(len(self._seek_ns))
-        for rack, moves in batch.moves.items():
-            seeks_ns[rack] = self._seek_ns[rack] * moves / batch.total_bytes[rack]
         byte_ns = SECOND / self._rates
-        byte_ns[0] += seeks_ns[self._racks]
+        byte_ns[0] = self._compute_disk_byte_ns(batch)
         batch.work_ns = np.stack([read * fullest_share, read - local, received]) * byte_ns
         work_ns = (batch.work_ns * self._slowdowns).astype(np.int64)
         self._free_ns = np.maximum(self._free_ns, self._datacenter.sim.now) + work_ns

@@ -179,6 +179,7 @@ class WorkBuilder:
             sizes = sizes // parts
         offer = Offer(self._app, edge.source, there, np.asarray(source.table.machine)[there].astype(np.int64), sizes)
         offer.is_hot = bool(edge.shares) and edge.shares[instance] * task.table.count > _HOT
+        offer.is_one_to_one = edge.pattern == "one-to-one"
         if shared:
             self._offers[key] = offer
         return offer

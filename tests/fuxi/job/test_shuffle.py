@@ -4,19 +4,26 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
+from random import Random
 
 import numpy as np
 import pytest
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
+from feitian_sim.fuxi.job.disk_queues import compute_busiest_speed
 from feitian_sim.fuxi.job.instance_sizes import sources_of, taken
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
 from feitian_sim.fuxi.job.plan import EdgePlan
 from feitian_sim.fuxi.job.shuffle import Offer, Parts, Shuffles
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MIB, SECOND, Simulation
-from feitian_sim.scenario import load
+from feitian_sim.scenario import build, load
+
+_IN_STEP = pytest.mark.xfail(
+    strict=True, reason="these single transfers stay in step; bundles let fetches meet at random"
+)
 
 
 def _cluster(
@@ -72,7 +79,7 @@ def _stage(
             sim.owner(f"c{number}"),
             offer,
             consumers,
-            lambda lost: ends.append(sim.now) or None if not lost else pytest.fail("lost"),
+            lambda lost: pytest.fail("lost") if lost else ends.append(sim.now),
             Parts(number, part_bytes, 2 if part_bytes else 1),
         )
     sim.run()
@@ -84,9 +91,7 @@ def _stage(
 
 @pytest.mark.slow
 @pytest.mark.parametrize("skew", [False, True])
-def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_100_machines(
-    skew: bool, request: pytest.FixtureRequest
-) -> None:
+def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_100_machines(skew: bool) -> None:
     """Same bytes on the racks' links, and the same energy; the last consumer ends within 10 %, the mean within 15 %; far
     fewer flows."""
     pairs, carried, flows, work = _stage(10**9, skew=skew)
@@ -100,14 +105,13 @@ def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_100_machines(
     assert also_work["switches"] == pytest.approx(work["switches"], rel=0.1)
     assert flows == 10_000
     assert fewer <= 50
-    if not skew:
-        reason = "the last bundle ends 10.07 % late: consumers wait for their window to close"
-        request.applymarker(pytest.mark.xfail(strict=True, reason=reason))
     assert max(bundles) == pytest.approx(max(pairs), rel=0.10)
 
 
 @pytest.mark.slow
-def test_bundles_of_consumers_that_sort_move_the_disks_heads_as_often_as_their_transfers() -> None:
+def test_bundles_of_consumers_that_sort_move_the_disks_heads_as_often_as_their_transfers(
+    request: pytest.FixtureRequest,
+) -> None:
     """100 consumers take 1 MiB of 400 outputs in parts of 100 kB: with two moves of 12.7 ms for each, the heads of 400
     disks are busy for 27 s."""
     pairs, carried, _, work = _stage(10**9, part_bytes=100_000)
@@ -116,9 +120,12 @@ def test_bundles_of_consumers_that_sort_move_the_disks_heads_as_often_as_their_t
     # Full power adds 2.3 W to that of an idle disk; reading is at 150 MB/s.
     busy_s = 400 * (moves_s + 100 * MIB / 150e6)
     assert [work["disks"], also_work["disks"]] == pytest.approx([2.3 * busy_s] * 2, rel=0.01)
-    for ends in (pairs, bundles):
-        assert moves_s * SECOND < max(ends) < 1.25 * moves_s * SECOND
     assert also_carried["disk-read"] == pytest.approx(carried["disk-read"], rel=0.001)
+    assert moves_s * SECOND < max(pairs) < 1.25 * moves_s * SECOND
+    # 500 fetches that meet at random keep 400 disks busy for 500 / 899 of the time.
+    assert max(bundles) / SECOND == pytest.approx(busy_s / 400 * 899 / 500, rel=0.05)
+    request.applymarker(_IN_STEP)
+    assert max(bundles) < 1.25 * moves_s * SECOND
 
 
 def test_a_pull_is_as_fast_as_its_bottleneck() -> None:
@@ -217,7 +224,11 @@ def test_what_consumers_take_is_what_producers_leave(producers: int, consumers: 
     ],
 )
 def test_a_shuffle_gains_nothing_from_idle_machines_and_disks(
-    bundle_above: int, producers: Sequence[int], consumers: Sequence[int], bytes_per_s: float
+    bundle_above: int,
+    producers: Sequence[int],
+    consumers: Sequence[int],
+    bytes_per_s: float,
+    request: pytest.FixtureRequest,
 ) -> None:
     """Eight consumers, which start in different windows, take 1 GB each."""
     datacenter = _cluster(1, 16, disk="hdd-constant")
@@ -233,8 +244,88 @@ def test_a_shuffle_gains_nothing_from_idle_machines_and_disks(
         pull = datacenter.machines[index], sim.owner(f"c{number}"), offer, 8, lambda _: ends.append(sim.now)
         sim.call_later(number * SECOND // 100, shuffles.pull, *pull, Parts(number, 0, 1))
     sim.run()
-    # Single transfers leave the fullest disk idle while they all read others.
-    assert 1.0 <= max(ends) / SECOND / (8e9 / bytes_per_s) < (1.1 if bundle_above else 1.02)
+    slowdown = max(ends) / SECOND / (8e9 / bytes_per_s)
+    assert slowdown >= 1.0
+    if request.node.callspec.id == "no NIC-0":
+        request.applymarker(_IN_STEP)
+    # Fetches leave the fullest disk idle while they all read others.
+    is_local = set(consumers) == set(producers)
+    assert slowdown < (1.1 if bundle_above or is_local else 1.02)
+
+
+def _measure_fetches_s(datacenter: DataCenter, *, bundle_above: int, output_bytes: int, machines: Sequence[int]) -> float:
+    """Return when consumers on ``machines``, which start 1 ms apart, have fetched from two outputs of every machine."""
+    sim = datacenter.sim
+    outputs = LocalOutputs(datacenter)
+    shuffles = Shuffles(datacenter, outputs, ShuffleConfig(bundle_above=bundle_above))
+    offer = _filled(datacenter, outputs, maps_each=2, size_bytes=output_bytes)
+    ends_ns: list[int] = []
+    for number, index in enumerate(machines):
+        pull = partial(
+            shuffles.pull,
+            machine=datacenter.machines[index],
+            owner=sim.owner(f"c{number}"),
+            offer=offer,
+            consumers=len(machines),
+            done=lambda _: ends_ns.append(sim.now),
+            parts=Parts(number, 0, 1),
+        )
+        sim.call_later(number * SECOND // 1000, pull)
+    sim.run()
+    assert len(ends_ns) == len(machines)
+    return max(ends_ns) / SECOND
+
+
+def test_a_short_bundled_shuffle_does_not_wait_for_the_whole_window() -> None:
+    """By hand: each NIC of 250 MB/s receives 7/8 of 100 MB."""
+    datacenter = _cluster(2, 4, oversubscription=1, disk="nvme-8tb")
+    fetches_s = _measure_fetches_s(datacenter, bundle_above=0, output_bytes=100 * 10**6, machines=range(8))
+    assert fetches_s == pytest.approx(0.35, rel=0.1)
+
+
+@pytest.mark.parametrize(("disk", "consumers"), [("ssd-1tb", 12), ("hdd-2tb", 12), ("hdd-2tb", 36)])
+def test_bundled_fetches_queue_at_disks_as_transfers_do(disk: str, consumers: int) -> None:
+    """With few fetches some disks are idle. With many, queues form at some hard disks, which then seek more."""
+    machines = Random(1).choices(range(15), k=consumers)
+    bundled_s, single_s = (
+        _measure_fetches_s(
+            _cluster(3, 5, nic="100Gbit/s", oversubscription=1, disk=disk),
+            bundle_above=bundle_above,
+            output_bytes=4 * 10**9,
+            machines=machines,
+        )
+        for bundle_above in (0, 10**9)
+    )
+    assert bundled_s == pytest.approx(single_s, rel=0.15)
+
+
+@pytest.mark.parametrize(("disks", "fetches", "speed"), [(1, 8, 1.0), (400, 500, 500 / 899), (100, 900, 900 / 999)])
+def test_equal_disks_are_as_busy_as_in_a_balanced_closed_network(disks: int, fetches: int, speed: float) -> None:
+    """N fetches keep M equal disks busy for N / (N + M - 1) of the time (Zahorjan et al., CACM 1982)."""
+    computed = compute_busiest_speed((0, disks), fetches=fetches, consumers=fetches, stream_weight=0.0, seek_ns=0)
+    assert computed == pytest.approx(speed, rel=0.01)
+
+
+def test_bundled_fetches_of_a_one_to_one_edge_do_not_meet(tmp_path: Path) -> None:
+    """Each consumer reads one output, on a disk of its own."""
+    tasks = {
+        "map": {"instances": 6, "time": "1s", "output": {"bytes": "3GB"}},
+        "next": {"instances": 6, "time": "1s", "after": {"map": {"pattern": "one-to-one"}}},
+    }
+    scenario = {
+        "name": "one-to-one",
+        "duration": "3m",
+        "cluster": {"racks": 1, "machines_per_rack": 6, "machine": {"disks": 4, "nic": "25Gbit/s"}},
+        "fuxi": {},
+        "load": [{"kind": "fuxi-jobs", "clients": 1, "limit": 1, "jobs": [{"name": "chain", "tasks": tasks}]}],
+    }
+    path = tmp_path / "one-to-one.yaml"
+    path.write_text(json.dumps(scenario))
+    bundled_s, single_s = (
+        build(load(path, [f"fuxi.jobs.shuffle.bundle_above={bundle_above}"])).run().metrics["fuxi.job_completion_s.mean"]
+        for bundle_above in (0, 10**9)
+    )
+    assert bundled_s == pytest.approx(single_s, rel=0.05)
 
 
 def test_each_output_is_read_from_its_own_disk() -> None:
