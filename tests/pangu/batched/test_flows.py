@@ -176,6 +176,20 @@ def test_writes_between_windows_do_not_change_which_server_looks_emptiest(monkey
     assert "the windows with writes cover only 0." in " ".join(map(str, result.warnings))
 
 
+@pytest.mark.parametrize("keys", [{"overwrite_after": 200}, {"lifetime": "2s"}])
+@pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
+def test_the_master_sees_deletions_in_windows_as_in_a_run_without_gaps(monkeypatch, redundancy, keys):
+    reports = record_reports(monkeypatch)
+    load = [make_load("write", "1MiB", 100, **keys)]
+    pangu = {"redundancy": redundancy, "coding": {"on_write": True}, "dataset": {"bytes": "4GiB"}}
+    build_platform(load, SSDS, "30s", pangu).run()
+    spread_bytes = np.mean(np.std(reports, axis=1))
+    reports.clear()
+    # Windows of about half a second, between which all files are replaced.
+    build_platform(load, SSDS, "10m", {**pangu, "request_budget": 4000}, sample_every="10s").run()
+    assert np.mean(np.std(reports, axis=1)) == pytest.approx(spread_bytes, rel=0.15)
+
+
 def test_a_new_server_that_has_caught_up_between_windows_no_longer_looks_emptiest(monkeypatch):
     reports, added = record_reports(monkeypatch), {"kind": "machine-add", "at": "1s", "target": {"machine": "r7/m0"}}
     pangu = {"request_budget": 1000, "dataset": {"bytes": "4GiB"}}

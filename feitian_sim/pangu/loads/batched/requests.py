@@ -234,6 +234,7 @@ class Requests:
     def _delete_files(self, real_ns: int, gap_ns: int = 0) -> None:
         """Delete the files that are due at ``real_ns``, or will be replaced in a gap that ends then, unless in use."""
         traffic = self.hardware.traffic
+        data_count = self._cell.table.scheme.data_count
         for number, load in enumerate(self._loads):
             if load.expiry is None:
                 continue
@@ -244,7 +245,15 @@ class Requests:
                     load.files.drop_oldest(count)
             in_use = [traffic.requests["chunk"][traffic.requests["load"] >= 0]]
             in_use += [self._list_supplied(other)["chunk"] for other in self._closed if other in self._active()]
-            groups = load.expiry.take_groups(np.sort(np.concatenate(in_use)), self._cell.table.scheme.data_count)
+            chunks_in_use = np.sort(np.concatenate(in_use))
+            groups = load.expiry.take_groups(chunks_in_use, data_count)
+            if load.window_expiry is not None:
+                load.window_expiry.expire(real_ns)
+                self._reported.replace_deletions(
+                    deleted=groups,
+                    shown=load.window_expiry.take_groups(chunks_in_use, data_count),
+                    is_total_delayed=not gap_ns and not load.window_expiry.has_expired,
+                )
             self._cell.delete(groups.astype(np.int32))
 
     # Segments and windows
@@ -300,11 +309,7 @@ class Requests:
         if window_ns < span_ns:
             self._emit_window(self._done_ns)
             self._window = self._sim.now - window_ns, 0
-            timers.skip(self.hardware.traffic, span_ns - window_ns)
-            self._delete_files(self._sim.now - window_ns, span_ns - window_ns)
-            with self._reported.skipping(span_ns - window_ns):
-                for number in active:
-                    self._loads[number].skip(self._done_ns, span_ns - window_ns)
+            self._skip(active, span_ns - window_ns)
         loads = self.hardware.traffic.loads
         weight = span_ns / window_ns
         self.hardware.traffic.progress.weight = weight
@@ -338,6 +343,19 @@ class Requests:
             self._consider_windows()
         if self._offered > self._max_offered_in_repair and self._cell.scheduler.lanes[REPAIR].active:
             self._max_offered_in_repair = self._offered
+
+    def _skip(self, active: list[int], gap_ns: int) -> None:
+        """Let the time before the present segment's window pass, in which files are only deleted and stored."""
+        timers.skip(self.hardware.traffic, gap_ns)
+        for load in self._loads:
+            load.pause_window_expiry(gap_ns)
+        self._delete_files(self._done_ns + gap_ns, gap_ns)
+        written_bytes_per_s = portable_math.plain_sum(
+            self._loads[n].rate * self._demands[n].size_bytes for n in active if self._loads[n].config.kind == "write"
+        )
+        with self._reported.skipping(written_bytes_per_s):
+            for number in active:
+                self._loads[number].skip(self._done_ns, gap_ns)
 
     def _has_transient(self, active: list[int]) -> bool:
         return any(not self._closed[number].settling.is_settled for number in active if number in self._closed)
