@@ -73,6 +73,7 @@ class ConnectionEnd:
         "last_ns",
         "machine",
         "near",
+        "needs_own_syn",
         "other",
         "parked",
         "peer",
@@ -96,6 +97,8 @@ class ConnectionEnd:
         self.other: ConnectionEnd = self
         #: Whether the handshake is complete at this end.
         self.ready = False
+        #: Whether only the other end knows of the connection, whose SYN was lost and waits to be repeated.
+        self.needs_own_syn = False
         # Accounts of credits: one for requests to each process, by address, and one for bulk requests to it, by address
         # and ``/bulk``; and one for all answers.
         self.request_credits: dict[str, Credits] = {}
@@ -135,6 +138,8 @@ class ConnectionEnd:
             self._send(request)
         else:
             account.wait(request.caller, size_bytes, request, self._kuafu.config.quantum)
+            if self.needs_own_syn:
+                self.near.join_handshake(self)
             if self.ready and self._sim.facts.wants(WindowExhausted):
                 self._sim.emit(WindowExhausted(self.machine.name, request.address))
 

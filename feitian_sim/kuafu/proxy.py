@@ -21,6 +21,11 @@ if TYPE_CHECKING:
     from feitian_sim.kuafu.rpc import Kuafu
 
 
+def _is_handshake_over(end: ConnectionEnd) -> bool:
+    """Whether ``end`` needs no further SYN. The peer's own SYN may have opened the connection."""
+    return end.ready or end.connection.broken or end.connection.forgotten_by is end
+
+
 class Proxy:
     """The proxy process of one machine. The object persists across restarts."""
 
@@ -143,9 +148,17 @@ class Proxy:
         number = self._sessions[peer.index] = self._sessions.get(peer.index, 0) + 1
         return self._kuafu.sim.random_bytes("kuafu.nonce", f"{self.name}>{peer.name}", str(number))
 
+    def join_handshake(self, end: ConnectionEnd) -> None:
+        """Send a SYN over a connection that the peer is trying to open (TCP simultaneous open).
+
+        This proxy cannot know of the peer's attempt, so it does not wait for that to be repeated.
+        """
+        end.needs_own_syn = False
+        self._send_syn(end, 0)
+
     def _send_syn(self, end: ConnectionEnd, tries: int) -> None:
         """Send the first half of the handshake (SYN), retransmitting until it arrives."""
-        if end.connection.broken:
+        if _is_handshake_over(end):
             return
         if tries and self.machine.account is not None:
             self.machine.account.resent += 1
@@ -172,6 +185,8 @@ class Proxy:
             side.send_waiting()
 
     def _syn_lost(self, end: ConnectionEnd, tries: int) -> None:
+        if end.ready:
+            return
         pause_ns = self._kuafu.config.retransmit << tries
         if pause_ns > self._kuafu.config.keepalive:
             self._kuafu.give_up(end)

@@ -274,6 +274,9 @@ class Kuafu:
 
     def opened(self, connection: Connection) -> None:
         """Mark a connection as open after a successful handshake."""
+        if connection.open:
+            # Both ends have sent a SYN.
+            return
         connection.open = True
         if connection.ends[0].is_known:
             self.open_connections.add(connection)
@@ -338,6 +341,7 @@ class Kuafu:
             else:
                 self.one_sided.remove(end.connection)
                 end.far.ends[end.near.index] = end.other
+                end.other.needs_own_syn = not end.connection.open
 
     def give_up(self, end: ConnectionEnd) -> None:
         """Reset a connection after one end has timed out waiting for the other."""

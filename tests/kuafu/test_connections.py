@@ -201,3 +201,19 @@ def test_a_connection_keeps_no_queue_after_its_handshake() -> None:
     accounts = [account for end in ends for account in end.request_credits.values()]
     assert len(accounts) == 8
     assert all(account.waiting is None for account in accounts)
+
+
+def test_a_restarted_machine_does_not_wait_for_its_peer_to_repeat_a_lost_syn() -> None:
+    harness = Harness()
+    server = harness.echo("r0/m0")
+    machine = harness.datacenter.machine("r1/m0")
+    machine.crash("test")
+    # The server's machine sends a SYN after 0, 0.2, 0.6, 1.4, 3.0 and 6.2 s.
+    server.notify("tcp://r1/m0:9000", Echo(0))
+    harness.run(3.5)
+    machine.restart()
+    harness.call(harness.process("r1/m0", 9000), server.address, Echo(1))
+    harness.run(0.01)
+    assert harness.results == [Echo(1)]
+    harness.run(10)
+    assert connections(harness) == 1
