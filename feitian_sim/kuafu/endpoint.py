@@ -335,6 +335,17 @@ class Endpoint:
         if pending is not None:
             pending.stream = flow
 
+    def is_separated_from(self, address: str) -> bool:
+        """Whether nothing passes to or from the machine of ``address``. This is for elision, not for simulated code."""
+        peer = self._kuafu.proxy_at(address).machine
+        reachable = self._kuafu.network.reachable
+        return not (reachable(self.machine, peer) or reachable(peer, self.machine))
+
+    def assume_lost_heartbeats(self, address: str, *, since_ns: int, every_ns: int) -> None:
+        """Put the connection to ``address`` in the state that elided heartbeats, lost since ``since_ns``, would leave."""
+        peer = self._kuafu.proxy_at(address)
+        self.proxy.assume_lost_heartbeats(peer, span_ns=self.now_ns - since_ns, every_ns=every_ns)
+
     def elide_heartbeats(self, address: str, more: int) -> None:
         """Adjust by ``more`` the number of processes with elided (not simulated) heartbeats to ``address``.
 

@@ -8,6 +8,7 @@ side end with a reset. The machine's processes survive, and their ports are serv
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Machine
@@ -147,6 +148,24 @@ class Proxy:
         """Return a unique 16-byte authentication challenge for a new session with ``peer``."""
         number = self._sessions[peer.index] = self._sessions.get(peer.index, 0) + 1
         return self._kuafu.sim.random_bytes("kuafu.nonce", f"{self.name}>{peer.name}", str(number))
+
+    def assume_lost_heartbeats(self, peer: Proxy, *, span_ns: int, every_ns: int) -> None:
+        """Start the attempt to connect that would be under way if heartbeats to ``peer`` had been lost for ``span_ns``.
+
+        The first lost heartbeat ends the old connection when its retransmissions are used up. The next one then starts a
+        handshake, which fails after the same time, and so on.
+        """
+        config = self._kuafu.config
+        # When each SYN of an attempt is sent.
+        syns_ns = [0]
+        while (pause_ns := config.retransmit << (len(syns_ns) - 1)) <= config.keepalive:
+            syns_ns.append(syns_ns[-1] + pause_ns)
+        attempts, elapsed_ns = divmod(span_ns, (syns_ns[-1] // every_ns + 1) * every_ns)
+        tries = bisect_right(syns_ns, elapsed_ns)
+        if attempts and tries < len(syns_ns) and self.alive and peer.index not in self.ends:
+            end = self._connect(peer)
+            end.other.needs_own_syn = True
+            self._kuafu.wire.call_later(syns_ns[tries] - elapsed_ns, self._send_syn, end, tries)
 
     def join_handshake(self, end: ConnectionEnd) -> None:
         """Send a SYN over a connection that the peer is trying to open (TCP simultaneous open).

@@ -4,7 +4,9 @@ A heartbeat that is certain to arrive has only two effects: it renews the leader
 election timers. Heartbeats are elided while every running member is reachable over fault-free paths, follows the leader,
 and has caught up. As soon as anything changes (a member dies or boots, a path fails or degrades), each member is given
 the time of its last elided heartbeat, and real heartbeats resume. Members that are down or completely unreachable would
-receive nothing in either case. They do not prevent elision until another member receives a message from them.
+receive nothing in either case. They do not prevent elision until another member receives a message from them. But the
+heartbeats to such a member would keep the leader's proxy trying to connect, with growing pauses, and a member that
+returns during a pause hears of its leader later. So that attempt is recreated when the member's machine is back.
 
 Elision ignores the load that heartbeats cause and their latency of some ten microseconds, so failure detection times may
 differ by that much.
@@ -15,6 +17,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Network
+from feitian_sim.kuafu import Endpoint
 
 if TYPE_CHECKING:
     from feitian_sim.replog.group import Group
@@ -24,15 +27,18 @@ if TYPE_CHECKING:
 class HeartbeatElision:
     """Tracks whether a leader's heartbeats are elided. Every member has one; only the leader's is active."""
 
-    __slots__ = ("_group", "_heartbeat_ns", "_listeners", "_network", "_since_ns")
+    __slots__ = ("_endpoint", "_group", "_heartbeat_ns", "_listeners", "_network", "_separated_ns", "_since_ns")
 
-    def __init__(self, group: Group, network: Network, heartbeat_ns: int) -> None:
+    def __init__(self, group: Group, network: Network, endpoint: Endpoint, heartbeat_ns: int) -> None:
+        self._endpoint = endpoint
         self._group = group
         self._network = network
         self._heartbeat_ns = heartbeat_ns
         self._listeners: tuple[ReplicatedLog, ...] = ()
         # Time of the first elided heartbeat.
         self._since_ns = 0
+        # By member: since when the leader's heartbeats to it are lost.
+        self._separated_ns: dict[int, int] = {}
 
     @property
     def is_active(self) -> bool:
@@ -75,6 +81,20 @@ class HeartbeatElision:
         return self._listeners_of(leader) == self._listeners and all(
             listener is leader or listener.follows(leader) for listener in self._listeners
         )
+
+    def start_term(self, leader: ReplicatedLog) -> None:
+        """Note which members a new leader cannot reach."""
+        self._separated_ns = {}
+        self.review_paths(leader)
+
+    def review_paths(self, leader: ReplicatedLog) -> None:
+        """Note which members the leader cannot reach, and account for the elided heartbeats to those that are back."""
+        for number in leader.replica.members:
+            address = self._group.addresses[number]
+            if self._endpoint.is_separated_from(address):
+                self._separated_ns.setdefault(number, self._endpoint.now_ns)
+            elif (since_ns := self._separated_ns.pop(number, None)) is not None and self.is_active:
+                self._endpoint.assume_lost_heartbeats(address, since_ns=since_ns, every_ns=self._heartbeat_ns)
 
     def _listeners_of(self, leader: ReplicatedLog) -> tuple[ReplicatedLog, ...] | None:
         """Return the running members that receive every heartbeat, or None if a path is lossy or one-way."""

@@ -157,7 +157,7 @@ class ReplicatedLog:
         # Wakes a leader that elides its heartbeats when an answer is overdue.
         self._answer_timer: Timer | None = None
         self._elections = sim.stream("replog", f"{group.name}/{me}", "election")
-        self._elision = HeartbeatElision(group, datacenter.network, config.heartbeat)
+        self._elision = HeartbeatElision(group, datacenter.network, endpoint, config.heartbeat)
         #: Whether the member takes part in the group. False while it recovers its log.
         self.ready = False
         # The number of the unfinished recovery; -1 if the member had nothing to recover.
@@ -463,6 +463,7 @@ class ReplicatedLog:
             case Elected():
                 self._sim.emit(LeaderElected(self._group.name, self.me, effect.ballot.number))
                 self._vacancy.taken(self)
+                self._elision.start_term(self)
                 for lead in self.on_lead:
                     lead(effect.ballot.number)
             case Deposed():
@@ -650,6 +651,7 @@ class ReplicatedLog:
             members, running = self.replica.members, self._group.running
             reached = [member for member in members if member in running and self._reaches(running[member])]
             self._vacancy.review(works=not self._owner.paused and self._group.quorums.can_commit(reached, members))
+            self._elision.review_paths(self)
         if self._elision.is_active and not self._elision.is_still_valid(self):
             self._resume_heartbeats()
 

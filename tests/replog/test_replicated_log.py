@@ -149,6 +149,29 @@ def test_leaders_change_at_the_same_times_with_and_without_elided_heartbeats() -
         assert abs(at_ns - elided_ns) < 5 * MILLISECOND
 
 
+def measure_rejoining_s(down_s: float, *, elide: bool) -> float:
+    """Return how long a member takes to learn of its leader after its machine was down for ``down_s``."""
+    harness = Harness(3, config=ReplogConfig(elide=elide))
+    harness.run(1)
+    machine = harness.daemons[2].machine
+    machine.crash("test")
+    harness.run(down_s)
+    machine.restart()
+    start_ns = harness.sim.now
+    harness.run(0.001)
+    while not harness.logs[2].is_up_to_date:
+        harness.run(0.001)
+    return (harness.sim.now - start_ns) / SECOND
+
+
+@pytest.mark.parametrize("down_s", [2, 7, 9.15, 10, 15])
+def test_a_restarted_member_learns_of_its_leader_as_late_with_elided_heartbeats(down_s: float) -> None:
+    """After 6.2 s the leader's proxy tries to connect, with growing pauses. Its SYN after 9.2 s ends one early."""
+    heartbeat_s = ReplogConfig().heartbeat / SECOND
+    expected_s = measure_rejoining_s(down_s, elide=False)
+    assert measure_rejoining_s(down_s, elide=True) == pytest.approx(expected_s, abs=heartbeat_s)
+
+
 def test_a_read_that_is_asked_while_commands_are_applied_sees_all_that_are_chosen() -> None:
     """What a new leader applies may call back (a client waited for a slot): it must not be shown the state half-way."""
     harness = Harness()
