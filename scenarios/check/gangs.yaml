@@ -6,8 +6,8 @@ description: >-
   For `feitian check`: the machines of `check/fuxi.yaml` without quota groups, and more work than fits on them. Gangs of
   several sizes, with exact, generous, wrong or no requested times, compete with ordinary jobs and with workers that need
   most of a machine. Some are urgent, and one runs until its user stops it.
-duration: 11s
-sample_every: 11s
+duration: 14s
+sample_every: 14s
 fuxi:
   schedule: {groups: [], reserve_after: 50ms}
   jobs: {attempts: 20}
@@ -51,5 +51,5 @@ load:
       - job: {name: pressing, priority: 5, tasks: {work: {instances: 4, time: 100ms, resources: *one}}}
 check:
   seeds: 50
-  converge: 8s
+  converge: 11s  # faults can hold back all 26 jobs, which take 10.2 s one after the other
   knobs: {fuxi.schedule.backfill: [easy, easy, easy, none]}

@@ -113,7 +113,8 @@ class BatchedFuxi:
         self._omissions = Omissions(sim, config, leader)
         self.machines = Machines(context, config.heartbeat, self)
         for machine in hardware:
-            self._scheduler.machine_up(machine.index, self._capacities[machine.index])
+            moves = self._scheduler.machine_up(machine.index, self._capacities[machine.index])
+            assert not moves, "no job has been submitted yet"
             machine.occupied.append(partial(self._occupied, machine.index))
         sim.emit(MasterReady(leader.name, 1, 0, len(hardware)))
         context.workers = self._machines_with_workers

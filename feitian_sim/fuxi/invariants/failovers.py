@@ -32,6 +32,8 @@ class HealthyProcessesContinue(Invariant):
         #: By machine: the epoch of the last FuxiMaster that its Tubo has reported to.
         self._known: dict[str, int] = {}
         self._taken_back: dict[tuple[str, int, str], int] = {}
+        #: Revocations for which the JobMaster has not given up a worker yet.
+        self._owed: dict[tuple[str, int, str], int] = {}
         #: The number of each task, by job and name.
         self._task_numbers: dict[tuple[str, str], int] = {}
         #: Job, machine and attempt that a JobMaster gave up while a revocation on that machine was outstanding.
@@ -113,14 +115,16 @@ class HealthyProcessesContinue(Invariant):
         if fact.count < 0:
             key = (fact.app, fact.unit, fact.machine)
             self._taken_back[key] = self._taken_back.get(key, 0) - fact.count
+            self._owed[key] = self._owed.get(key, 0) - fact.count
 
     @on("fuxi.instance_ended")
     def _note_surrender(self, now_ns: int, fact: job_facts.InstanceEnded) -> None:
-        """Judge a stop when it is decided: it may arrive after the Tubo has enforced the revocation on another worker."""
+        """Allow one stop for each revocation: the JobMaster may not know that the Tubo has enforced it on another."""
         number = self._task_numbers.get((fact.job, fact.task))
         if fact.reason != "taken back" or number is None:
             return
-        if self._taken_back.get((fact.job, number + 1, fact.machine), 0) > 0:
+        if self._owed.get((fact.job, number + 1, fact.machine), 0) > 0:
+            self._owed[fact.job, number + 1, fact.machine] -= 1
             self._surrendered[fact.job, fact.machine, f"{number}/{fact.instance}/{fact.attempt}"] = None
 
     @on("fuxi.units_recalled")

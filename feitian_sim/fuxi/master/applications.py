@@ -93,10 +93,9 @@ class Applications:
         if kind is None:
             return f"this cell cannot run a {message.kind}: there are {', '.join(self._kinds) or 'no kinds'}"
         try:
-            self._context.scheduler.add_app(message.app, message.user, self._group_of(message))
+            self._context.scheduler.check_access(message.app, message.user, self._group_of(message))
         except AccessDenied as error:
             return str(error)
-        self._context.scheduler.remove_app(message.app)
         return kind.rejection_reason(message.description, self._context.config)
 
     def _group_of(self, message: Submit) -> str:
@@ -128,7 +127,14 @@ class Applications:
     def add(self, app: AppState) -> None:
         """Add the application to the scheduler; it may request resources from now on."""
         context, record = self._context, app.record
-        context.scheduler.add_app(record.app, record.user, record.group, record.submitted_ns, record.kind != "job")
+        context.scheduler.add_app(
+            record.app,
+            record.user,
+            record.group,
+            record.submitted_ns,
+            is_service=record.kind != "job",
+            number=record.number,
+        )
         app.master = UnitState(*context.config.describe_master(record.description))
         context.scheduler.define(record.app, 0, app.master.vector, app.master.priority)
         if context.scheduler.needs_progress and isinstance(record.description, JobPlan):

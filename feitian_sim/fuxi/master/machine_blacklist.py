@@ -74,14 +74,14 @@ class MachineBlacklist:
             context.machines[index].marks[message.app] = now_ns
         context.do(Reply(ticket, Ack(context.epoch)))
 
-    def recover(self, disabled: tuple[tuple[str, int, str], ...], tokens: tuple[str, ...]) -> None:
+    def recover(self, disabled: tuple[tuple[str, int, str], ...], tokens: tuple[str, ...], now_ns: int) -> None:
         """Apply the blacklist that a new FuxiMaster has read."""
         self._tokens = tokens
         self._kept_tokens = tokens
         for name, since_ns, reason in disabled:
             index = self._context.index.get(name)
             if index is not None:
-                self._set(self._context.machines[index], since_ns, reason)
+                self._set(self._context.machines[index], since_ns, reason, now_ns)
                 if reason == DRAINED:
                     self._drained[index] = since_ns
         self._emit()
@@ -162,7 +162,7 @@ class MachineBlacklist:
             machine = context.machines[index]
             if (machine.disabled_ns, machine.reason) != (since_ns, cause):
                 context.emit(MachineDisabled(machine.name, cause))
-                self._set(machine, since_ns, cause)
+                self._set(machine, since_ns, cause, now_ns)
                 for app in context.apps.values():
                     if app.registered:
                         app.grants.disabled(machine.name)
@@ -171,7 +171,6 @@ class MachineBlacklist:
         if self._ordered:
             self.check(now_ns)
 
-    def _set(self, machine: MachineState, since_ns: int, reason: str) -> None:
+    def _set(self, machine: MachineState, since_ns: int, reason: str, now_ns: int) -> None:
         machine.disabled_ns, machine.reason = since_ns, reason
-        # Closing a machine leads to no grants.
-        self._context.scheduler.close(machine.index)
+        self._context.apply(self._context.scheduler.close(machine.index), now_ns)

@@ -75,11 +75,11 @@ class Master:
         self.settled = False
         #: Number of Tubos that had sent Hello by then.
         self.received_at_settling = 0
-        scheduler.hold(True)
+        self.context.apply(scheduler.hold(True), now_ns)
         self.context.outcomes = {app: (ok, reason) for app, ok, reason in recovered.ended}
         for record in recovered.apps:
             self.applications.recover(record, now_ns)
-        self.blacklist.recover(recovered.disabled, recovered.tokens)
+        self.blacklist.recover(recovered.disabled, recovered.tokens, now_ns)
 
     # Inputs
 

@@ -173,16 +173,34 @@ class Scheduler:
             return group
         return next((name for name, quota in self.groups.items() if quota.admits(user)), next(iter(self.groups)))
 
-    def add_app(self, app: str, user: str, group: str = DEFAULT, submitted_ns: int = 0, is_service: bool = False) -> None:
-        """Add an application, which may then request resources. Adding it twice has no effect. Raises AccessDenied."""
+    def add_app(
+        self,
+        app: str,
+        user: str,
+        group: str = DEFAULT,
+        submitted_ns: int = 0,
+        is_service: bool = False,
+        *,
+        number: int | None = None,
+    ) -> None:
+        """Add an application, which may then request resources. Adding it twice has no effect. Raises AccessDenied.
+
+        ``number`` orders applications that were submitted at the same time; by default they keep the order of the calls.
+        """
         if app in self._apps and not self._apps[app].ended:
             return
-        context = self.groups.get(group)
-        if context is None:
+        self.check_access(app, user, group)
+        context = self._add(app, user, self.groups[group], submitted_ns)
+        context.is_service = is_service
+        if number is not None and not context.units:
+            context.order = number
+
+    def check_access(self, app: str, user: str, group: str) -> None:
+        """Raise AccessDenied unless the quota group exists and admits the user."""
+        if group not in self.groups:
             raise AccessDenied(f"{app}: there is no quota group {group!r} ({', '.join(self.groups)})")
-        if not context.admits(user):
+        if not self.groups[group].admits(user):
             raise AccessDenied(f"{app}: user {user!r} may not use quota group {group!r}")
-        self._add(app, user, context, submitted_ns).is_service = is_service
 
     def report(self, app: str, progress: JobProgress) -> None:
         """Record a job's task graph and remaining work for the fairness policy. Raises KeyError."""
