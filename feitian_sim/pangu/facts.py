@@ -83,6 +83,13 @@ class ReplicasLost(Fact):
     replicas: int
 
 
+@fact("pangu.missing_replicas_found")
+class MissingReplicasFound(Fact):
+    """A new master found that ``chunks`` miss replicas. Its predecessor may not have learned of their loss."""
+
+    chunks: int
+
+
 @fact("pangu.repair")
 class Repair(Fact):
     """Missing replicas were restored, possibly several in one batch.

@@ -17,6 +17,7 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Floats, Tables
 from feitian_sim.kernel.tables import Column
+from feitian_sim.pangu.metrics.core import DETECTIONS
 
 #: A run with more faults than this has no phases.
 _STORY_FAULTS = 4
@@ -88,7 +89,7 @@ def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
 
 
 #: Those of Fuxi count only where Pangu noticed nothing: the repairs are Pangu's.
-_DETECTIONS = (("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found"), ("fuxi.machine_lost",))
+_DETECTIONS = (DETECTIONS, ("fuxi.machine_lost",))
 
 
 def _restored_s(run: Tables, fault_s: float, until_s: float) -> float | None:

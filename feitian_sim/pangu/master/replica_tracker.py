@@ -22,6 +22,7 @@ from feitian_sim.pangu.facts import (
     ChunkUnavailable,
     CorruptionFound,
     CorruptionRepaired,
+    MissingReplicasFound,
     ReplicasLost,
     ServerDead,
     ServerReturned,
@@ -272,6 +273,8 @@ class ReplicaTracker:
         # lost.
         self._context.locations.set_absent(unknown, 1)
         effects = self._short(short, now_ns)
+        if sealed := int(table.sealed[short].sum()):
+            effects.append(Emit(MissingReplicasFound(sealed)))
         if table.stripes is not None:
             # The last master may have left replicas of their chunks, which count in place of pieces on dead servers.
             firsts = [table.stripes.members(stripe)[0] for stripe in table.stripes.coded_later]

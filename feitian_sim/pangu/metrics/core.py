@@ -52,7 +52,8 @@ _REPAIR_HEADLINES: dict[str, tuple[str, ...]] = {
     "append": ("p50", "p99", "p999"),
     "block-read": ("p50", "p99", "p999"),
 }
-_LOSSES = ("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found")
+#: The facts by which a master detects a loss.
+DETECTIONS = ("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found", "pangu.missing_replicas_found")
 
 
 # Operations of clients
@@ -222,14 +223,28 @@ def recovery_s(tables: Tables) -> Measured:
 
 def restored_s(tables: Tables) -> float | None:
     """Seconds from the first detected loss to the end of the last repair; a lower bound if replicas are missing."""
-    losses = np.concatenate([tables.column(kind, "time_s") for kind in _LOSSES])
+    losses = _list_detections_s(tables)
     if not len(losses):
         return AtLeast(0.0) if tables.last(_AT_RISK, "at_risk") else None
-    first_s = float(np.min(losses))
-    if replicas_missing(tables) or tables.durations(None, _REPAIR) is not None:
-        return AtLeast(tables.duration_s - first_s - _between_incidents_s(tables, losses))
+    if replicas_missing(tables) or _has_unfinished_repairs(tables):
+        return AtLeast(tables.duration_s - float(np.min(losses)) - _between_incidents_s(tables, losses))
+    return _until_last_repair_s(tables)
+
+
+def _list_detections_s(tables: Tables) -> Column:
+    return np.concatenate([tables.column(kind, "time_s") for kind in DETECTIONS])
+
+
+def _has_unfinished_repairs(tables: Tables) -> bool:
+    return tables.durations(None, _REPAIR) is not None
+
+
+def _until_last_repair_s(tables: Tables) -> float | None:
+    """Seconds from the first detected loss to the end of the last repair, without the time between incidents."""
     last_s = float(np.max(tables.column(_REPAIR, "time_s"), initial=-np.inf))
-    return None if last_s < first_s else last_s - first_s - _between_incidents_s(tables, losses[losses <= last_s])
+    losses = _list_detections_s(tables)
+    losses = losses[losses <= last_s]
+    return last_s - float(np.min(losses)) - _between_incidents_s(tables, losses) if len(losses) else None
 
 
 def _between_incidents_s(tables: Tables, detected_s: Column) -> float:
@@ -243,7 +258,8 @@ def _between_incidents_s(tables: Tables, detected_s: Column) -> float:
 
 def repair_bytes_per_s(tables: Tables) -> Measured:
     """Return the repair throughput from the first detected loss to the last repair or the end of the run."""
-    span_s = restored_s(tables)
+    # Lost chunks stay missing until the end of the run, but take no time to repair.
+    span_s = restored_s(tables) if _has_unfinished_repairs(tables) else _until_last_repair_s(tables)
     copied_bytes = tables.total(_REPAIR, "size_bytes")
     if isinstance(span_s, AtLeast):
         samples = rows(tables.columns("hardware.transferred"), purpose=REPAIR)
@@ -481,7 +497,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.repair_bytes_per_s",
         "B/s",
-        "Bytes copied by repairs, unfinished ones included, over pangu.restore_after_detection_s.",
+        "Bytes copied by repairs, unfinished ones included, over pangu.restore_after_detection_s. If nothing that "
+        "is still missing can be repaired, that time ends with the last repair.",
         repair_bytes_per_s,
         label="repair throughput",
         category="rate",

@@ -112,6 +112,9 @@ def _limit_keys(run: Run) -> dict[str, str]:
 
 def _speed(run: Run, subject: str) -> float:
     """Return a measure of the subject that is higher when it is faster, or 0 if there is none."""
+    if subject == "repair":
+        # After a loss of data, the duration lasts until the end of the run.
+        return run.metrics.get("pangu.repair_bytes_per_s", 0)
     if subject in COPIES:
         duration_s, size_bytes = (run.metrics.get(name, 0) for name in COPIES[subject])
         return size_bytes / duration_s if duration_s else 0
