@@ -75,6 +75,7 @@ class BatchedCell:
         self.disks = [disk for machine in datacenter.machines for disk in machine.disks]
         of_repairs = sim.stream("pangu.placement", "", "repair")
         targets = Targets(config.repair, view, layout.policy, of_repairs, is_weighted=layout.weight > 1)
+        self._targets = targets
         drain = Limits(*config.drain.limits(view.disks))
         balance = Limits(rebalancer.per_server, rebalancer.per_cluster, rebalancer.bandwidth)
         rule = layout.policy.rule
@@ -127,6 +128,10 @@ class BatchedCell:
         self._at_risk = False
         #: Whether a disk was lost while some group could not lose another piece.
         self.was_near_loss = False
+        #: Whether the masters have ever been without a majority, which the model ignores.
+        self.had_no_quorum = False
+        # The masters whose logs are lost.
+        self._masters_without_log: dict[Machine, None] = {}
         # Pieces that the master found missing, less those that came back with a dead server.
         self._reported_missing = 0
         # Disks that the hardware reports as empty, and the number of finished copies and groups at their last check.
@@ -273,6 +278,7 @@ class BatchedCell:
         self._settle_servers(list(changed))
         for step in steps:
             step()
+        self._check_quorum()
         if len(self._latent) and self.scheduler.open_count:
             for disk, group in self._latent.take_queued().tolist():
                 self._found(disk, group, "repair")
@@ -287,6 +293,12 @@ class BatchedCell:
         self.scheduler.resume(has_gained=has_gained)
         if has_gained and self.respreading:
             self.respreading.wake()
+
+    def _check_quorum(self) -> None:
+        """Record whether a majority of the masters is down, cut off, or has lost the log on its first disk."""
+        self._masters_without_log.update((master, None) for master in self.masters if master.disks[0].failed)
+        voters = [master for master in self.masters if master.up and master not in self._masters_without_log]
+        self.had_no_quorum |= 2 * sum(map(self._reachability.reaches, voters)) <= len(self.masters)
 
     def _settle_servers(self, servers: list[int]) -> None:
         serving = self._are_serving(servers)
@@ -312,8 +324,20 @@ class BatchedCell:
     def _set_state(self, server: int, state: int) -> None:
         self.table.set_state(server, state)
         self.view.alive[server] = state == READABLE
+        self._targets.set_silent(server, state == SILENT)
+
+    def _set_outage(self, server: int) -> None:
+        """Set how a server's repairs fail: a machine refuses calls to a dead process at once, and others time out."""
+        daemon = self.daemons[server]
+        machine = self._datacenter.machines[server]
+        if not machine.up or not self._reachability.reaches(machine):
+            timeout_ns = self._datacenter.config.network.stall_timeout
+        else:
+            timeout_ns = self._config.client.data_deadline if daemon.alive else 0
+        self.scheduler.set_outage(server, timeout_ns=timeout_ns, is_reset=not daemon.alive)
 
     def _fall_silent(self, server: int) -> None:
+        self._set_outage(server)
         if self.drains.roster.is_out(server):
             self._out[server] = None
             self._set_state(server, DEAD)

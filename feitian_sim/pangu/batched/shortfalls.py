@@ -22,8 +22,8 @@ MAX_PIECES = "pangu.max_pieces"
 REFINEMENT = 4
 #: The bytes of n sampled rows have a relative standard error of 1 / sqrt(n), which is 15 % for this many.
 _MIN_ROWS = 45
-#: The share of a duration that one row may decide. The busiest of many links is up to four rows above the mean.
-_MAX_RESOLUTION_RATIO = 0.15 / 4
+#: The share of a duration that the sample of rows may decide: the tolerance of ``make accuracy``.
+_MAX_DURATION_ERROR_RATIO = 0.15
 #: The error that the fill of the fullest or emptiest server may have, as a share of its capacity.
 _MAX_FILL_ERROR_RATIO = 0.03
 
@@ -52,9 +52,9 @@ def find_row_shortfalls(lanes: Sequence[Lane]) -> Iterator[Shortfall]:
         lane = lanes[number]
         if 0 < lane.weighted_rows < _MIN_ROWS:
             reason = f"the {name} copied only {lane.weighted_rows} weighted rows of the table, and needs {_MIN_ROWS}"
-        elif lane.resolution_ns > _MAX_RESOLUTION_RATIO * lane.longest_ns:
-            ratio = lane.resolution_ns / lane.longest_ns
-            reason = f"one weighted row more on a disk or link would lengthen the {name} by {100 * ratio:.0f} %"
+        elif lane.sampling_error_ns > _MAX_DURATION_ERROR_RATIO * lane.longest_ns:
+            percent = 100 * lane.sampling_error_ns / lane.longest_ns
+            reason = f"a disk or link carries so few weighted rows that chance can change the {name} by {percent:.0f} %"
         else:
             continue
         yield Shortfall(key=MAX_PIECES, reason=reason, metrics=metrics)

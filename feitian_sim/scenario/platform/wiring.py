@@ -584,6 +584,11 @@ class BatchedPlatform(Platform):
     def _simulate(self) -> None:
         super()._simulate()
         self.left_out += tuple(self.requests.warnings if self.requests else ())
+        if self.pangu.had_no_quorum:
+            self.left_out += (
+                "a majority of Pangu's masters was down, cut off or without its log, which stops repairs and lookups; "
+                "the batched model's master is always available. Use pangu.model: explicit, or raise pangu.masters",
+            )
         if len(self.pangu.table.arrays.weights) and self.pangu.was_near_loss:
             self.left_out += (
                 "a disk was lost while some chunks could not lose another piece, and the rows of the table are weighted: "

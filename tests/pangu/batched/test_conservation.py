@@ -128,3 +128,16 @@ def test_long_stalls_on_two_disks_overlap_as_independent_events():
     assert copy.stalled_ratio == pytest.approx(0.4, rel=0.01)
     add_stall(copy, clients, use=0.9)
     assert copy.stalled_ratio == pytest.approx(1 - 0.6**2, rel=0.01)
+
+
+def test_a_drain_whose_few_rows_load_the_uplinks_unevenly_is_refined():
+    """About 60 rows cross each of six saturated uplinks, so the busiest has sqrt(2 ln 6 / 60) = 24 % more."""
+    settings = (
+        "cluster={racks: 6, machines_per_rack: 3, machine: {disks: 24, nic: 1Gbit/s}}",
+        "cluster.network={kind: tree, uplink: 750Mbit/s}",
+        "pangu={model: batched, replicas: 2, chunk_size: 20MiB, repair: {dispatch_cost: 150ms}, dataset: {bytes: 1TB}}",
+        "faults=[]",
+        "operations=[{kind: machine-decommission, at: 20s, target: {machine: r5/m2}}]",
+    )
+    weighted, single = (run(SMALL, *settings, size).metrics for size in ("pangu.max_pieces=6912", UNWEIGHTED))
+    assert weighted["pangu.drain_s.max"] == pytest.approx(single["pangu.drain_s.max"], rel=0.15)

@@ -38,6 +38,7 @@ class ByDesign(NamedTuple):
 
 
 FEW_HEARTBEATS = ByDesign("few heartbeats in windows", "the windows with writes cover only", r"^p\d+ writes")
+NO_QUORUM = ByDesign("masters without a majority", "a majority of Pangu's masters was down", "")
 SMALL_LOSSES = ByDesign("small losses", "the rows of the table are weighted", "outcome")
 
 
@@ -148,7 +149,7 @@ SHORTCUTS = (
         "batched model",
         "explicit model",
         _batched,
-        (ByDesign("replicated first", "set pangu.coding.on_write", "load|used_"),),
+        (ByDesign("replicated first", "set pangu.coding.on_write", "load|used_"), NO_QUORUM),
     ),
     Shortcut("elided heartbeats", "real heartbeats", _elided),
     Shortcut("request windows", "all requests", _windows, (FEW_HEARTBEATS,)),

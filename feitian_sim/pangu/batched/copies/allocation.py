@@ -28,6 +28,7 @@ from feitian_sim.pangu.batched.copies.state import (
     Leg,
     Link,
     LogRow,
+    Outage,
     RackSlots,
 )
 from feitian_sim.pangu.batched.record import Rows
@@ -122,6 +123,7 @@ def allocate_copies(
         zone=view.zone,
         first_disk=table.first_disk,
         is_full=np.zeros(view.count, dtype=np.bool_),
+        outages=Outage.allocate(view.count),
         server_slots=server_slots,
         taken_slots=np.zeros((len(LANES), view.count), dtype=np.int32),
         incoming_repairs=np.zeros(view.count, dtype=np.int32),
@@ -134,6 +136,7 @@ def allocate_copies(
         rack_links=uplinks.reshape(len(uplinks), -1, 2),
         zone_links=np.array(topology.zone_links or [(NO_LINK, NO_LINK)], dtype=np.int32),
         links=links,
+        earlier_busy_ns=np.zeros(len(links)),
         clients=ClientLoad.allocate(0),
         rebuilt=np.zeros((0, 3), dtype=np.int64),
     )

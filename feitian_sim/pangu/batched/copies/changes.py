@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel.compiled import compiled, inlined
 from feitian_sim.pangu import repair_limits as limits
+from feitian_sim.pangu.batched.copies.failures import NO_TIMEOUT, find_timeout_ns, start_failing
 from feitian_sim.pangu.batched.copies.heap import get_copy_at, move_behind_heap, push
 from feitian_sim.pangu.batched.copies.shares import set_rate
 from feitian_sim.pangu.batched.copies.slots import (
@@ -15,7 +16,7 @@ from feitian_sim.pangu.batched.copies.slots import (
     release_slots,
     take_slots,
 )
-from feitian_sim.pangu.batched.copies.state import READING, REPAIR, WRITING, Copies, Copy, Lane
+from feitian_sim.pangu.batched.copies.state import FAILING, READING, REPAIR, WRITING, Copies, Copy, Lane
 from feitian_sim.pangu.batched.copies.transfers import (
     estimate_next_event_ns,
     get_first_leg,
@@ -93,7 +94,7 @@ def _choose_sources_again(table: Table, copies: Copies, copy: Copy) -> None:
         return
     release_slots(table, copies, copy)
     target = int(table.server_of[copy.target_disk])
-    source_mask = choose_sources(table, copies, copy.lane, copy.group, target, copy.piece)
+    source_mask = choose_sources(table, copies, copy.lane, copy.group, target, copy.piece, True)
     if source_mask > 0 and count_readers(table, copies, copy, source_mask) < count_readers(
         table, copies, copy, copy.source_mask
     ):
@@ -118,6 +119,8 @@ def _divide_slots(table: Table, copies: Copies) -> None:
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
         lane = copies.lanes[copy.lane]
+        if copy.phase == FAILING:
+            continue
         if copy.weight > 1:
             copy.slots = count_parallel_copies(table, copies, copy, lane.sharing_rows)
         if copy.remaining > copy.slots:
@@ -138,7 +141,7 @@ def update_transfers(table: Table, copies: Copies, divides_slots: bool) -> None:
     # All copies stop before any starts again, so that their progress is measured at the former speeds.
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
-        if copy.phase != WRITING and _needs_restart(copies, copy):
+        if copy.phase not in (WRITING, FAILING) and _needs_restart(copies, copy):
             copy.done_ratio = measure_progress_ratio(copies, copy, now_ns)
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
@@ -168,18 +171,23 @@ def _has_timed_out(table: Table, copies: Copies, copy: Copy) -> bool:
     return has_timed_out and (copy.phase == READING or copy.transfer_end_ns > get_link_time_ns(copies))
 
 
-def _can_continue(table: Table, copies: Copies, copy: Copy) -> bool:
-    """Return whether a copy still has its sources and its target, and is still needed."""
-    if table.disk_states[copy.target_disk] != READABLE or copies.room_bytes[copy.target_disk] <= 0:
-        return False
-    if missing_mask(table, copy.group, SILENT) & copy.source_mask or _has_timed_out(table, copies, copy):
-        return False
+@inlined
+def _is_needed(table: Table, copy: Copy) -> bool:
     is_missing = table.disk_states[table.disks[copy.group, copy.piece]] >= DEAD
     return bool(is_missing == (copy.lane == REPAIR))
 
 
+def _is_broken(table: Table, copies: Copies, copy: Copy) -> bool:
+    """Return whether a copy has lost a source or its target."""
+    if table.disk_states[copy.target_disk] != READABLE or copies.room_bytes[copy.target_disk] <= 0:
+        return True
+    return missing_mask(table, copy.group, SILENT) & copy.source_mask != 0
+
+
 def _add_moved_bytes(copies: Copies, copy: Copy, totals: Lane) -> None:
     """Add what a running copy has moved so far. A single decoded piece is written after it has been read."""
+    if copy.phase == FAILING:
+        return
     progress_ratio = measure_progress_ratio(copies, copy, copies.progress.clock_ns)
     done_ratio = 1 - (1 - progress_ratio) * copy.remaining / copy.weight
     read_ratio = 1.0 if copy.phase == WRITING else done_ratio
@@ -195,18 +203,49 @@ def measure_running(copies: Copies, totals: Rows[Lane]) -> None:
         _add_moved_bytes(copies, copy, totals[copy.lane])
 
 
+def _fail_repair(table: Table, copies: Copies, copy: Copy, has_timed_out: bool) -> None:
+    """Stop the transfer of a repair, which keeps its slots until the master learns of its failure."""
+    _add_moved_bytes(copies, copy, copies.aborted[REPAIR])
+    count_limits(copies, copy, -1)
+    release_legs(copies, copy)
+    copy.is_reset = has_timed_out
+    timeout_ns = max(0, find_timeout_ns(table, copies, copy))
+    sent_ns = max(copies.progress.clock_ns, copy.started_ns + copies.settings.dispatch_ns)
+    start_failing(copy, copies.progress.clock_ns if has_timed_out else sent_ns + timeout_ns)
+    count_limits(copies, copy, 1)
+
+
 def abort_copies(table: Table, copies: Copies) -> bool:
-    """Abort the copies that cannot continue, and return whether there were any. Their bytes go to ``copies.aborted``."""
+    """Abort the copies that cannot continue, and return whether there were any. Their bytes go to ``copies.aborted``.
+
+    An aborted repair becomes a failing one. If its outage ends in time and has broken nothing, it starts again.
+    """
     count = copies.progress.running_count
     copies.progress.running_count = 0
+    has_aborted = False
     for position in range(count):
         copy = get_copy_at(copies, position)
-        if _can_continue(table, copies, copy):
-            due_ns = copies.heap_ns[position]
-            move_behind_heap(copies, position)
-            push(copies, due_ns)
+        due_ns = copies.heap_ns[position]
+        if copy.phase == FAILING:
+            is_ending = find_timeout_ns(table, copies, copy) == NO_TIMEOUT
+            if is_ending and copy.is_reset:
+                is_ending = False
+                due_ns = min(due_ns, copies.progress.clock_ns)
+                copy.transfer_end_ns = due_ns
         else:
+            has_timed_out = _has_timed_out(table, copies, copy)
+            is_ending = has_timed_out or _is_broken(table, copies, copy) or not _is_needed(table, copy)
+            if is_ending and copy.lane == REPAIR and _is_needed(table, copy):
+                _fail_repair(table, copies, copy, has_timed_out)
+                has_aborted = True
+                is_ending = False
+                due_ns = copy.transfer_end_ns
+        if is_ending:
             _add_moved_bytes(copies, copy, copies.aborted[copy.lane])
             end_copy(table, copies, copy)
             return_group(table, copies, copy.group, True)
-    return copies.progress.running_count < count
+            has_aborted = True
+        else:
+            move_behind_heap(copies, position)
+            push(copies, due_ns)
+    return has_aborted

@@ -13,6 +13,7 @@ from feitian_sim.pangu.batched.copies.changes import (
     return_group,
     update_transfers,
 )
+from feitian_sim.pangu.batched.copies.failures import NO_TIMEOUT, find_timeout_ns, start_failing
 from feitian_sim.pangu.batched.copies.heap import get_copy_at, pop, push
 from feitian_sim.pangu.batched.copies.slots import (
     SOURCES_BUSY,
@@ -25,9 +26,20 @@ from feitian_sim.pangu.batched.copies.slots import (
     count_sharing_rows,
     take_slots,
 )
-from feitian_sim.pangu.batched.copies.state import CHOICES, HEAD, READ, READING, REPAIR, Copies, Copy, CopyProgress, Lane
+from feitian_sim.pangu.batched.copies.state import (
+    CHOICES,
+    FAILING,
+    HEAD,
+    READ,
+    READING,
+    REPAIR,
+    Copies,
+    Copy,
+    CopyProgress,
+    Lane,
+)
 from feitian_sim.pangu.batched.copies.transfers import (
-    estimate_extra_row_end_ns,
+    estimate_latest_end_ns,
     estimate_next_event_ns,
     find_move_limit,
     get_first_leg,
@@ -46,11 +58,25 @@ from feitian_sim.pangu.batched.table.pieces import (
     set_place,
     tally_loss,
 )
-from feitian_sim.pangu.batched.table.state import DEAD, GONE, IDLE, PAGE, READABLE, RUNNING, SILENT, STARTED, Table
+from feitian_sim.pangu.batched.table.state import (
+    DEAD,
+    GONE,
+    IDLE,
+    PAGE,
+    PARKED,
+    READABLE,
+    RETRIED,
+    RUNNING,
+    SILENT,
+    STARTED,
+    Table,
+)
 
-#: Why :func:`advance` has stopped: at its time, or for lack of room in the log, the index or the tickets.
+#: Why :func:`advance` has stopped: at its time, for lack of room in the log, the index or the tickets, or after the
+#: failure of a repair, whose group is ``CopyProgress.failed_group``.
 REACHED = -1
 NO_ROOM = -2
+FAILED = -3
 #: What :func:`advance` is to do: also start and finish copies, only apply new speeds, or abort copies.
 RUN, UPDATE, ABORT = range(3)
 #: Maximum number of planned copies scanned for one that can start, as in the explicit planner.
@@ -116,12 +142,15 @@ def _start(table: Table, copies: Copies, lane: int, place: int, choices: int) ->
     if lane == REPAIR:
         missing = missing_mask(table, group, DEAD)
         piece = choose_piece(table, group, missing, missing_mask(table, group, SILENT))
-    source_mask = choose_sources(table, copies, lane, group, target, piece)
+    avoids_silent = lane != REPAIR or table.states[group] & RETRIED != 0
+    source_mask = choose_sources(table, copies, lane, group, target, piece, avoids_silent)
     if source_mask == SOURCES_BUSY:
         return False
     weight = row_weight(table, group)
     piece_bytes = piece_size(table, group, piece)
-    disk = choose_disk(table, copies, target, group, weight * round_to_units(table, piece_bytes))
+    disk = int(copies.first_disk[target])
+    if table.disk_states[disk] == READABLE:
+        disk = choose_disk(table, copies, target, group, weight * round_to_units(table, piece_bytes))
     if source_mask == SOURCES_UNREADABLE or disk < 0:
         copies.is_full[target] |= disk < 0
         return_group(table, copies, group, source_mask != SOURCES_UNREADABLE)
@@ -142,8 +171,13 @@ def _start(table: Table, copies: Copies, lane: int, place: int, choices: int) ->
     set_sources(table, copies, copy, source_mask)
     sharing_rows = max(1, count_sharing_rows(copies.lanes[lane]))
     take_slots(table, copies, copy)
-    copy.slots = count_parallel_copies(table, copies, copy, sharing_rows) if weight > 1 else 1.0
-    start_transfer(table, copies, copy)
+    copy.is_reset = False
+    timeout_ns = NO_TIMEOUT if avoids_silent else find_timeout_ns(table, copies, copy)
+    if timeout_ns == NO_TIMEOUT:
+        copy.slots = count_parallel_copies(table, copies, copy, sharing_rows) if weight > 1 else 1.0
+        start_transfer(table, copies, copy)
+    else:
+        start_failing(copy, copy.started_ns + copies.settings.dispatch_ns + timeout_ns)
     count_limits(copies, copy, 1)
     set_place(table, group, RUNNING)
     _prefetch_starts(table, copies, lane, place)
@@ -236,7 +270,7 @@ def _add_totals(lane: Lane, copy: Copy, pieces: int, size_bytes: int, queued_ns:
     lane.cross_zone_bytes += copy.cross_zone_bytes
     if now_ns - queued_ns >= lane.longest_ns:
         lane.longest_ns = now_ns - queued_ns
-        lane.resolution_ns = max(0, lane.extra_row_end_ns - now_ns)
+        lane.sampling_error_ns = max(0, lane.latest_end_ns - now_ns)
     lane.last_ns = now_ns
     # The rounds of a row end at equal intervals.
     rounds = max(1.0, copy.earlier_rounds + copy.rounds) if copy.weight > 1 else 1.0
@@ -254,12 +288,13 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     if copy.lane != REPAIR:
         copies.move_limit_ns[copy.lane, find_move_limit(copies, copy)] += progress.clock_ns - copy.started_ns
     lane = copies.lanes[copy.lane]
+    queued_ns = copies.ticket_ns[table.tickets[group]]
     if copy.weight > 1:
         lane.weighted_rows += 1
-        lane.extra_row_end_ns = max(lane.extra_row_end_ns, estimate_extra_row_end_ns(copies, copy))
+        lane.latest_end_ns = max(lane.latest_end_ns, estimate_latest_end_ns(copies, copy, progress.clock_ns - queued_ns))
     end_copy(table, copies, copy)
     _replace_piece(table, copies, copy, piece_bytes)
-    queued_ns = copies.ticket_ns[table.tickets[group]]
+    table.states[group] &= 255 - RETRIED
     _add_totals(lane, copy, pieces, pieces * piece_bytes, queued_ns, progress.clock_ns)
     if len(copies.log):
         _log(copies, copy, queued_ns, pieces, pieces * piece_bytes)
@@ -276,6 +311,14 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     return_group(table, copies, group, True)
 
 
+def _fail(table: Table, copies: Copies, copy: Copy) -> None:
+    """End a failing repair. Its group waits until the scheduler queues it again."""
+    end_copy(table, copies, copy)
+    table.states[copy.group] |= RETRIED
+    set_place(table, copy.group, PARKED)
+    copies.progress.failed_group = copy.group
+
+
 @compiled(lambda *_: 5)
 def account(progress: CopyProgress, by_limit: Ints, by_queued_limit: Ints, limit_ns: Floats, active: int) -> None:
     """Attribute the time since the last call to the limits that constrained the ``active`` running repairs."""
@@ -290,6 +333,7 @@ def account(progress: CopyProgress, by_limit: Ints, by_queued_limit: Ints, limit
             limit_ns[progress.waits_for] += each_ns * by_queued_limit[limits.SLOTS]
         for limit in range(limits.RATE, limits.NO_TARGET):
             limit_ns[limit] += each_ns * (by_queued_limit[limit] if is_queued else by_limit[limit])
+        limit_ns[limits.RETRIES] += each_ns * by_limit[limits.RETRIES]
 
 
 @inlined
@@ -357,8 +401,8 @@ def _estimate_advance_us(table: Table, copies: Copies, _until_ns: int, task: int
 def advance(table: Table, copies: Copies, until_ns: int, task: int) -> int:
     """Advance the clock to just before ``until_ns``, starting and finishing copies, or do another ``task``.
 
-    Returns ``REACHED``, ``NO_ROOM``, or the number of a lane that needs another batch. The tasks share this entry point
-    so that their common code is compiled once.
+    Returns ``REACHED``, ``NO_ROOM``, ``FAILED``, or the number of a lane that needs another batch. The tasks share this
+    entry point so that their common code is compiled once.
     """
     progress = copies.progress
     _account(copies)
@@ -385,4 +429,7 @@ def advance(table: Table, copies: Copies, until_ns: int, task: int) -> int:
             is_log_full = 0 < len(copies.log) <= progress.logged_count
             if is_log_full or not table.counts.free_pages or progress.ticket_count == len(copies.ticket_ns):
                 return NO_ROOM
+            if get_copy_at(copies, 0).phase == FAILING:
+                _fail(table, copies, pop(copies))
+                return FAILED
             has_freed_slots |= _handle_due_copy(table, copies)

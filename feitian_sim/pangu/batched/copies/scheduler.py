@@ -26,7 +26,7 @@ from feitian_sim.pangu.batched.copies.targets import Targets
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.state import BACK, DELAYED, IDLE, PARKED, PLACE_BITS, PLANNED, QUEUES, RIPE
+from feitian_sim.pangu.batched.table.state import BACK, DELAYED, IDLE, PARKED, PLACE_BITS, PLANNED, QUEUES, RETRIED, RIPE
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 
@@ -95,6 +95,8 @@ class Scheduler:
         # Whether the last group without a target had none because the disks are full.
         self._lacks_space = False
         self._moved = 0
+        # Groups that wait for their retry after a failed copy.
+        self._failed_count = 0
         self._wake: Timer | None = None
 
     @property
@@ -145,6 +147,8 @@ class Scheduler:
             return repair_limits.DISK_SPACE if self._lacks_space else repair_limits.NO_TARGET
         if by_place[DELAYED]:
             return repair_limits.DELAY
+        if by_place[PARKED] and self._failed_count:
+            return repair_limits.RETRIES
         return repair_limits.OTHER if by_place[PARKED] else repair_limits.NONE
 
     # Changes
@@ -153,6 +157,8 @@ class Scheduler:
         """Requeue the planned copies that have not started. Call this before any change of the cluster."""
         self._progress.clock_ns = self.clock_ns
         if not self.open_count:
+            if self._progress.ticket_count > 1:
+                self.copies.earlier_busy_ns[:] = self.copies.links["busy_ns"]
             self._progress.ticket_count = 1
             self._targets.received[:] = 0
             return
@@ -202,7 +208,7 @@ class Scheduler:
         """Set the slots that the live servers have for repairs."""
         view = self._view
         lane = self.lanes[REPAIR]
-        lane.max_active = self._config.cluster_slots(view.disks[view.alive])
+        lane.max_active = self._config.cluster_slots(view.disks[view.alive | self._targets.silent])
         lane.total_slots = lane.max_active
         if not len(self._table.arrays.weights):
             return
@@ -212,6 +218,11 @@ class Scheduler:
         sources = 1 if self._table.shares_servers else self._table.scheme.data_count
         lane.total_slots = max(1, min(lane.max_active, int(by_server.sum()) // sources))
         self.copies.lanes["sharing_rows"] = 0
+
+    def set_outage(self, server: int, *, timeout_ns: int, is_reset: bool) -> None:
+        """Set what the repairs of a server that has stopped serving run into (:class:`.state.Outage`)."""
+        self.copies.outages[server].timeout_ns = timeout_ns
+        self.copies.outages[server].is_reset = is_reset
 
     def measure_moved(self) -> Rows[Lane]:
         """Return the byte totals of each lane so far, running and aborted copies included."""
@@ -239,6 +250,7 @@ class Scheduler:
 
     def update_speeds(self) -> None:
         """Apply the present speeds of disks and links to the running copies."""
+        has_changes = self._speeds.has_changes
         has_stopped = self._speeds.update_capacities(self.clock_ns)
         self._speeds.update_pools()
         self._progress.has_network_legs = self._needs_network_legs()
@@ -248,18 +260,25 @@ class Scheduler:
             self._set_wake()
             if has_stopped:
                 self._sim.call_at(self.clock_ns + self.copies.settings.stall_timeout_ns, self._abort_stalled)
+            elif has_changes and self.copies.by_limit[repair_limits.RETRIES]:
+                self._sim.call_at(self.clock_ns, self._abort_stalled)
         self._speeds.clear_flags()
 
     def _needs_network_legs(self) -> bool:
         return self._links.any_degraded or self.has_clients or not self._is_network_ample
 
     def _abort_stalled(self) -> None:
-        """Abort the copies on disks that still hang. Without such copies, the planned ones stay planned."""
+        """Abort the copies on disks that still hang, and restart failing ones whose disks have recovered.
+
+        Without such copies, the planned ones stay planned.
+        """
         if self.running_count:
             self._advance(loop.ABORT)
         if self._progress.returned_count:
             self.interrupt()
             self.resume()
+        else:
+            self._set_wake()
 
     def measure_busy_ns(self) -> Floats:
         """Return the time that copies have taken of each link of the hardware so far."""
@@ -329,6 +348,12 @@ class Scheduler:
         self._unpark()
         self.resume()
 
+    def _retry_failed(self, group: int) -> None:
+        """Queue a group again after a failed copy, unless a further loss has done so."""
+        self._failed_count -= 1
+        self._queue(np.array([group], dtype=np.int32), BACK)
+        self._run()
+
     # Batches
 
     def _most_urgent(self) -> Numbers:
@@ -377,10 +402,13 @@ class Scheduler:
             is_possible = (found[:, 3] >= 0) & (counts < self._table.scheme.width)
             is_blocked = is_possible & self._without_target(holders, counts, found[:, 1])
             is_possible &= ~is_blocked
-            for count in np.flatnonzero(np.bincount(counts[is_possible])).tolist():
-                rows = np.flatnonzero(is_possible & (counts == count))
-                slots = self.lanes[REPAIR].max_active
-                targets[rows] = self._targets.for_repairs(holders[rows, :count], found[rows, 1], slots)
+            is_first_attempt = self._table.arrays.states[groups] & RETRIED == 0
+            for is_chosen, avoids_silent in ((is_first_attempt, False), (~is_first_attempt, True)):
+                for count in np.flatnonzero(np.bincount(counts[is_possible & is_chosen])).tolist():
+                    rows = np.flatnonzero(is_possible & is_chosen & (counts == count))
+                    slots = self.lanes[REPAIR].max_active
+                    with self._targets.considering(silent=not avoids_silent):
+                        targets[rows] = self._targets.for_repairs(holders[rows, :count], found[rows, 1], slots)
             has_none = targets[:, 0] < 0
             if has_none.any():
                 self._has_unplaced |= bool((has_none & is_possible).any())
@@ -467,6 +495,11 @@ class Scheduler:
                 break
             if stopped == loop.NO_ROOM:
                 self._make_room()
+            elif stopped == loop.FAILED:
+                due_ns = self.clock_ns + self._config.retry_after
+                sim.call_at(due_ns, self._retry_failed, self._progress.failed_group)
+                self._failed_count += 1
+                until_ns = min(until_ns, due_ns)
             else:
                 self.feeds.get(stopped, self._plan_repairs)()
         self._hand_over_log()

@@ -25,7 +25,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     is_local,
     loss_margin,
 )
-from feitian_sim.pangu.batched.table.state import GONE, READABLE, Table
+from feitian_sim.pangu.batched.table.state import DEAD, GONE, READABLE, Table
 
 #: Results of :func:`choose_sources` other than a mask.
 SOURCES_BUSY = 0
@@ -109,13 +109,19 @@ def _choose_least_busy(table: Table, copies: Copies, lane: int, group: int, targ
     return source_mask
 
 
-def choose_sources(table: Table, copies: Copies, lane: int, group: int, target: int, piece: int) -> int:
-    """Return the mask of the pieces that a copy of ``piece`` reads, ``SOURCES_BUSY`` or ``SOURCES_UNREADABLE``."""
+def choose_sources(
+    table: Table, copies: Copies, lane: int, group: int, target: int, piece: int, avoids_silent: bool
+) -> int:
+    """Return the mask of the pieces that a copy of ``piece`` reads, ``SOURCES_BUSY`` or ``SOURCES_UNREADABLE``.
+
+    Without ``avoids_silent``, every piece that the master counts may be chosen, also one that does not answer.
+    """
     unreadable_mask = 0
     free_mask = 0
     for source in range(group_width(table)):
         disk = int(table.disks[group, source])
-        if table.disk_states[disk] != READABLE or not _works(copies, disk):
+        is_silent = table.disk_states[disk] != READABLE or not _works(copies, disk)
+        if table.disk_states[disk] >= DEAD or (is_silent and avoids_silent):
             unreadable_mask |= 1 << source
         elif not _is_busy(copies, lane, int(table.server_of[disk])):
             free_mask |= 1 << source

@@ -20,7 +20,8 @@ CHOICES = 6
 #: Values of ``CopySettings.source_rule``.
 LEAST_BUSY, ANY_SOURCE, SAME_RACK = range(3)
 #: Values of ``Copy.phase``. A single piece of a code is read, and then written. All other copies do both at once.
-STREAMING, READING, WRITING = range(3)
+#: ``FAILING``: see :mod:`.failures`.
+STREAMING, READING, WRITING, FAILING = range(4)
 #: Columns of ``Copies.disk_links``, and the directions of the links of the network.
 READ, WRITE, HEAD = range(3)
 UP, DOWN = range(2)
@@ -63,6 +64,8 @@ class CopyProgress(Record):
     logged_count: int
     returned_count: int
     ticket_count: int
+    #: The group of the repair that has failed last.
+    failed_group: int
     #: What repairs have written in place of destroyed pieces.
     refilled_pieces: int
     refilled_bytes: int
@@ -107,10 +110,10 @@ class Lane(Record):
     last_ns: int
     #: The finished rows of a weight above 1.
     weighted_rows: int
-    #: The latest time at which a link would have finished with one such row more.
-    extra_row_end_ns: int
+    #: The latest time at which a link would have finished with another sample of such rows.
+    latest_end_ns: int
     #: By how much that time exceeded the end of the copy that took ``longest_ns``.
-    resolution_ns: int
+    sampling_error_ns: int
 
 
 class Copy(Record):
@@ -143,6 +146,8 @@ class Copy(Record):
     rounds: float
     earlier_rounds: float
     phase: int
+    #: Of a failing copy: whether it has lost a connection or a disk, and so cannot continue after the outage.
+    is_reset: bool
     leg_count: int
     has_network_legs: bool
     #: While its legs are replaced: the share of their bytes that it has moved.
@@ -236,6 +241,15 @@ class RackSlots(Record):
     incoming: int
 
 
+class Outage(Record):
+    """What the repairs of a server that does not serve run into."""
+
+    #: The time until they fail.
+    timeout_ns: int
+    #: Whether its process has ended, and its connections with it.
+    is_reset: bool
+
+
 class ClientLoad(Record):
     """The mean load of clients on a link."""
 
@@ -300,6 +314,7 @@ class Copies(NamedTuple):
     zone: Numbers
     first_disk: Numbers
     is_full: Mask
+    outages: Rows[Outage]
     #: The slots of each server, and those that its sources and the targets of moves have taken, [lanes, servers].
     server_slots: Ints
     taken_slots: Numbers
@@ -317,6 +332,8 @@ class Copies(NamedTuple):
     zone_links: Numbers
     #: The links of the hardware, and then the pools.
     links: Rows[Link]
+    #: The ``busy_ns`` of each when no copy was last waiting or running.
+    earlier_busy_ns: Floats
     #: By link of the hardware; no rows without clients.
     clients: Rows[ClientLoad]
     #: The latest repairs as (group, piece, end), each in row ``group % rows``; no rows without clients.

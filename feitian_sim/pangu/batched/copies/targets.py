@@ -7,7 +7,8 @@ policy without a vectorised implementation is called once per chunk or stripe, w
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 import numpy as np
 
@@ -71,6 +72,34 @@ class Targets:
         self._max_clones = view.by_disks(config.server_slots(view.disks))
         #: Clones that each server has been given in the present recovery.
         self.received = np.zeros(view.count, dtype=np.int64)
+        #: Servers that do not answer, and that the master has not declared dead.
+        self.silent = np.zeros(view.count, dtype=np.bool_)
+        # What each server had when it fell silent.
+        self._reported_bytes = view.capacity_bytes.copy()
+        self._reported_disks = view.disks.copy()
+
+    def set_silent(self, server: int, is_silent: bool) -> None:
+        """Record whether a server is silent. Call this before the view shows the loss of its disks."""
+        self.silent[server] = is_silent
+        self._reported_bytes[server] = self._view.capacity_bytes[server]
+        self._reported_disks[server] = self._view.disks[server]
+
+    @contextmanager
+    def considering(self, *, silent: bool) -> Iterator[None]:
+        """Let the view show the ``silent`` servers meanwhile as the master knows them: alive, and with their disks."""
+        view = self._view
+        servers = np.flatnonzero(self.silent & silent)
+        capacity_bytes = view.capacity_bytes[servers]
+        disks = view.disks[servers]
+        view.alive[servers] = True
+        view.capacity_bytes[servers] = self._reported_bytes[servers]
+        view.disks[servers] = self._reported_disks[servers]
+        try:
+            yield
+        finally:
+            view.alive[servers] = False
+            view.capacity_bytes[servers] = capacity_bytes
+            view.disks[servers] = disks
 
     def for_repairs(self, holders: Ints, sizes: Ints, slots: int) -> Ints:
         """Return candidate repair targets for each chunk or stripe: int64[n, CHOICES], -1 for none.
@@ -125,7 +154,9 @@ class Targets:
             given = np.bincount(targets[rows], minlength=self._view.count)
             # Each server's share of the clones that run at once, against its slots.
             is_tight = 2 * given * min(slots, len(targets)) > self._max_clones * len(targets)
-            rows = rows[is_tight[targets[rows]] & (len(targets) > self._max_clones.min())]
+            is_tight &= len(targets) > self._max_clones.min()
+            # Failing copies keep the slots of a silent server busy.
+            rows = rows[(is_tight | self.silent)[targets[rows]]]
         for column in range(1, CHOICES if len(rows) else 0):
             # The racks of the holders take turns.
             beside = np.roll(holders[rows], column, axis=1) if is_near else holders[rows]

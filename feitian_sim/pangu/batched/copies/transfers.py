@@ -25,6 +25,7 @@ from feitian_sim.pangu.batched.copies.shares import (
 from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE, add_stall
 from feitian_sim.pangu.batched.copies.state import (
     DOWN,
+    FAILING,
     HEAD,
     NO_LINK,
     READ,
@@ -40,6 +41,7 @@ from feitian_sim.pangu.batched.copies.state import (
 )
 from feitian_sim.pangu.batched.table.pieces import count_bits, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import Table
+from feitian_sim.pangu.batched.table.weights import ROWS_PER_GROUP
 
 #: A link with less than this share of the mean capacity of its pool holds its copies up, and so is not pooled.
 _STRAGGLER_RATIO = 0.5
@@ -354,6 +356,8 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
 
     It also updates ``transfer_end_ns``. Only copies that start later, and changes of the links, can alter the result.
     """
+    if copy.phase == FAILING:
+        return copy.transfer_end_ns
     transfer_ns = 0 if copy.phase == WRITING else copy.min_ns
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.leg_count):
@@ -396,10 +400,13 @@ def stop_transfer(copies: Copies, copy: Copy, done_ratio: float) -> None:
     copy.earlier_rounds += done_ratio * copy.rounds
 
 
-def estimate_extra_row_end_ns(copies: Copies, copy: Copy) -> int:
-    """Return when the links of a weighted row that ends now would have finished, had they carried one more such row.
+def estimate_latest_end_ns(copies: Copies, copy: Copy, open_ns: int) -> int:
+    """Return when the links of a weighted row that ends now could have finished with another sample of rows.
 
-    A single real copy does not count, because the real system has that granularity too.
+    If a link has carried n of the lane's N rows in the last ``open_ns``, the busiest of N / n such links has about
+    ``sqrt(2 n ln(N / n))`` rows above the mean (Raab and Steger, Balls into bins, 1998). These first take its idle time.
+    Fixed groups are sampled evenly, and leave only the coarseness of a group's rows. One real copy of each row does not
+    count, because the real system has that granularity too.
     """
     end_ns = 0
     first = get_first_leg(copies, copy)
@@ -408,8 +415,13 @@ def estimate_extra_row_end_ns(copies: Copies, copy: Copy) -> int:
         link = copies.links[leg.link]
         # The leg of a straggler carries only a part of the row.
         if link.capacity > 0 and leg.streams == copy.parallel and copy.rounds > 0:
-            extra_ns = compute_duration_ns((copy.weight - 1) * leg.work_bytes / copy.rounds, link.capacity)
-            end_ns = max(end_ns, leg.end_ns + extra_ns)
+            row_ns = compute_duration_ns((copy.weight - 1) * leg.work_bytes / copy.rounds, link.capacity)
+            busy_ns = min(link.busy_ns - copies.earlier_busy_ns[leg.link], float(open_ns))
+            excess_rows = float(ROWS_PER_GROUP)
+            if copies.settings.is_scattered:
+                rows = max(1.0, busy_ns / max(1, row_ns))
+                excess_rows = math.sqrt(2 * rows * math.log(max(1.0, copies.lanes[copy.lane].weighted_rows / rows)))
+            end_ns = max(end_ns, leg.end_ns + max(row_ns, int(excess_rows * row_ns - (open_ns - busy_ns))))
     return end_ns
 
 

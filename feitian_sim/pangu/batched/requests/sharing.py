@@ -12,7 +12,7 @@ from feitian_sim.hardware.turns import FULL as SATURATED
 from feitian_sim.hardware.turns import NOT_LEFT_NS, grant_stall, read_bulk_clock_ns, take_turn
 from feitian_sim.kernel.compiled import compiled, inlined
 from feitian_sim.pangu.batched.copies.heap import get_copy_at
-from feitian_sim.pangu.batched.copies.state import STREAMING, WRITING, Copies, Copy
+from feitian_sim.pangu.batched.copies.state import FAILING, STREAMING, WRITING, Copies, Copy
 from feitian_sim.pangu.batched.copies.transfers import is_scattered
 from feitian_sim.pangu.batched.requests.links import (
     CROWD,
@@ -100,7 +100,9 @@ def note_copies(table: Table, copies: Copies, traffic: Traffic, now_ns: int, wei
     row = 0
     shift_ns = traffic.progress.now_ns - now_ns
     for position in range(copies.progress.running_count):
-        row = _list_transfers(table, copies, traffic, get_copy_at(copies, position), row, shift_ns, weight)
+        copy = get_copy_at(copies, position)
+        if copy.phase != FAILING:
+            row = _list_transfers(table, copies, traffic, copy, row, shift_ns, weight)
 
 
 @inlined

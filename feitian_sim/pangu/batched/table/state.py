@@ -28,6 +28,8 @@ UNAVAILABLE = 16
 STARTED = 32
 #: Its file is deleted. It has no pieces, and is in no count but that of idle groups.
 DELETED = 64
+#: Its last repair has failed, so the next one avoids servers and disks that do not answer.
+RETRIED = 128
 
 # Passed instead of a ticket for groups that keep theirs: they are requeued, or their delay may be over.
 BACK = -1

@@ -27,6 +27,7 @@ from feitian_sim.pangu.batched.table.state import (
     PLACE_BITS,
     PLANNED,
     QUEUES,
+    RETRIED,
     RIPE,
     SILENT,
     STARTED,
@@ -208,7 +209,7 @@ def assign(
         left = loss_margin(table, missing)
         is_lazy = 0 < lazy_below <= left + 1 and not table.states[group] & STARTED
         if not missing or is_lazy or (left < 0 and loss_margin(table, missing_mask(table, group, GONE)) < 0):
-            table.states[group] &= 255 - STARTED
+            table.states[group] &= 255 - STARTED - RETRIED
             set_place(table, group, IDLE)
             continue
         place = min(max(left, 0) + 1, QUEUES) if by_priority else 1

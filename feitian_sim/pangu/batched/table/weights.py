@@ -33,7 +33,7 @@ ROWS_PER_DISK = 256
 #: The rows of a repair should fill its copy slots this many times, so that the last ones add little to its duration.
 _WAVES = 8
 #: With fewer rows, a placement group would be indistinguishable from chunks that share their disks by chance.
-_ROWS_PER_GROUP = 4
+ROWS_PER_GROUP = 4
 
 
 def count_repair_rows(config: PanguConfig, cluster: ClusterConfig) -> int:
@@ -59,4 +59,4 @@ def choose_weight(config: PanguConfig, cluster: ClusterConfig, *, is_assessed: b
 def fit_to_groups(config: PanguConfig, weight: int, placement_groups: int) -> int:
     """Return a weight near ``weight`` with which each placement group has the same number of rows, and enough."""
     each = config.scheme.groups_for(chunk_count(config)) / placement_groups
-    return math.ceil(each / max(_ROWS_PER_GROUP, each // weight))
+    return math.ceil(each / max(ROWS_PER_GROUP, each // weight))
