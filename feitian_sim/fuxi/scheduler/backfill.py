@@ -101,6 +101,10 @@ class Backfill:
             return head if self._policy == "none" else None
         return head if head.is_gang and not (head is self.holder and self._is_draining) else None
 
+    def is_next_barrier(self, unit: Unit) -> bool:
+        """Whether ``unit`` would take the place of :meth:`find_barrier` once room is made for all requests before it."""
+        return self._may_be_head(unit) and (unit.is_gang or self._policy == "none")
+
     # Events
 
     def changed(self, moves: Moves, now_ns: int) -> None:
@@ -277,12 +281,15 @@ class Backfill:
             free = [there - used for there, used in zip(free, group.used, strict=True)]
         return free
 
-    def _blocks(self, unit: Unit, now_ns: int) -> bool:
-        """Whether ``unit``, which does not fit, is the head. If so, it gets the reservation where one is needed."""
-        room = unit.group.room(unit.shape)
+    def _may_be_head(self, unit: Unit) -> bool:
         if unit.number == MASTER or unit in self._too_large or total(unit.claimed) >= unit.wanted:
             return False
-        if room is not None and room < (unit.wanted if unit.is_gang else 1):
+        room = unit.group.room(unit.shape)
+        return room is None or room >= (unit.wanted if unit.is_gang else 1)
+
+    def _blocks(self, unit: Unit, now_ns: int) -> bool:
+        """Whether ``unit``, which does not fit, is the head. If so, it gets the reservation where one is needed."""
+        if not self._may_be_head(unit):
             return False
         if self._policy == "greedy":
             return True

@@ -64,10 +64,11 @@ class Preemption:
         #: Whether the last round spared victims of a borrowing group, which it had counted as back at its minimum.
         self.has_spared_borrowers = False
 
-    def run(self, moves: Moves, barrier: Unit | None) -> list[Machine]:
+    def run(self, moves: Moves, barrier: Unit | None, is_next_barrier: Callable[[Unit], bool]) -> list[Machine]:
         """Preempt for every waiting request that may do so; return the machines with new reservations.
 
-        Requests behind ``barrier`` do not preempt by priority until room has been made for it.
+        Requests behind ``barrier`` do not preempt by priority until room has been made for it. The next request for
+        which ``is_next_barrier`` holds then takes its place.
         """
         touched: dict[Machine, None] = {}
         searches: dict[tuple[Reason, Group, Shape, int], _Search] = {}
@@ -79,6 +80,7 @@ class Preemption:
             self._withdraw(moves, touched)
         pending = PreemptionRound(self._accounting)
         is_barred = False
+        is_behind_barrier = False
         for unit in waiting:
             for reason in self._rights(unit):
                 if is_barred and reason == "preempted":
@@ -97,6 +99,8 @@ class Preemption:
                 if search.exhausted:
                     vain[same] = unit.priority
             is_barred |= unit is barrier and total(unit.claimed) < unit.wanted
+            is_barred |= is_behind_barrier and is_next_barrier(unit)
+            is_behind_barrier |= unit is barrier
         chosen = pending.count_borrowers()
         touched.update(dict.fromkeys(pending.commit(moves)))
         self.has_spared_borrowers = pending.count_borrowers() < chosen

@@ -339,7 +339,7 @@ class Scheduler:
         moves = Moves()
         self._preemption.has_spared_borrowers = False
         if self._preempts and not self._granting.held:
-            for machine in self._preemption.run(moves, self._backfill.find_barrier()):
+            for machine in self._preemption.run(moves, self._backfill.find_barrier(), self._backfill.is_next_barrier):
                 self._granting.freed(machine)
             self.on_preempted(moves)
         self._answer(moves)

@@ -7,7 +7,7 @@ import inspect
 from pathlib import Path
 
 from feitian_sim import fuxi
-from feitian_sim.fuxi.messages import UnitDemand
+from feitian_sim.fuxi.messages import Gang, UnitDemand
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
 from tests.support.fuxi.random_states import CAPACITY, build_scheduler
 
@@ -34,3 +34,21 @@ def test_jobs_of_one_instant_are_served_by_their_numbers_and_not_as_their_record
         scheduler.add_app(app, "user", number=number)
         scheduler.wants(app, [UnitDemand(1, 1, CAPACITY)], 0)
     assert [move.app for move in scheduler.hold(False)] == ["first"]
+
+
+def test_a_preemption_for_the_first_gang_lets_nothing_overtake_the_second():
+    """Of two machines with 8 cores, workers of priority 0 take 4 and 1. The gangs need 14 and 6 cores, and the last job 1."""
+    scheduler = build_scheduler(2, backfill="none")
+    requests = {
+        "running": UnitDemand(1, 1, (4, 1, 0), 0),
+        "small": UnitDemand(1, 1, (1, 1, 0), 0),
+        "first": UnitDemand(1, 2, (7, 1, 0), 5, gang=Gang(0)),
+        "second": UnitDemand(1, 2, (3, 1, 0), 5, gang=Gang(0)),
+        "last": UnitDemand(1, 1, (1, 1, 0), 5),
+    }
+    for now_ns, (app, request) in enumerate(requests.items()):
+        scheduler.add_app(app, "user", submitted_ns=now_ns)
+        scheduler.wants(app, [request], now_ns)
+        scheduler.waited(now_ns)
+    assert [(move.app, move.count) for move in scheduler.wake(4)] == [("running", -1)]
+    assert sum(request.unclaimed for request in scheduler.standing().waiting()) == 2 + 1
