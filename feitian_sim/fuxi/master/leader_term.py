@@ -213,6 +213,9 @@ class LeaderTerm:
 
     def run(self, effects: list[Effect]) -> None:
         """Execute the effects returned by the state machine, in order."""
+        if self._wake is None or not self._wake.active:
+            # No machine could time out so far, but a lost one may just have registered again.
+            self._arm_wake()
         for effect in effects:
             match effect:
                 case Reply() | Reject():

@@ -37,7 +37,7 @@ def test_jobs_of_one_instant_are_served_by_their_numbers_and_not_as_their_record
 
 
 def test_a_preemption_for_the_first_gang_lets_nothing_overtake_the_second():
-    """Of two machines with 8 cores, workers of priority 0 take 4 and 1. The gangs need 14 and 6 cores, and the last job 1."""
+    """Workers of priority 0 take 5 of 16 cores. The gangs need 14 and 6 cores, and the last job 1."""
     scheduler = build_scheduler(2, backfill="none")
     requests = {
         "running": UnitDemand(1, 1, (4, 1, 0), 0),
