@@ -97,10 +97,12 @@ class ActiveMaster(ActiveLeader[Term]):
             return
         free, capacity = table.free[:, there], table.capacity[:, there]
         sold = capacity - free
+        # An overcommitted host has nothing to strand.
+        unused = np.maximum(free, 0)
         stranded = np.zeros(len(free), dtype=np.int64)
         usual = table.expected.most_frequent()
         for need, count in zip(usual.needs, usual.rows[3].tolist(), strict=True):
-            stranded += count * free[:, ~table.can_fit(need)[there]].sum(axis=1)
+            stranded += count * unused[:, ~table.can_fit(need)[there]].sum(axis=1)
         stranded //= usual.requests
         racks = term.controller.registry.rack_sizes
         sim.emit(

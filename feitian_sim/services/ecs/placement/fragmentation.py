@@ -114,7 +114,7 @@ def stranded(hosts: HostTable) -> tuple[int, int]:
     usual = hosts.expected.most_frequent()
     cores = 0
     for need, count in zip(usual.needs, usual.rows[3].tolist(), strict=True):
-        cores += count * int(hosts.free[CPU][~hosts.can_fit(need)].sum())
+        cores += count * int(hosts.free[CPU][~hosts.can_fit(need)].clip(0).sum())
     gpus = 0
     for at in range(0, len(hosts) if hosts.free[GPU].any() else 0, _AT_ONCE):
         some = np.arange(at, min(at + _AT_ONCE, len(hosts)))
