@@ -57,8 +57,15 @@ class HeartbeatConfig(StrictModel):
     scan: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1s"),
         gt=0,
-        description="The master checks for silent servers at multiples of this; default 1s. Source: a fraction of the "
-        "heartbeat, so that detection is not delayed by it.",
+        description="The master checks for silent servers at multiples of this; or half-timeout: half of what the "
+        "timeout leaves after ten heartbeats, as in HDFS; default 1s. Source: a fraction of the heartbeat, so that "
+        "detection is not delayed by it.",
+    )
+    detects_exit: bool = Field(
+        default=False,
+        description="Whether a server is dead at once if its process ends while its machine runs, and so closes its "
+        "connections (no unit); default false. Source: GFS and HDFS wait for the timeout; osd_fast_fail_on_connection_"
+        "refused of Ceph is true.",
     )
     elide: bool = Field(
         default=True,
@@ -66,6 +73,16 @@ class HeartbeatConfig(StrictModel):
         "None are elided beside a write load that deletes its files, or for a detector that observes them. Source: "
         "design rule 5.",
     )
+
+    @field_validator("scan", mode="wrap")
+    @classmethod
+    def _follows_the_timeout(cls, given: Any, validate: ValidatorFunctionWrapHandler, info: ValidationInfo) -> int:
+        if given != "half-timeout":
+            scan_ns: int = validate(given)
+            return scan_ns
+        every_ns: int = info.data.get("every", 1)
+        timeout_ns: int = info.data.get("timeout", 0)
+        return max(every_ns, (timeout_ns - 10 * every_ns) // 2)
 
 
 class SpreadConfig(StrictModel):
@@ -118,6 +135,12 @@ class RepairConfig(StrictModel):
         description="per_cluster as a share of the live servers, whatever their disks (ratio); default: by disks, see "
         "per_cluster. Source: GFS allowed 40%, SOSP 2003, sec. 6.2.5.",
     )
+    starts_per_server: int | None = Field(
+        default=None,
+        ge=1,
+        description="Repairs that the master starts in each pangu.heartbeat.every, for each live server (count); "
+        "default: no limit. Source: dfs.namenode.replication.work.multiplier.per.iteration of HDFS is 2.",
+    )
     rate: Annotated[Bandwidth, Times(2, 8)] = Field(
         default=written("50MB/s"),
         gt=0,
@@ -141,9 +164,14 @@ class RepairConfig(StrictModel):
     )
     delay: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
         default=written("0s"),
-        description="From finding that a replica is missing to restoring it, unless it was the last but one; in time "
+        description="From finding that a replica is missing to restoring it, see also delays_last_copy; in time "
         "units; default 0s. Source: the timer of 15 minutes of GFS (Ford et al., OSDI 2010) lies in heartbeat.timeout; "
-        "this one also covers disks, and never delays a chunk with one copy.",
+        "this one also covers disks.",
+    )
+    delays_last_copy: bool = Field(
+        default=False,
+        description="Whether delay also applies to a chunk with one copy, and to a stripe that can lose no further piece "
+        "(no unit); default false. Source: own assumption; Ceph's mon_osd_down_out_interval applies to all.",
     )
     lazy_below: int | None = Field(
         default=None,

@@ -10,7 +10,8 @@ among the running copies, and each copy's share is attributed as follows:
   slots; this tie goes to the rate limit, disk or link if that is unusually slow.
 - While no chunk waits, the copy is bound by the dispatch cost or the transfer, whichever takes longer.
 
-While no copy runs, the time is attributed to the reason why the missing replicas wait.
+The limit on starts in an interval binds all copies for as long as it holds chunks back. While no copy runs, the time
+is attributed to the reason why the missing replicas wait.
 """
 
 from __future__ import annotations
@@ -49,12 +50,13 @@ LIMITS = (
     Limit("retries", "failed copies", "pangu.repair.retry_after"),
     Limit("other", "other waits", ""),
     Limit("disk_space", "full disks", "cluster.machine.disk.capacity"),
+    Limit("starts", "starts in an interval", "pangu.repair.starts_per_server"),
 )
 #: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``RETRIES``: the pause after a failed
 #: copy. ``OTHER``: no source can be read, or the chunk is being written. ``DISK_SPACE``: there are targets, but all
 #: are full.
 CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, ZONE_LINKS, CLIENTS = range(11)
-NO_TARGET, DELAY, RETRIES, OTHER, DISK_SPACE = range(11, 16)
+NO_TARGET, DELAY, RETRIES, OTHER, DISK_SPACE, STARTS = range(11, 17)
 #: Losses that are detected within this time of each other are repaired side by side. Source: own assumption; the deaths
 #: of servers that failed together are declared within one heartbeat interval and scan.
 BURST_NS = 60 * SECOND

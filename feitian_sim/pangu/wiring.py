@@ -233,6 +233,7 @@ class PanguCell:
                 directory=self._election.directory_on,
                 heartbeats=self.heartbeats,
                 address_of=self.address_of,
+                on_exit=self._active_master.close_connection,
                 disks=self._rebalancer.disks,
             )
             daemons.append(server.daemon)
@@ -432,6 +433,10 @@ class PanguCell:
         return int(self._dataset.file_sizes[number])
 
 
+#: The smallest Ethernet frame.
+_CLOSING_PACKET_BYTES = 64
+
+
 class ActiveMaster:
     """Gives the active master the liveness and disk use from heartbeats that are not simulated as messages."""
 
@@ -447,6 +452,7 @@ class ActiveMaster:
         self._sim = sim
         self._index = {machine.name: machine.index for machine in datacenter.machines}
         self._machines = datacenter.machines
+        self._network = datacenter.network
         self._masters = masters
         self._disk_use = disk_use
         self._every_ns = every_ns
@@ -484,6 +490,15 @@ class ActiveMaster:
         core = self._masters.core
         if core is not None:
             core.record_contact(self._index[server], at_ns)
+
+    def close_connection(self, machine: Machine) -> None:
+        """Send the packet by which a running machine closes the connection of a chunk server that has ended."""
+        if machine.up and (master := self._masters.machine) is not None:
+            self._network.send(machine, master, _CLOSING_PACKET_BYTES, None, self._receive_close, machine.index)
+
+    def _receive_close(self, server: int) -> None:
+        if (core := self._masters.core) is not None:
+            self._masters.run(core.connection_closed(server, self._sim.now))
 
     def catch_up(self) -> None:
         """Give the master the disk use that unsimulated heartbeats would have reported; call before a decision."""

@@ -174,6 +174,13 @@ class FailureDetector:
         self._is_fresh = False
         return [int(server) for server in np.flatnonzero(late)]
 
+    def stop_watching(self, server: int) -> bool:
+        """Treat a server as timed out until its next heartbeat. Return False if it has timed out already."""
+        was_watched = bool(self._watched[server])
+        self._watched[server] = False
+        self._is_fresh = False
+        return was_watched
+
     def list_stale(self, since_ns: int) -> list[int]:
         """Return the servers without a heartbeat after ``since_ns`` that have not timed out yet, in ascending order."""
         stale: list[int] = np.flatnonzero(self._watched & ~self._elided & (self._last_seen_ns <= since_ns)).tolist()

@@ -55,7 +55,7 @@ def test_an_unknown_preset_lists_the_known_ones():
         load("gluster")
 
 
-@pytest.mark.parametrize(("preset", "wait_s"), [("ceph", 620), ("hdfs", 630)])
+@pytest.mark.parametrize(("preset", "wait_s"), [("ceph", 623), ("hdfs", 840)])
 def test_repair_starts_after_the_products_timeout(preset: str, wait_s: float):
     loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: r3/m1}}]"
     tables = build(load(preset, "pangu.model=batched", loss)).run().tables

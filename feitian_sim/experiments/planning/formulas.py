@@ -132,6 +132,8 @@ class Formulas:
         slots = min(config.cluster_slots(live), servers * config.server_slots(size.disks) / sources)
         disks_rate = share * int(size.disks.sum()) * piece / disk_s / (sources + (not self._peers))
         rate = min(slots * piece / copy_s, disks_rate * free, share * self._network_rate(size) / sources)
+        if config.starts_per_server is not None:
+            rate = min(rate, config.starts_per_server * len(live) * piece * SECOND / self._pangu.heartbeat.every)
         return Repair(rate, copy_s, rate / disks_rate)
 
     def _network_rate(self, size: Size) -> float:
@@ -192,7 +194,8 @@ class Formulas:
                 members = servers if is_machine else disks
                 shared = math.prod((scheme.width - done) / max(1, members - done) for done in range(1, level))
                 queued_bytes = fill * size.raw_bytes / members * (min(1, shared) if config.order == "priority" else level)
-                wait_s = repair.copy_s + queued_bytes / repair.rate / 2 + (level < fatal - 1) * config.delay / SECOND
+                is_delayed = level < fatal - 1 or config.delays_last_copy
+                wait_s = repair.copy_s + queued_bytes / repair.rate / 2 + is_delayed * config.delay / SECOND
                 wait_s += is_machine * self._pangu.heartbeat.timeout / SECOND
                 if stated:
                     wait_s = stated.time.expected() / SECOND

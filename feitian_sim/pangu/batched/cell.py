@@ -347,6 +347,9 @@ class BatchedCell:
         beat = self._config.heartbeat
         last_seen_ns = max(0, self.beats.last_arrival_ns(self.view.names[server], now_ns))
         due_ns = -(-max(last_seen_ns + beat.timeout, now_ns + 1) // beat.scan) * beat.scan
+        machine = self._datacenter.machines[server]
+        if beat.detects_exit and machine.up and not self.daemons[server].alive and self._reachability.reaches(machine):
+            due_ns = now_ns
         self.silent[server] = now_ns, self._sim.timer(due_ns - now_ns, self._later, self._declare_dead, server)
 
     def _declare_dead(self, server: int) -> None:

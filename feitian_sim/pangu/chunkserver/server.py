@@ -91,8 +91,10 @@ class ChunkServer:
         directory: Callable[[Machine], LeaderDirectory],
         heartbeats: Heartbeats,
         address_of: Callable[[int], str],
+        on_exit: Callable[[Machine], object],
         disks: DiskBalance | None = None,
     ) -> None:
+        self._on_exit = on_exit
         self._sim = sim
         self._datacenter = datacenter
         self._config = config
@@ -131,6 +133,8 @@ class ChunkServer:
             self.process, self, directory, self._masters, self._heartbeats, deadline_ns
         )
         self.process.owner.on_death(self.replicas.forget_process)
+        if self._config.heartbeat.detects_exit:
+            self.process.owner.on_death(partial(self._on_exit, self._machine))
         self._registration.start()
 
     def _wire_services(self) -> None:

@@ -174,7 +174,8 @@ class Drains:
                 passed += 1
         if drain.round:
             # If slots were missing, the end of a move or a repair wakes the drain earlier.
-            drain.next_ns = now_ns + (self._context.config.heartbeat.scan if passed else self._retry_ns)
+            heartbeat = self._context.config.heartbeat
+            drain.next_ns = now_ns + (min(heartbeat.scan, heartbeat.every) if passed else self._retry_ns)
         return None
 
     def _choose(self, drain: Drain, chunk: int, now_ns: int) -> tuple[Move, int] | str:

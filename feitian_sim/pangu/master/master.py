@@ -121,6 +121,7 @@ class Master:
             stripes=stripes,
             stripe_policy=stripe_policy,
             homes=homes,
+            heartbeat_ns=beat.every,
         )
         detector = FailureDetector(view.count, beat.timeout, beat.scan, now_ns, detection, beat.every)
         self.context = MasterContext(
@@ -318,14 +319,9 @@ class Master:
     def wake(self, now_ns: int) -> list[Effect]:
         """On a timer: declare silent servers dead, and retry failed repairs and failed drop commands."""
         effects: list[Effect] = []
-        for server in self.context.detector.silent(now_ns):
-            if self.context.state.roster.is_out(server):
-                # It was switched off on purpose, or has not been added yet.
-                self.context.view.alive[server] = False
-                self.context.registered.pop(server, None)
-                continue
-            self._given_up[server] = None
-            effects += self._replicas.dead(server, now_ns)
+        scan_ns = self.context.config.heartbeat.scan
+        for server in self.context.detector.silent(now_ns // scan_ns * scan_ns):
+            effects += self._declare_dead(server, now_ns)
         for _, chunk, since_ns in (retry for retry in self._retries if retry[0] <= now_ns):
             self.context.repair.add([chunk], since_ns)
         self._retries = [retry for retry in self._retries if retry[0] > now_ns]
@@ -334,6 +330,21 @@ class Master:
         effects += self._chunks.wake(now_ns)
         effects += self._stripe_writes.expire(now_ns)
         return self._advance(effects, now_ns)
+
+    def connection_closed(self, server: int, now_ns: int) -> list[Effect]:
+        """Declare a server dead whose machine has closed its connection (``pangu.heartbeat.detects_exit``)."""
+        if not self.context.detector.stop_watching(server):
+            return []
+        return self._advance(self._declare_dead(server, now_ns), now_ns)
+
+    def _declare_dead(self, server: int, now_ns: int) -> list[Effect]:
+        if self.context.state.roster.is_out(server):
+            # It was switched off on purpose, or has not been added yet.
+            self.context.view.alive[server] = False
+            self.context.registered.pop(server, None)
+            return []
+        self._given_up[server] = None
+        return self._replicas.dead(server, now_ns)
 
     def open_repairs(self) -> Iterator[Unfinished]:
         """Yield the under-replicated chunks as unfinished repairs, grouped by start time.

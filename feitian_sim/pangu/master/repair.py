@@ -38,6 +38,7 @@ from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Ints, Locations
 from feitian_sim.pangu.master.legal_targets import best_targets, without
+from feitian_sim.pangu.master.start_limit import StartLimit
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
 from feitian_sim.pangu.messages.stripes import NONE, Ranges, StripePlace
 from feitian_sim.pangu.placement import PlacementPolicy
@@ -96,7 +97,9 @@ class RepairPlanner:
         stripes: StripeLocations | None = None,
         stripe_policy: PlacementPolicy | None = None,
         homes: Mapping[int, PlacementPolicy] | None = None,
+        heartbeat_ns: int = 1,
     ) -> None:
+        self._starts = StartLimit(heartbeat_ns)
         self._stripes = stripes
         self._stripe_policy = stripe_policy or policy
         self._config = config
@@ -174,6 +177,8 @@ class RepairPlanner:
         if not self._waiting:
             return repair_limits.NONE
         is_queued = any(self._queues)
+        if is_queued and self._starts.blocked_until_ns is not None:
+            return repair_limits.STARTS
         if self._running:
             if not is_queued or self._last_put_off == _BEING_WRITTEN:
                 return repair_limits.NONE
@@ -237,7 +242,7 @@ class RepairPlanner:
                 continue
             since_ns = self._waiting.setdefault(chunk, now_ns if queued_ns is None else queued_ns)
             due_ns = since_ns + self._config.delay
-            if due_ns > now_ns and self._left(chunk) > 1:
+            if due_ns > now_ns and (self._config.delays_last_copy or self._left(chunk) > 1):
                 if queued_ns is not None:
                     insort(self._delayed, (due_ns, chunk), key=lambda entry: entry[0])
                 elif since_ns == now_ns:
@@ -269,8 +274,10 @@ class RepairPlanner:
 
     @property
     def next_due_ns(self) -> int | None:
-        """Next time at which a delayed repair is due; None when none is delayed."""
-        return self._delayed[0][0] if self._delayed else None
+        """Next time at which a delayed repair is due, or more repairs may start; None if none waits for a time."""
+        delayed_ns = self._delayed[0][0] if self._delayed else None
+        allowed_ns = self._starts.blocked_until_ns if any(self._queues) else None
+        return min((time_ns for time_ns in (delayed_ns, allowed_ns) if time_ns is not None), default=None)
 
     def _ripen(self, now_ns: int) -> None:
         if self._delayed and self._delayed[0][0] <= now_ns:
@@ -339,7 +346,7 @@ class RepairPlanner:
     def next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
         """Return the next repair to start, with its transfer slots reserved, or None if none can start now."""
         self._ripen(now_ns)
-        if not any(self._queues) or len(self._running) >= self.limit:
+        if not any(self._queues) or not self._may_start(now_ns) or len(self._running) >= self.limit:
             return None
         checked = 0
         self._kept, self._awaited = {}, {}
@@ -366,6 +373,10 @@ class RepairPlanner:
             if clone is not None:
                 return clone
         return None
+
+    def _may_start(self, now_ns: int) -> bool:
+        per_server = self._config.starts_per_server
+        return per_server is None or self._starts.allows(per_server * int(self._view.alive.sum()), now_ns)
 
     def done(self, chunk: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
         """Release the transfer slots of the chunk's finished or failed repair, and return that repair.
@@ -564,6 +575,7 @@ class RepairPlanner:
 
     def _take_slots(self, clone: Clone) -> Clone:
         self._running[clone.chunk] = clone
+        self._starts.record_start()
         self.limit_at_last_start = self.limit
         self._last_put_off = ""
         for source in clone.sources:

@@ -18,7 +18,7 @@ from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.observer.masters import Masters
 
-_STATES = (limits.NONE, limits.CLUSTER_SLOTS, limits.SERVER_SLOTS)
+_STATES = (limits.NONE, limits.CLUSTER_SLOTS, limits.SERVER_SLOTS, limits.STARTS)
 
 
 class RepairLimitMonitor:
@@ -132,7 +132,8 @@ class RepairLimitMonitor:
             self._move_ns[move][free] += self._dispatch_ns + self._sim.now - flow.start_ns
             return
         for state, before_ns in each_ns.items():
-            limit = free if state == limits.NONE else state if queued == limits.SLOTS else queued
+            is_bound_by_wait = queued == limits.SLOTS or state == limits.STARTS
+            limit = free if state == limits.NONE else state if is_bound_by_wait else queued
             self._verdicts[state][limit] += self._each_ns[state] - before_ns
 
     def _emit(self) -> None:

@@ -75,6 +75,7 @@ def allocate_copies(
         dispatch_key=datacenter.sim.stream("pangu.placement", "", "dispatch").integer(1 << 31),
         lead_ns=int(repair.dispatch_cost * (1 - repair.dispatch_spread)),
         stall_timeout_ns=datacenter.config.network.stall_timeout,
+        start_interval_ns=config.heartbeat.every,
         source_rule=_SOURCE_RULES[repair.source],
         coding_bps=config.coding.core_rate if config.code else 0,
         core_link=topology.pairs.get("core", [NO_LINK])[0],

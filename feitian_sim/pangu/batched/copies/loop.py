@@ -79,6 +79,7 @@ NO_ROOM = -2
 FAILED = -3
 #: What :func:`advance` is to do: also start and finish copies, only apply new speeds, or abort copies.
 RUN, UPDATE, ABORT = range(3)
+NEVER_NS = (1 << 63) - 1
 #: Maximum number of planned copies scanned for one that can start, as in the explicit planner.
 MAX_CHECKS = 64
 #: Copies share a row of the log if their recovery times differ by less than 1 / _LOG_PARTS.
@@ -131,10 +132,41 @@ def _prefetch_ends(table: Table, copies: Copies) -> None:
         prefetch(copies.links, copies.legs[number].link, 0, _LINK_LINES)
 
 
+@inlined
+def _has_used_all_starts(copies: Copies) -> bool:
+    return 0 < copies.progress.max_starts <= copies.progress.start_count
+
+
+@inlined
+def waits_for_starts(copies: Copies) -> bool:
+    """Return whether planned repairs wait for a later interval."""
+    return _has_used_all_starts(copies) and copies.lanes[REPAIR].end > copies.lanes[REPAIR].next
+
+
+@inlined
+def _renew_starts(copies: Copies) -> None:
+    progress = copies.progress
+    if progress.max_starts:
+        interval = progress.clock_ns // copies.settings.start_interval_ns
+        progress.start_count = max(0, progress.start_count - (interval - progress.start_interval) * progress.max_starts)
+        progress.start_interval = interval
+
+
+@inlined
+def find_next_event_ns(copies: Copies) -> int:
+    """Return when the next copy is due, or waiting repairs may start; ``NEVER_NS`` if there are neither."""
+    progress = copies.progress
+    due_ns = copies.heap_ns[0] if progress.running_count else NEVER_NS
+    if waits_for_starts(copies):
+        interval = progress.start_interval + progress.start_count // progress.max_starts
+        due_ns = min(due_ns, interval * copies.settings.start_interval_ns)
+    return int(due_ns)
+
+
 def _start(table: Table, copies: Copies, lane: int, place: int, choices: int) -> bool:
     """Start planned copy ``place`` of a lane, or return it to the scheduler. Return False if it must wait for a slot."""
     target = choose_target(copies, lane, place, choices)
-    if target < 0:
+    if target < 0 or (lane == REPAIR and _has_used_all_starts(copies)):
         return False
     group = copies.planned_groups[lane, place]
     piece = copies.planned_pieces[lane, place]
@@ -172,6 +204,8 @@ def _start(table: Table, copies: Copies, lane: int, place: int, choices: int) ->
     sharing_rows = max(1, count_sharing_rows(copies.lanes[lane]))
     take_slots(table, copies, copy)
     copy.is_reset = False
+    if lane == REPAIR and copies.progress.max_starts:
+        copies.progress.start_count += weight
     timeout_ns = NO_TIMEOUT if avoids_silent else find_timeout_ns(table, copies, copy)
     if timeout_ns == NO_TIMEOUT:
         copy.slots = count_parallel_copies(table, copies, copy, sharing_rows) if weight > 1 else 1.0
@@ -325,7 +359,7 @@ def account(progress: CopyProgress, by_limit: Ints, by_queued_limit: Ints, limit
     span_ns = progress.clock_ns - progress.accounted_ns
     progress.accounted_ns = progress.clock_ns
     is_queued = progress.waits_for != limits.NONE
-    if is_queued and by_queued_limit[limits.SLOTS] == active:
+    if is_queued and (by_queued_limit[limits.SLOTS] == active or progress.waits_for == limits.STARTS):
         limit_ns[progress.waits_for] += span_ns
     elif active and span_ns:
         each_ns = float(span_ns) / active
@@ -344,6 +378,8 @@ def _account(copies: Copies) -> None:
 def _find_waited_limit(copies: Copies) -> int:
     """Return the limit that blocks waiting repairs, once all repairs that can start have started."""
     lane = copies.lanes[REPAIR]
+    if waits_for_starts(copies):
+        return limits.STARTS
     if not lane.active:
         return copies.progress.idle_waits_for
     if lane.end == lane.next and not lane.wants_more and not copies.progress.returned_count:
@@ -353,6 +389,7 @@ def _find_waited_limit(copies: Copies) -> int:
 
 def _fill_lanes(table: Table, copies: Copies) -> int:
     """Start copies in all lanes. Return the first lane that needs another batch for its free slots, or -1."""
+    _renew_starts(copies)
     for number in range(len(copies.lanes)):
         lane = copies.lanes[number]
         if lane.active < lane.max_active:
@@ -420,10 +457,11 @@ def advance(table: Table, copies: Copies, until_ns: int, task: int) -> int:
             return REACHED
         progress.waits_for = _find_waited_limit(copies)
         needs_update = False
-        has_freed_slots = False
-        if not progress.running_count or copies.heap_ns[0] >= until_ns:
+        has_freed_slots = waits_for_starts(copies)
+        due_ns = find_next_event_ns(copies)
+        if due_ns >= until_ns:
             return REACHED
-        progress.clock_ns = max(progress.clock_ns, copies.heap_ns[0])
+        progress.clock_ns = max(progress.clock_ns, due_ns)
         _account(copies)
         while progress.running_count and copies.heap_ns[0] <= progress.clock_ns:
             is_log_full = 0 < len(copies.log) <= progress.logged_count

@@ -30,7 +30,6 @@ from feitian_sim.pangu.batched.table.state import BACK, DELAYED, IDLE, PARKED, P
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 
-_NEVER_NS = (1 << 63) - 1
 _BYTE_TOTALS = ("written_bytes", "read_bytes", "sent_bytes", "cross_rack_bytes", "cross_zone_bytes")
 
 
@@ -143,6 +142,8 @@ class Scheduler:
     def _idle_waits_for(self) -> int:
         """Return the limit that blocks waiting repairs while no repair is running."""
         by_place = self._table.arrays.by_place
+        if loop.waits_for_starts(self.copies):
+            return repair_limits.STARTS
         if by_place[PARKED] and (self._blocked or self._has_unplaced):
             return repair_limits.DISK_SPACE if self._lacks_space else repair_limits.NO_TARGET
         if by_place[DELAYED]:
@@ -210,6 +211,9 @@ class Scheduler:
         lane = self.lanes[REPAIR]
         lane.max_active = self._config.cluster_slots(view.disks[view.alive | self._targets.silent])
         lane.total_slots = lane.max_active
+        if self._config.starts_per_server is not None:
+            servers = int((view.alive | self._targets.silent).sum())
+            self._progress.max_starts = self._config.starts_per_server * max(1, servers)
         if not len(self._table.arrays.weights):
             return
         by_server = self.copies.server_slots[REPAIR] * view.alive
@@ -292,7 +296,13 @@ class Scheduler:
         if not len(groups):
             return
         places = np.empty(len(groups), dtype=np.uint8)
-        rules = (self._config.order == "priority", self._config.lazy_below or 0, self.clock_ns - self._config.delay)
+        config = self._config
+        rules = (
+            config.order == "priority",
+            config.lazy_below or 0,
+            self.clock_ns - config.delay,
+            config.delays_last_copy,
+        )
         table_loops.assign(self._table.arrays, self.copies.ticket_ns, groups, places, ticket, rules)
         counts = np.bincount(places)
         for place in (np.flatnonzero(counts[1:]) + 1).tolist():
@@ -483,7 +493,7 @@ class Scheduler:
             self._wake.cancel()
         for callback in self.before_run:
             callback()
-        until_ns = max(sim.now + 1, int(min(sim.peek(), _NEVER_NS)))
+        until_ns = max(sim.now + 1, int(min(sim.peek(), loop.NEVER_NS)))
         if any(self._queues) and repairs.next == repairs.end:
             self._plan_repairs()
         while True:
@@ -509,8 +519,9 @@ class Scheduler:
     def _set_wake(self) -> None:
         if self._wake is not None:
             self._wake.cancel()
-        if self.running_count:
-            self._wake = self._sim.timer(max(0, int(self.copies.heap_ns[0]) - self._sim.now), self._run)
+        due_ns = loop.find_next_event_ns(self.copies)
+        if due_ns != loop.NEVER_NS:
+            self._wake = self._sim.timer(max(0, int(due_ns) - self._sim.now), self._run)
 
     def _end_run(self) -> None:
         sim = self._sim

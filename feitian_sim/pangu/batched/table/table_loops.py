@@ -187,15 +187,15 @@ def recount(table: Table) -> tuple[int, int, int, int, int]:
 
 @compiled(lambda table, _ticket_ns, groups, *_: 2 * len(groups) * group_width(table))
 def assign(
-    table: Table, ticket_ns: Ints, groups: Numbers, places: Column, ticket: int, rules: tuple[bool, int, int]
+    table: Table, ticket_ns: Ints, groups: Numbers, places: Column, ticket: int, rules: tuple[bool, int, int, bool]
 ) -> None:
     """Choose a repair queue for each chunk or stripe and write it to ``places``; IDLE means no new entry.
 
     ``ticket``: the index of the enqueue time for new entries, BACK to requeue, or RIPE to requeue only those whose repair
-    delay is over. ``rules``: whether those closest to data loss go first; the configured ``lazy_below`` or 0; and a
-    cutoff time, after which entries are still delayed.
+    delay is over. ``rules``: whether those closest to data loss go first; the configured ``lazy_below`` or 0; a
+    cutoff time, after which entries are still delayed; and whether that includes those that can lose no further piece.
     """
-    by_priority, lazy_below, due_ns = rules
+    by_priority, lazy_below, due_ns, delays_last_copy = rules
     for row in range(len(groups)):
         prefetch(table.disks, group_ahead(groups, row))
         group = groups[row]
@@ -215,7 +215,7 @@ def assign(
         place = min(max(left, 0) + 1, QUEUES) if by_priority else 1
         if was == IDLE:
             table.tickets[group] = ticket
-        if left > 0 and ticket_ns[table.tickets[group]] > due_ns:
+        if (left > 0 or delays_last_copy) and ticket_ns[table.tickets[group]] > due_ns:
             place = DELAYED
         elif lazy_below:
             table.states[group] |= STARTED

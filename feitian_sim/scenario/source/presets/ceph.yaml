@@ -20,11 +20,13 @@ pangu:
   min_pieces: k+1
   # bluestore_min_alloc_size_hdd, since Ceph 16.
   allocation_unit: 4KiB
-  # osd_heartbeat_interval and osd_heartbeat_grace.
-  heartbeat: {every: 6s, timeout: 20s}
+  # osd_heartbeat_interval; osd_heartbeat_grace counts from the first ping without an
+  # answer, one interval after the last; osd_fast_fail_on_connection_refused.
+  heartbeat: {every: 6s, timeout: 26s, detects_exit: true}
   repair:
     # mon_osd_down_out_interval.
     delay: 10m
+    delays_last_copy: true
     # osd_max_backfills is one for each disk, the default of per_server. There is no
     # limit for the cluster.
     per_cluster: 1000000

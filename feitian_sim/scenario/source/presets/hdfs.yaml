@@ -1,4 +1,5 @@
-# Pangu with the defaults of HDFS 3. Select it with `extends: hdfs`.
+# Pangu with the defaults of HDFS 3. Select it with `extends: hdfs`. It was compared
+# with HDFS 2.7.3 on the testbed, without codes and with disks in memory.
 #
 # Not reproduced: HDFS's protocols, the block scanner, the cells of 1 MiB within a
 # stripe, and the faster repair of the last replica (max-streams-hard-limit). With a
@@ -16,25 +17,31 @@ pangu:
   # The block size of ext4 and XFS.
   allocation_unit: 4KiB
   # dfs.heartbeat.interval; twice dfs.namenode.heartbeat.recheck-interval plus ten
-  # heartbeats.
-  heartbeat: {every: 3s, timeout: 630s}
+  # heartbeats. The NameNode looks for dead nodes once in a recheck interval: 300 s.
+  heartbeat: {every: 3s, timeout: 630s, scan: half-timeout}
   repair:
     # dfs.namenode.replication.max-streams. There is no limit for the cluster, or for
     # the rate of a copy.
     per_server: 2
     per_cluster: 1000000
+    # dfs.namenode.replication.work.multiplier.per.iteration, every 3 s.
+    starts_per_server: 2
     rate: 10GB/s
     # A slot is refilled with the next heartbeat. With a copy of about a second, that
     # is one block in 3 s.
     dispatch_cost: 2s
     spread: random
-  # Decommissioning has the same limits.
+  # Decommissioning has the same limits, but here none on its starts.
   drain: {per_server: 2, bandwidth: 10GB/s}
   # dfs.client.socket-timeout is 60 s. A write adds 5 s for each DataNode downstream
   # (READ_TIMEOUT_EXTENSION): 65 s for the last of three, and 75 s for the client.
-  client: {call_deadline: 65s, data_deadline: 75s}
+  # Each stream has its own list of dead nodes, and locates its blocks when it is opened.
+  client: {call_deadline: 65s, data_deadline: 75s, avoid: 0s, location_cache_ttl: 1s}
   log_file: {slow_after: 65s}
   block_file: {slow_after: 60s}
 kuafu: {keepalive: 60s}
-# With another kind of network, repeat stall_timeout.
-cluster: {network: {kind: tree, stall_timeout: 60s}}
+cluster:
+  # With another kind of network, repeat stall_timeout.
+  network: {kind: tree, stall_timeout: 60s}
+  # A copy is one more TCP connection, and has no lower priority at a disk.
+  sharing: {background: 4}
