@@ -22,6 +22,7 @@ Row = dict[str, str]
 _NUMBERS = ("Published", "Simulated", "Tolerance")
 _RESULTS = {OK: "holds", GAP: "known gap", FAILED: "**failed**", LEFT_OUT: "not run"}
 _SHOWS = {
+    "recorded": "the preset matches a small installation of the product, on slow links and without disks",
     "prediction": "the model matches a real system in this experiment",
     "bound": "the model does not contradict the measurement; such a bound is easy to meet",
     "calibrated": "the model can be made to match; it is no independent evidence",
@@ -99,7 +100,12 @@ def _predictions(rows: list[Row]) -> list[str]:
 
 def _misses(rows: list[Row]) -> list[str]:
     blocks = ["## What does not hold"]
-    for name, title in (("prediction", "Predictions"), ("calibrated", "Outside the tolerance even after calibration")):
+    titles = {
+        "recorded": "Recordings",
+        "prediction": "Predictions",
+        "calibrated": "Outside the tolerance even after calibration",
+    }
+    for name, title in titles.items():
         cells = [
             (row["scenario"], _text(row["quantity"]), *_numbers(row), _text(row["reason"]))
             for row in rows

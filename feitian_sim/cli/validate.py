@@ -30,9 +30,10 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
     validation/NAME; FILE is a scenario of your own with a `validation:` section. Published traces are not installed:
     give their folder with --data.
 
-    Each row has a class: prediction (of a measurement), bound (one-sided), calibrated, program (another program's
-    output) or analytic. Only predictions are evidence about real systems. The output ends with the counts by class and
-    verdict, and the share of predictions within 25 %, a factor of 1.5 and a factor of 2.
+    Each row has a class: recorded (on the testbed), prediction (of a published measurement), bound (one-sided),
+    calibrated, program (another program's output) or analytic. Only the first two are evidence about real systems. The
+    output ends with the counts by class and verdict,
+    and the share of predictions within 25 %, a factor of 1.5 and a factor of 2.
 
     The exit code is 1 when a value is outside its tolerance, or when a documented deviation (`known_gap`) has vanished or
     grown by more than the tolerance. A validation whose published trace is missing is skipped, with the reason; the exit

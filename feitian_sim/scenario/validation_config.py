@@ -18,11 +18,13 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.config_types import Ratio, StrictModel
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.recordings import UNITS, Quantity, read_recording
 
-ValidationClass = Literal["prediction", "bound", "calibrated", "program", "analytic"]
+ValidationClass = Literal["recorded", "prediction", "bound", "calibrated", "program", "analytic"]
 #: The meaning of each class, from the strongest evidence about real systems to the weakest.
 CLASSES: Mapping[ValidationClass, str] = MappingProxyType(
     {
+        "recorded": "a recording of a real system whose whole configuration is known, simulated with its preset",
         "prediction": "a measurement of a real system that no input was fitted to or derived from",
         "bound": "a measurement of a real system that limits the simulated value on one side only",
         "calibrated": "a number that an input was fitted to, solved from or copied from",
@@ -85,6 +87,20 @@ class TableOracle(StrictModel):
         min_length=1,
         description="CSV file (.csv or .csv.gz), looked for where external traces are.",
         examples=["flow-oracle/finish_light.csv.gz"],
+    )
+
+
+class Recording(StrictModel):
+    """A quantity that is computed in the same way from the recording of a real system and from each run."""
+
+    file: str = Field(
+        min_length=1,
+        description="CSV file beside the scenario, as `make testbed` writes it. It gives the published value.",
+        examples=["testbed-hdfs-1-0.csv"],
+    )
+    quantity: Quantity = Field(
+        description="The time from the fault or join to the first copy, the rate from there to the last copy, or the "
+        "throughput of clients before the event or during the copies."
     )
 
 
@@ -207,6 +223,9 @@ class Published(StrictModel):
     estimate: DurabilityEstimate | None = Field(
         default=None, description="A figure of durability and its method, instead of a metric."
     )
+    recording: Recording | None = Field(
+        default=None, description="A quantity of a recording, instead of a metric and a published value."
+    )
     published: str = Field(
         default="0",
         coerce_numbers_to_str=True,
@@ -251,11 +270,18 @@ class Published(StrictModel):
 
     @model_validator(mode="after")
     def _one_of_both(self) -> Published:
-        if sum(choice is not None for choice in (self.metric, self.table, self.series, self.estimate)) != 1:
+        if (
+            sum(choice is not None for choice in (self.metric, self.table, self.series, self.estimate, self.recording))
+            != 1
+        ):
             raise ValueError(
                 "give one of metric (one value), table (a column held against a file) and series (alarms on it), "
-                "or estimate (a figure of durability)"
+                "or estimate (a figure of durability), or recording (a quantity of a recorded experiment)"
             )
+        if (self.class_ == "recorded") != (self.recording is not None):
+            raise ValueError("class: recorded and the key recording go together")
+        if self.recording is not None and "published" in self.model_fields_set:
+            raise ValueError("the recording gives the published value: remove the key published")
         if self.tolerance.standard_errors is not None and self.estimate is None:
             raise ValueError("standard_errors goes with an estimate; for a metric write {confidence: 95%}")
         if self.more_than is not None and self.metric is None:
@@ -294,7 +320,13 @@ _NUMBER_AND_UNIT = re.compile(r"([0-9]+(?:\.[0-9]*)?(?:e[+-]?[0-9]+)?)([A-Za-z]*
 
 def reference_of(path: Path, published: Published) -> float:
     """The published number in the unit of the metric. Raises ScenarioError when it cannot be read."""
-    return parse_published(path, published, published.published)
+    if published.recording is None:
+        return parse_published(path, published, published.published)
+    file = path.parent / published.recording.file
+    measured = read_recording(file).measure(published.recording.quantity)
+    if measured is None:
+        raise ScenarioError(f"{file}: {published.recording.quantity} needs a recording with such copies or clients")
+    return measured
 
 
 def parse_published(path: Path, published: Published, text: str) -> float:
@@ -315,6 +347,8 @@ def unit_of(published: Published) -> str:
         return "ratio"
     if published.estimate is not None:
         return published.estimate.unit
+    if published.recording is not None:
+        return UNITS[published.recording.quantity]
     if published.metric is None:
         return "s" if published.table is not None and published.table.column.endswith("_s") else ""
     metric, _ = library().split(published.metric)

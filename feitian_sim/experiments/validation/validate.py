@@ -27,6 +27,7 @@ from feitian_sim.kernel.data_files import check_columns, find_data_file, open_te
 from feitian_sim.kernel.metric import AtLeast, Tables, upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.recordings import build_timeline, read_recording
 from feitian_sim.scenario.validation_config import (
     CLASSES,
     DurabilityEstimate,
@@ -313,6 +314,10 @@ def _accepted(path: Path, published: Published) -> float | None:
 def _simulated(loaded: Loaded, published: Published, runs: list[Done], oracle: dict[str, float]) -> list[float]:
     if published.series is not None:
         return [counted_samples(loaded, published.series)[published.series.count]]
+    if published.recording is not None:
+        event_s = read_recording(loaded.path.parent / published.recording.file).event_s
+        measured = (build_timeline(run.tables, event_s).measure(published.recording.quantity) for run in runs)
+        return [value for value in measured if value is not None]
     if published.metric is not None:
         reported = list_reported([run.record for run in runs])
         return [values[published.metric] for values in reported if published.metric in values]

@@ -1,0 +1,104 @@
+"""Recordings of real systems, and the quantities by which a simulated run is compared with them.
+
+A recording is a CSV file with the cumulative columns ``time_s``, ``restored_kib`` and ``client_kib``. Lines of the form
+``# name: value`` precede it; ``event_s`` is the time of the fault or join. A run is reduced to the same form, so that one
+definition of each quantity serves both.
+"""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from types import MappingProxyType
+from typing import Literal
+
+import numpy as np
+
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.data_files import check_columns
+from feitian_sim.kernel.metric import Floats, Tables
+
+Quantity = Literal["repair-start", "repair-rate", "clients-before", "clients-during"]
+UNITS: Mapping[Quantity, str] = MappingProxyType(
+    {"repair-start": "s", "repair-rate": "B/s", "clients-before": "B/s", "clients-during": "B/s"}
+)
+_COLUMNS = ("time_s", "restored_kib", "client_kib")
+#: Clients start together, and their first requests are left out.
+_WARMUP_S = 5.0
+
+
+@dataclass(frozen=True, slots=True)
+class Timeline:
+    """The bytes that repairs and moves have written, and those of successful requests, up to each of ``times_s``."""
+
+    event_s: float
+    times_s: Floats
+    restored_bytes: Floats
+    client_bytes: Floats
+
+    def measure(self, quantity: Quantity) -> float | None:
+        """Return a quantity in its unit of :data:`UNITS`; None without a repair or without clients.
+
+        The repair lasts from the last sample without a finished copy to the first sample with all of them.
+        """
+        if quantity == "clients-before":
+            return self._measure_clients(_WARMUP_S, self.event_s)
+        total_bytes = float(self.restored_bytes[-1])
+        if not total_bytes:
+            return None
+        start_s = float(self.times_s[max(0, int(np.argmax(self.restored_bytes > 0)) - 1)])
+        end_s = float(self.times_s[np.argmax(self.restored_bytes == total_bytes)])
+        if quantity == "repair-start":
+            return start_s - self.event_s
+        if quantity == "repair-rate":
+            return total_bytes / (end_s - start_s)
+        return self._measure_clients(start_s, end_s)
+
+    def _measure_clients(self, start_s: float, end_s: float) -> float | None:
+        if not self.client_bytes[-1]:
+            return None
+        start_bytes, end_bytes = np.interp([start_s, end_s], self.times_s, self.client_bytes).tolist()
+        return float(end_bytes - start_bytes) / (end_s - start_s)
+
+
+def read_recording(path: Path) -> Timeline:
+    """Read a recording. Raises ScenarioError if it is missing or malformed."""
+    try:
+        lines = path.read_text(encoding="utf-8").splitlines()
+    except OSError as error:
+        raise ScenarioError(f"{path}: the recording cannot be read: {error.strerror}") from None
+    comments = [line for line in lines if line.startswith("#")]
+    header = {name.strip("# "): value for name, _, value in (line.partition(":") for line in comments)}
+    reader = csv.DictReader(line for line in lines if not line.startswith("#"))
+    check_columns(path, len(comments) + 1, reader.fieldnames or (), _COLUMNS)
+    try:
+        rows = np.array([[float(row[column]) for column in _COLUMNS] for row in reader])
+    except (TypeError, ValueError):
+        raise ScenarioError(f"{path}:{len(comments) + reader.line_num}: expected a number in each column") from None
+    if len(rows) < 2 or (np.diff(rows[:, 0]) <= 0).any():
+        raise ScenarioError(f"{path}: a recording needs at least two rows, with increasing time_s")
+    try:
+        event_s = float(header["event_s"])
+    except (KeyError, ValueError):
+        raise ScenarioError(f"{path}:1: expected the time of the fault or join, as in `# event_s: 40`") from None
+    return Timeline(event_s, times_s=rows[:, 0], restored_bytes=1024 * rows[:, 1], client_bytes=1024 * rows[:, 2])
+
+
+def build_timeline(tables: Tables, event_s: float) -> Timeline:
+    """Return the timeline of a run of Pangu's explicit model, sampled once a second."""
+    times_s = np.arange(int(tables.duration_s) + 1, dtype=np.float64)
+
+    def accumulate(columns: Mapping[str, np.ndarray]) -> Floats:
+        if not columns:
+            return np.zeros(len(times_s))
+        seconds = np.ceil(columns["time_s"]).astype(np.int64)
+        return np.cumsum(np.bincount(seconds, columns["size_bytes"], len(times_s)))[: len(times_s)].astype(np.float64)
+
+    restored_bytes = accumulate(tables.columns("pangu.repair")) + accumulate(tables.columns("pangu.move"))
+    requests = tables.columns("pangu.operation")
+    if requests:
+        is_counted = requests["ok"] & np.isin(requests["op"], ("read", "write"))
+        requests = {name: requests[name][is_counted] for name in ("time_s", "size_bytes")}
+    return Timeline(event_s, times_s=times_s, restored_bytes=restored_bytes, client_bytes=accumulate(requests))
