@@ -1,0 +1,83 @@
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.FSDataInputStream;
+import org.apache.hadoop.fs.FSDataOutputStream;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+
+/**
+ * Writes a dataset, prints LOADED, and waits for the file "start". Its clients then read or write whole files, and print
+ * FINISHED for each.
+ *
+ * <p>Arguments: none, read or write; files; bytes of each; clients; written files that are kept; seconds.
+ */
+public class HdfsClient {
+    private static final AtomicInteger numbers = new AtomicInteger();
+    private static final ConcurrentLinkedQueue<Path> written = new ConcurrentLinkedQueue<>();
+    private static FileSystem fileSystem;
+
+    public static void main(String[] arguments) throws Exception {
+        String load = arguments[0];
+        int files = Integer.parseInt(arguments[1]);
+        int sizeBytes = Integer.parseInt(arguments[2]);
+        int clients = load.equals("none") ? 0 : Integer.parseInt(arguments[3]);
+        int keptWrites = Integer.parseInt(arguments[4]);
+        byte[] data = new byte[sizeBytes];
+        fileSystem = FileSystem.get(new Configuration());
+        new ForkJoinPool(8)
+            .submit(() -> IntStream.range(0, files).parallel().forEach(number -> write(new Path("/f" + number), data)))
+            .get();
+        System.out.println("LOADED");
+        while (!new File("start").exists()) {
+            Thread.sleep(50);
+        }
+        long endMillis = System.currentTimeMillis() + 1000L * Integer.parseInt(arguments[5]);
+        for (int client = 0; client < clients; client++) {
+            Random random = new Random(client);
+            new Thread(() -> {
+                while (System.currentTimeMillis() < endMillis) {
+                    try {
+                        if (load.equals("read")) {
+                            read(new Path("/f" + random.nextInt(files)), sizeBytes);
+                        } else {
+                            replaceOldest(data, keptWrites);
+                        }
+                        System.out.println("FINISHED");
+                    } catch (IOException | UncheckedIOException error) {
+                        System.out.println("failed: " + error);
+                    }
+                }
+            }).start();
+        }
+    }
+
+    private static void read(Path path, int sizeBytes) throws IOException {
+        try (FSDataInputStream input = fileSystem.open(path)) {
+            input.readFully(new byte[sizeBytes]);
+        }
+    }
+
+    private static void write(Path path, byte[] data) {
+        try (FSDataOutputStream output = fileSystem.create(path)) {
+            output.write(data);
+        } catch (IOException error) {
+            throw new UncheckedIOException(error);
+        }
+    }
+
+    private static void replaceOldest(byte[] data, int keptWrites) throws IOException {
+        Path path = new Path("/w" + numbers.getAndIncrement());
+        write(path, data);
+        written.add(path);
+        if (written.size() > keptWrites) {
+            fileSystem.delete(written.poll(), false);
+        }
+    }
+}

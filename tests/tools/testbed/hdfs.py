@@ -1,0 +1,111 @@
+"""A real HDFS: the NameNode and the clients on the hub, and a DataNode on each host."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import Counter
+from pathlib import Path
+
+from tests.tools.testbed.experiment import CLIENTS, HDFS_RECHECK_S, KEPT_WRITES, Experiment
+from tests.tools.testbed.lab import HUB, Lab, LabError, address_of
+
+#: The variables that name a JDK 8 and the folder with the jars of Hadoop.
+JDK_VARIABLE = "FEITIAN_JDK"
+JARS_VARIABLE = "FEITIAN_HDFS_JARS"
+_SERVER_PACKAGE = "org.apache.hadoop.hdfs.server"
+#: Many virtual machines share few cores.
+_JAVA_OPTIONS = ("-Xmx200m", "-Xverify:none", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData")
+_LOGGING = """log4j.rootLogger=WARN,console
+log4j.logger.org.apache.hadoop.hdfs.StateChange=INFO
+log4j.appender.console=org.apache.log4j.ConsoleAppender
+log4j.appender.console.layout=org.apache.log4j.SimpleLayout
+"""
+
+
+class Hdfs:
+    """See :class:`.measure.System`. Raises LabError."""
+
+    def __init__(self, lab: Lab, experiment: Experiment) -> None:
+        self._lab = lab
+        self._experiment = experiment
+        self._binaries = Path(os.environ[JDK_VARIABLE], "bin")
+        jars = Path(os.environ[JARS_VARIABLE])
+        self._class_path = f"{lab.folder}:{jars}/*"
+        self.version = f"HDFS {next(jars.glob('hadoop-hdfs-*.jar')).stem.removeprefix('hadoop-hdfs-')}"
+        # The blocks of the server that has stopped, and those that have been restored since.
+        self._lost: set[str] = set()
+        self._restored: set[str] = set()
+        self._configure()
+        source = Path(__file__).with_name("HdfsClient.java")
+        lab.start("javac", [str(self._binaries / "javac"), "-proc:none", "-cp", self._class_path, "-d", ".", str(source)])
+        self._start_java("format", "name", f"{_SERVER_PACKAGE}.namenode.NameNode", "-format")
+        lab.wait_for_exit("format")
+        self._start_java("namenode", "name", f"{_SERVER_PACKAGE}.namenode.NameNode")
+        for host in range(experiment.servers):
+            self._start_java(f"datanode{host}", address_of(host), f"{_SERVER_PACKAGE}.datanode.DataNode", host=host)
+        lab.wait_until(lambda: lab.read_log("namenode").count("registerDatanode") >= experiment.servers)
+        lab.wait_for_exit("javac")
+        numbers = (experiment.objects, experiment.object_bytes, CLIENTS, KEPT_WRITES, experiment.duration_s)
+        self._start_java("client", "client", "HdfsClient", experiment.load, *map(str, numbers))
+        lab.wait_until(lambda: "LOADED" in lab.read_log("client"))
+        self._dataset = set().union(*map(self._list_blocks, range(experiment.servers)))
+
+    def _configure(self) -> None:
+        folder = self._lab.folder
+        experiment = self._experiment
+        settings = {
+            "fs.defaultFS": f"hdfs://{HUB}:8020",
+            "hadoop.tmp.dir": f"{folder}/${{node}}",
+            "dfs.datanode.hostname": "${node}",
+            "dfs.webhdfs.enabled": "false",
+            "dfs.namenode.datanode.registration.ip-hostname-check": "false",
+            "dfs.replication": experiment.width,
+            # A DataNode reserves the space of a whole block.
+            "dfs.blocksize": max(experiment.object_bytes, 1 << 20),
+            "dfs.namenode.heartbeat.recheck-interval": HDFS_RECHECK_S * 1000,
+            "dfs.namenode.replication.max-streams": experiment.throttle,
+            "dfs.namenode.replication.max-streams-hard-limit": 2 * experiment.throttle,
+        }
+        properties = "".join(
+            f"<property><name>{name}</name><value>{value}</value></property>" for name, value in settings.items()
+        )
+        for name in ("core-site.xml", "hdfs-site.xml"):
+            (folder / name).write_text(f"<configuration>{properties}</configuration>")
+        (folder / "log4j.properties").write_text(_LOGGING)
+        # The jars have no web pages.
+        for name in ("hdfs", "datanode", "static"):
+            (folder / "webapps" / name).mkdir(parents=True)
+
+    def _start_java(self, name: str, node: str, *arguments: str, host: int | None = None) -> None:
+        properties = (f"-Djava.io.tmpdir={self._lab.folder}", f"-Dnode={node}")
+        java = str(self._binaries / "java")
+        self._lab.start(name, [java, *_JAVA_OPTIONS, *properties, "-cp", self._class_path, *arguments], host)
+
+    def _list_blocks(self, host: int) -> set[str]:
+        """Return the complete blocks in a DataNode's folder."""
+        folder = next((self._lab.folder / address_of(host)).glob("dfs/data/current/BP*/current/finalized"))
+        return {name for _, _, names in os.walk(folder) for name in names if re.fullmatch(r"blk_\d+", name)}
+
+    def start_clients(self) -> None:
+        (self._lab.folder / "start").touch()
+
+    def count_requests(self) -> int:
+        return self._lab.read_log("client").count("FINISHED")
+
+    def kill_last_server(self) -> None:
+        last = self._experiment.servers - 1
+        self._lab.kill(f"datanode{last}")
+        # A written file may be deleted before it is repaired, so only the dataset counts.
+        self._lost = self._list_blocks(last) & self._dataset
+
+    def add_last_server(self) -> None:
+        raise LabError("HDFS moves nothing to a server that joins")
+
+    def poll_repair(self) -> tuple[int, bool]:
+        copies = Counter(block for host in range(self._experiment.servers - 1) for block in self._list_blocks(host))
+        self._restored |= {block for block in self._lost if copies[block] >= self._experiment.width}
+        return len(self._restored), self._restored == self._lost
+
+    def count_restored_pieces(self) -> int:
+        return len(self._restored)

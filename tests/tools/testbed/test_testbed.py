@@ -1,0 +1,129 @@
+"""The testbed without its servers: descriptions, the order of its steps, and recordings as validations."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from feitian_sim.experiments.validation.validate import validate
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.scenario import load_text
+from feitian_sim.scenario.recordings import read_recording
+from tests.tools.digests import SCENARIOS
+from tests.tools.testbed import campaign
+from tests.tools.testbed.experiment import Experiment, draw
+from tests.tools.testbed.results import Comparison
+
+#: 30 MiB are restored from 50 to 80 s. Clients get 2 MiB/s before the event, and 1 MiB/s from then on.
+RECORDING = """# version: HDFS 2.7.3
+# event_s: 40
+time_s,restored_kib,client_kib
+0,0,0
+40,0,81920
+50,0,92160
+65,15360,107520
+80,30720,122880
+90,30720,133120
+"""
+SMALL = "{system: hdfs, objects: 60, object_kib: 64, throttle: 10, duration_s: 100}"
+
+
+def test_the_quantities_of_a_recording(tmp_path: Path):
+    path = tmp_path / "recording.csv"
+    path.write_text(RECORDING)
+    timeline = read_recording(path)
+    quantities = ("repair-start", "repair-rate", "clients-before", "clients-during")
+    assert [timeline.measure(quantity) for quantity in quantities] == [10, 2**20, 2 * 2**20, 2**20]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "message"),
+    [
+        ("# event_s: 40\n", "", "expected the time of the fault"),
+        ("65,15360", "65,many", r"recording.csv:7: expected a number"),
+        ("restored_kib", "restored", "restored_kib"),
+        ("50,0", "30,0", "increasing time_s"),
+    ],
+)
+def test_a_malformed_recording_is_an_error_that_says_where(tmp_path: Path, old: str, new: str, message: str):
+    path = tmp_path / "recording.csv"
+    path.write_text(RECORDING.replace(old, new))
+    with pytest.raises(ScenarioError, match=message):
+        read_recording(path)
+
+
+@pytest.mark.parametrize("system", ["ceph", "hdfs"])
+def test_drawn_experiments_vary_and_give_valid_scenarios(system: str):
+    experiments = [draw(system, 1, number) for number in range(8)]
+    assert {experiment.load for experiment in experiments} == {"none", "read", "write"}
+    assert len({experiment.event for experiment in experiments}) == (3 if system == "ceph" else 2)
+    assert sum(experiment.data_pieces > 1 for experiment in experiments) == (2 if system == "ceph" else 0)
+    for experiment in experiments:
+        scenario = load_text(json.dumps(experiment.build_scenario("drawn"))).scenario
+        assert scenario.cluster.disk_count == experiment.servers * experiment.disks
+
+
+@pytest.mark.parametrize(
+    ("fields", "message"),
+    [({"load": "scan"}, "load: expected none, read, write"), ({"servers": 3}, "needs 3 and a spare"), ({"disks": 0}, "disks")],
+)
+def test_an_impossible_experiment_is_rejected(fields: dict, message: str):
+    with pytest.raises(ValueError, match=message):
+        Experiment(system="ceph", **fields)
+
+
+@pytest.mark.parametrize(
+    ("comparison", "holds", "is_within_factor_two"),
+    [
+        (Comparison("repair-start", 2, 4.5), True, True),
+        (Comparison("repair-start", 40, 51), False, True),
+        (Comparison("repair-rate", 2, 4.5), False, False),
+        (Comparison("repair-rate", 2, None), False, False),
+    ],
+)
+def test_only_a_time_holds_within_three_seconds(comparison: Comparison, holds: bool, is_within_factor_two: bool):
+    assert (comparison.holds, comparison.is_within_factor_two) == (holds, is_within_factor_two)
+
+
+def test_the_measurement_imports_only_the_standard_library():
+    subprocess.run([sys.executable, "-S", "-c", "import tests.tools.testbed.measure"], cwd=SCENARIOS.parent, check=True)
+
+
+def test_missing_packages_are_named_before_anything_runs(tmp_path: Path, monkeypatch, capsys):
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(SystemExit, match="2"):
+        campaign.main(["--ceph", "1", "-o", str(tmp_path / "results")])
+    assert "iproute2 util-linux python3 ceph-mon ceph-osd" in capsys.readouterr().err
+    assert not (tmp_path / "results").exists()
+
+
+def test_the_prediction_precedes_the_recording_which_then_becomes_a_validation(tmp_path: Path, monkeypatch, capsys):
+    description = tmp_path / "small.yaml"
+    description.write_text(SMALL)
+    arguments = [str(description), "-o", str(tmp_path)]
+    folder = tmp_path / "small"
+    folder.mkdir()
+    # As HDFS would: 10 blocks every 3 s from 42 s after the crash. Of the 30 lost ones, the first ten end at once.
+    rows = [f"{second},{640 * max(0, min(3, (second - 80) // 3))},0" for second in range(100)]
+    recording = "\n".join([*RECORDING.splitlines()[:3], *rows])
+    (folder / "recording.csv").write_text(recording)
+    with pytest.raises(SystemExit, match="2"):
+        campaign.main(arguments)
+    assert "a recording without a prediction" in capsys.readouterr().err
+
+    (folder / "recording.csv").unlink()
+    assert campaign.main([*arguments, "--predict-only"]) == 0
+    (folder / "recording.csv").write_text(recording)
+    (tmp_path / "validation").mkdir()
+    monkeypatch.setattr(campaign, "SCENARIOS", tmp_path)
+    assert campaign.main([*arguments, "--publish"]) == 0
+    assert "time to the start of repair: 1 of 1 hold" in capsys.readouterr().out
+    assert (folder / "overlay.png").stat().st_size
+    start, rate = validate(tmp_path / "validation" / "testbed-small.yaml", quick=False, data=(), listener=None)
+    assert (start.class_, start.published, start.verdict) == ("recorded", 42, "ok")
+    assert rate.published == pytest.approx(30 * 65536 / 7)
+    assert rate.as_expected
