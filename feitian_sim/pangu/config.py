@@ -242,6 +242,15 @@ class CodingConfig(StrictModel):
         "unit); default false. Source: requirement P9 in docs/explanation/systems/pangu.md; Huang et al., "
         "ATC 2012, sec. 4.2.",
     )
+    stripe_unit: Size | None = Field(
+        default=None,
+        gt=0,
+        description="With on_write: the consecutive bytes of a file that go to one data piece before the next piece "
+        "takes its turn, in size units. A read accesses each piece of which it covers a unit. It applies to the dataset "
+        "too; default none: each piece is one contiguous part of its file. Source: state yours; Ceph has 4KiB "
+        "(osd_pool_erasure_code_stripe_unit), and HDFS cells of 1MiB.",
+        examples=["4KiB", "1MiB"],
+    )
     delay: Annotated[Duration, Times(0.25, 2)] = Field(
         default=written("5m"),
         description="How long a chunk stays replicated after it is sealed (of a log file: after the log is), in time "
@@ -646,7 +655,8 @@ class PanguConfig(StrictModel):
     ] = Field(
         default=None,
         description="Fewest replicas, or pieces of a stripe, with which a write succeeds if there is no place for "
-        "more; repair adds the others later. Not for logs and random access files (count). It can also be "
+        "more; repair adds the others later. Not for logs and random access files (count). Under the placement crush, "
+        "a placement group with fewer live ones also blocks its reads and new data. It can also be "
         "k, the data pieces (1 with replicas), or k+1, which stays below all pieces; default: all. Source: "
         "requirement P2 in docs/explanation/systems/pangu.md; Ceph's min_size is k+1.",
         examples=[2, "k", "k+1"],
@@ -793,6 +803,11 @@ class PanguConfig(StrictModel):
     def stripe_chunks(self) -> int:
         """The number of chunks over which the bytes of a file are striped; 1 unless it is coded on write."""
         return self.scheme.data_count if self.codes_on_write else 1
+
+    @property
+    def stripe_unit_bytes(self) -> int:
+        """The unit in which the pieces of a striped file take turns; 0 if each is a contiguous part of its file."""
+        return (self.coding.stripe_unit or 0) if self.codes_on_write else 0
 
     @property
     def min_replicas(self) -> int:

@@ -275,7 +275,10 @@ class AtRisk(Fact):
 
 @fact("pangu.unserved", canonical=False)
 class Unserved(Fact):
-    """Number of chunks that cannot be read or decoded from ``since_ns`` on; replicas count as in ``pangu.at_risk``."""
+    """Number of chunks that cannot be read or decoded from ``since_ns`` on; replicas count as in ``pangu.at_risk``.
+
+    That includes the chunks of placement groups that block below ``pangu.min_pieces``.
+    """
 
     since_ns: int
     chunks: int

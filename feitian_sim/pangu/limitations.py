@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from feitian_sim.kernel import MIB, SECOND
 from feitian_sim.pangu.lint import find_server_memory
-from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.survey.capacity import LOW_FILL
 from feitian_sim.runtime.limitations import BUSY, LINKS, SATURATED, Limitation, MeasuredRun
 
@@ -51,17 +50,6 @@ def _writes_small_files_to_busy_disks(run: MeasuredRun) -> bool:
 def _count_failures(run: MeasuredRun) -> float:
     # The disks of a lost machine count as failed, too.
     return run.value("hardware.machine_crashes_count") or run.value("hardware.disks_failed_count")
-
-
-def _has_groups_below_the_minimum(run: MeasuredRun) -> bool:
-    pangu = run.scenario.pangu
-    worst = "pangu.groups_degraded_max_count" if pangu.min_pieces is None else "pangu.groups_critical_max_count"
-    if run.scenario.is_batched:
-        is_below = _count_failures(run) > pangu.scheme.width - (pangu.min_pieces or pangu.scheme.width)
-    else:
-        is_below = run.value(worst) > 0
-    has_writes = "pangu.write_latency_s.mean" in run.values
-    return has_writes and is_below and isinstance(run.create_policy("pangu.placement"), CrushPlacement)
 
 
 def _stops_above_the_minimum(run: MeasuredRun) -> bool:
@@ -148,12 +136,6 @@ LIMITATIONS = (
         "pangu.write_latency_s.* pangu.write_bytes_per_s pangu.goodput_per_s",
         "small writes are optimistic, often severalfold: creating a file costs a hard disk no seeks",
         _writes_small_files_to_busy_disks,
-    ),
-    Limitation(
-        "blocked-groups",
-        f"pangu.write_latency_s.* pangu.write_bytes_per_s {_FAILED}",
-        "writes are optimistic: they avoid groups below pangu.min_pieces, where Ceph blocks them",
-        _has_groups_below_the_minimum,
     ),
     Limitation(
         "no-spare-server",

@@ -259,6 +259,8 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
          "without an erasure code: set pangu.redundancy, for example to rs-6-3"),
     Rule(PanguConfig, "coding.delay coding.per_cluster coding.rate", _codes_nothing_later,
          "with pangu.coding.on_write: only appends and logs are coded later"),
+    Rule(PanguConfig, "coding.stripe_unit", lambda pangu, _: pangu.code is not None and not pangu.coding.on_write,
+         "without pangu.coding.on_write: whole chunks are coded"),
     Rule(WriteLoad, "write_size", lambda _, scenario: (pangu := scenario.config(PanguConfig)) and pangu.codes_on_write,
          "with pangu.coding.on_write: each request is a stripe, whose size pangu.chunk_size limits"),
     Rule(RepairConfig, "per_cluster_share", lambda repair, _: repair.per_cluster is not None,

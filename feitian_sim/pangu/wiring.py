@@ -25,6 +25,7 @@ from feitian_sim.pangu.client.progress import ProgressMeter
 from feitian_sim.pangu.columns import Column, constant, counted, picked
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, dataset_extents
+from feitian_sim.pangu.inactive_groups import find_active_pieces
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.namespace import dataset_path
 from feitian_sim.pangu.master.replicated_state import MasterState
@@ -39,6 +40,7 @@ from feitian_sim.pangu.observer.repair_limit_monitor import RepairLimitMonitor
 from feitian_sim.pangu.observer.replica_witness import ReplicaWitness
 from feitian_sim.pangu.observer.risk import RiskObserver
 from feitian_sim.pangu.observer.short_chunks import ShortChunkSampling
+from feitian_sim.pangu.observer.shortfall import ANY_READABLE, Minimum
 from feitian_sim.pangu.operator import OPERATOR_PORT, Operator
 from feitian_sim.pangu.placement import PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -103,6 +105,7 @@ class PanguCell:
         if config.code is not None:
             for_stripes = with_spread(chosen.model_copy(deep=True), config, servers, config.code)
             self._stripe_policy = self._rebalancer.placement(for_stripes)
+        self._active_pieces = find_active_pieces(chosen, config)
         # Machines that are switched off at the start, to be added later.
         self._absent: tuple[int, ...] = ()
         self._dataset = datasets.EMPTY
@@ -136,6 +139,7 @@ class PanguCell:
             lambda: self.truth.state(),
             config.replicas,
             bool(config.redundancy),
+            Minimum(config.min_replicas, self._active_pieces) if self._active_pieces else ANY_READABLE,
         )
         self.truth: GroundTruth = GroundTruth(
             sim=sim,
@@ -405,6 +409,7 @@ class PanguCell:
             meter=self._progress_meter,
             selector=selector,
             sender=create_sender(endpoint, selector, self._servers),
+            active_pieces=self._active_pieces,
         )
 
     @property

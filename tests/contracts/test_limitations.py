@@ -61,7 +61,6 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("file-metadata", [FILES % "500kB"], WRITES | BUSY_DISK, {"hardware.busiest_disk_ratio": 0.1}),
     ("file-metadata", [FILES % "10MB", "pangu.redundancy=rs-4-2", "pangu.coding.on_write=true"], WRITES | BUSY_DISK,
      "pangu.coding.on_write=false"),
-    ("blocked-groups", ["pangu.placement=crush"], WRITES | {"pangu.groups_degraded_max_count": 3}, "pangu.min_pieces=2"),
     ("no-spare-server", ["pangu.min_pieces=2", "cluster.racks=3", "cluster.machines_per_rack=1"],
      CRASH | {"pangu.append_latency_s.mean": 1}, "cluster.racks=4"),
     ("no-spare-server", ["pangu.min_pieces=1", "cluster.racks=3", "cluster.machines_per_rack=1"],

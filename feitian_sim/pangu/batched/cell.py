@@ -13,7 +13,7 @@ import numpy as np
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.facts import DiskReplaced
-from feitian_sim.kernel import LATE, Owner, Timer
+from feitian_sim.kernel import LATE, SECOND, Owner, Timer
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.allocation import allocate_copies
 from feitian_sim.pangu.batched.copies.moves import Balancing, Drains, Respreading
@@ -30,6 +30,7 @@ from feitian_sim.pangu.batched.table.state import DEAD, GONE, IDLE, PLACE_BITS, 
 from feitian_sim.pangu.batched.table.writes import Ingest
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import AtRisk, CorruptionFound, ReplicasLost, ServerDead, ServerReturned, Unserved
+from feitian_sim.pangu.inactive_groups import InactiveGroups
 from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.master.moves import Limits
 from feitian_sim.pangu.move_facts import ServerJoined
@@ -39,6 +40,8 @@ from feitian_sim.pangu.scrub_load import charge_scrubbing
 from feitian_sim.runtime.heartbeats import BeatTimes
 
 CHUNK_SERVER_ROLE = "pangu.chunkserver"
+#: Blocked groups are reviewed after this share of the time since the last change, which bounds the error of that time.
+_REVIEW_RATIO = 0.03
 
 
 class BatchedCell:
@@ -109,6 +112,15 @@ class BatchedCell:
         self.silent: dict[int, tuple[int, Timer]] = {}
         #: When damage to each group was found, the last time.
         self.damage_found_ns: dict[int, int] = {}
+        #: None if no group blocks its requests below a minimum of pieces.
+        self.inactive_groups: InactiveGroups | None = None
+        if table.counts.active_pieces:
+            self.inactive_groups = InactiveGroups(
+                layout.policy, view, int(table.counts.active_pieces), config.repair.delay
+            )
+        # The next review of the blocked groups, and these groups, if they were listed since the last change.
+        self._review: Timer | None = None
+        self._blocked: Numbers | None = None
         # Servers that have not served yet or have retired.
         self._out = dict.fromkeys(np.flatnonzero(~view.alive).tolist())
         #: By silent server: the groups that have lost a piece on it.
@@ -282,6 +294,8 @@ class BatchedCell:
         if len(self._latent) and self.scheduler.open_count:
             for disk, group in self._latent.take_queued().tolist():
                 self._found(disk, group, "repair")
+        self._blocked = None
+        self._plan_review(self._sim.now)
         self._emit_losses()
         self._emit_risk()
         if self.scheduler.open_count or self._has_gained:
@@ -293,6 +307,34 @@ class BatchedCell:
         self.scheduler.resume(has_gained=has_gained)
         if has_gained and self.respreading:
             self.respreading.wake()
+
+    def _plan_review(self, changed_ns: int) -> None:
+        """Watch for repairs that bring groups back to the minimum. The timer also keeps the copies from running ahead."""
+        if self._review is not None:
+            self._review.cancel()
+        self._review = None
+        if self.inactive_groups is not None and self.table.counts.unavailable_groups:
+            delay_ns = max(SECOND, int(_REVIEW_RATIO * (self._sim.now - changed_ns)))
+            self._review = self._sim.timer(
+                delay_ns, self._review_blocked, changed_ns, self.scheduler.lanes[REPAIR].pieces
+            )
+
+    def _review_blocked(self, changed_ns: int, repaired_pieces: int) -> None:
+        if self.scheduler.lanes[REPAIR].pieces != repaired_pieces:
+            if self._blocked is None:
+                self._blocked = self.table.list_unavailable()
+            table_loops.review(self.table.arrays, self._blocked)
+            self._emit_losses()
+        self._plan_review(changed_ns)
+
+    def compute_blocked_share(self) -> float:
+        """Return the share of the placement groups that block their writes now, from 0 to 1."""
+        if self.inactive_groups is None:
+            return 0.0
+        counts = self.table.counts
+        total_count = self.table.group_count - int(counts.deleted_groups)
+        self.inactive_groups.note_data(int(counts.unavailable_groups + counts.lost_groups), total_count)
+        return self.inactive_groups.compute_share(list(self.silent), self._sim.now)
 
     def _check_quorum(self) -> None:
         """Record whether a majority of the masters is down, cut off, or has lost the log on its first disk."""
@@ -356,6 +398,8 @@ class BatchedCell:
         if self.silent.pop(server, None) is None:
             return
         self._set_state(server, DEAD)
+        if self.inactive_groups is not None:
+            self.inactive_groups.note_dead(server, self._sim.now)
         latent = self._latent.take_on(self.table.disks_of(server))
         groups = np.concatenate([self.table.pieces_on(server), latent, *self.unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], self.table.weigh(groups)))

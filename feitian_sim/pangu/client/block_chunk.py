@@ -42,6 +42,7 @@ from feitian_sim.pangu.messages.blocks import (
     ReopenChunk,
     WriteBlocks,
 )
+from feitian_sim.pangu.messages.master import ChunkPlace
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import ReplicasAddressed
 
@@ -167,6 +168,9 @@ class BlockChunk:
             since_ns, opened = retry.now_ns, self._opened
             found, failed, reason = yield from self._read_one(opened, first, count, retry)
             if found is not None and failed is None:
+                groups = self._calls.reader.groups
+                if doubtful := groups.list_doubtful([_to_place(opened)]):
+                    yield from groups.await_active(doubtful, retry)
                 retry.progressed()
                 values = {place: block.extent.value for place, block in found.blocks}
                 return [values.get(place, b"") for place in range(first, first + count)]
@@ -289,6 +293,7 @@ class BlockChunk:
             except CallFailed as error:
                 reason = str(error)
                 calls.suspects.failed((servers[position],), calls.sim.now)
+                yield from calls.reader.skip_dead(_to_place(opened), servers, position, retry)
                 continue
             calls.suspects.answered(server)
             if isinstance(reply, BlocksRead):
@@ -401,6 +406,10 @@ class BlockChunk:
         self._remember(tuple(missing))
         failed = yield from self._send(opened, tuple(missing))
         return failed if failed is not None else (yield from self._sync(opened))
+
+
+def _to_place(opened: OpenChunk) -> ChunkPlace:
+    return ChunkPlace(opened.chunk, opened.version, opened.length_bytes, opened.servers)
 
 
 def _reported(reply: object) -> str:

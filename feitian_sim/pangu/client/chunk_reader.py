@@ -13,9 +13,10 @@ from collections.abc import Callable, Collection, Generator, Sequence
 from typing import Any
 
 from feitian_sim.hardware import DataCenter, TrafficClass
-from feitian_sim.kernel import Simulation, Stream, record
+from feitian_sim.kernel import Simulation, Steps, Stream, record
 from feitian_sim.kuafu import CallError, CallFailed, Endpoint
 from feitian_sim.pangu.client.backup_reads import BackupReads, Reads, Replies
+from feitian_sim.pangu.client.group_states import GroupStates
 from feitian_sim.pangu.client.retry import RetryState
 from feitian_sim.pangu.content import checksum
 from feitian_sim.pangu.messages.blocks import BlocksRead, ReadBlocks
@@ -49,6 +50,7 @@ class ReadPath:
         sender: ReadSender,
         stream: Stream,
         suspects: SuspectList,
+        groups: GroupStates,
         on_damage: Callable[[int, int], object],
         backups: BackupReads | None = None,
     ) -> None:
@@ -63,6 +65,7 @@ class ReadPath:
         self.sender = sender
         self._stream = stream
         self._suspects = suspects
+        self.groups = groups
         # Called with (chunk, server) when a replica is bad.
         self._on_damage = on_damage
         self.backups = backups
@@ -75,6 +78,12 @@ class ReadPath:
         if avoided := self._suspects.avoided(now_ns):
             ranked.sort(key=avoided.__contains__)
         return ranked
+
+    def skip_dead(self, place: ChunkPlace, servers: list[int], failed: int, retry: RetryState) -> Steps:
+        """After ``servers[failed]`` has not answered, move those after it to the end that the master knows are dead."""
+        if len(servers) - failed > 2 and (yield from self.groups.learn_dead(place, retry)):
+            avoided = self._suspects.avoided(self._sim.now)
+            servers[failed + 1 :] = sorted(servers[failed + 1 :], key=avoided.__contains__)
 
     def request_read(
         self, servers: list[int], position: int, request: PullChunk | ReadBlocks, max_ns: int, retry: RetryState
@@ -167,6 +176,7 @@ class ReadPath:
             except CallFailed as error:
                 reason = str(error)
                 self._suspects.failed((servers[failed],), self._sim.now)
+                yield from self.skip_dead(source, servers, failed, retry)
                 continue
             if fault := self.fault_in(source.chunk, server, reply):
                 reason = fault

@@ -31,6 +31,7 @@ from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.client.chunk_reader import ReadPath
 from feitian_sim.pangu.client.chunk_writer import WritePath
 from feitian_sim.pangu.client.degraded_reads import CodedReads
+from feitian_sim.pangu.client.group_states import GroupStates
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.progress import ProgressMeter
@@ -84,6 +85,7 @@ class PanguClient:
         meter: ProgressMeter,
         selector: ReplicaSelector,
         sender: ReadSender,
+        active_pieces: int,
     ) -> None:
         self._sim = sim
         self._endpoint = endpoint
@@ -126,6 +128,7 @@ class PanguClient:
             sender=sender,
             stream=choice,
             suspects=suspects,
+            groups=GroupStates(sim, config, self._master, suspects, active_pieces),
             on_damage=self._report_damage,
             backups=BackupReads(endpoint, hedge, tie=tie, sender=sender) if hedge is not None or tie else None,
         )

@@ -201,6 +201,8 @@ class CodedReads:
         reads, ended = Pieces(stripe, replies), list(replies)
         while True:
             self._suspects.failed(reads.silent, self._sim.now)
+            if reads.silent or (not ended and retry.is_stalled):
+                yield from self._path.groups.learn_dead(place, retry)
             got.update(reads.got)
             missing |= mask_of(source for source in ended if source not in got)
             read_bytes, failed = read_bytes + reads.moved_bytes, failed + len(reads.failed)

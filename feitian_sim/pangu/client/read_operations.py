@@ -20,6 +20,7 @@ from feitian_sim.pangu.content import CONTINUED, Extent, total_bytes
 from feitian_sim.pangu.messages.chunks import ChunkPulled
 from feitian_sim.pangu.messages.master import ChunkPlace, Locate, Located
 from feitian_sim.pangu.messages.stripes import StripePlace
+from feitian_sim.pangu.stripe_units import count_bytes_before
 from feitian_sim.pangu.trace_facts import ChunkRead, content_of
 
 #: A part of a chunk: the chunk's position in the file, the offset in it, and how many bytes to read (-1: all).
@@ -46,6 +47,8 @@ class ReadOperations:
         # Read quorum of an open chunk: among this many replicas, one has everything that was acknowledged.
         self._replicas_of_open = config.replicas - config.log_file.needed(config.replicas) + 1
         self._is_striped = config.codes_on_write
+        self._unit_bytes = config.stripe_unit_bytes
+        self._data_count = config.scheme.data_count
         self._master = master
         self._path = path
         self._coded = coded
@@ -85,7 +88,12 @@ class ReadOperations:
         self, path: str, offset: int, length: int | None, retry: RetryState, *, records: bool
     ) -> Generator[Any, Any, list[ChunkPulled]]:
         """Read the chunks of a byte range one after another; those of one stripe at once, if files are striped."""
-        located, parts = yield from self._find(path, offset, length, retry)
+        located, parts = yield from self._find(path, offset, length, retry, records=records)
+        groups = self._path.groups
+        if doubtful := groups.list_doubtful(located.places[position] for position, _, _ in parts):
+            located = yield from groups.await_active(doubtful, retry)
+            self._located[path] = (located, retry.now_ns)
+            parts = self._split(located.places, offset, length, records=records)
         pulled: list[ChunkPulled | None] = []
         for stripe, group in groupby(parts, lambda part: located.places[part[0]].stripe if self._is_striped else None):
             together = [part for part in group if stripe is None or located.places[part[0]].length_bytes]
@@ -94,6 +102,9 @@ class ReadOperations:
             else:
                 for part in together:
                     pulled.append((yield from self._read_chunk(path, part, retry, records=records)))
+        if not doubtful and (doubtful := groups.list_doubtful(located.places[position] for position, _, _ in parts)):
+            # Servers have failed during the read.
+            self._located[path] = ((yield from groups.await_active(doubtful, retry)), retry.now_ns)
         return [got for got in pulled if got is not None]
 
     def _read_stripe(
@@ -126,16 +137,49 @@ class ReadOperations:
         return len(located.places) - 1, offset - located.size_bytes, length
 
     def _find(
-        self, path: str, offset: int, length: int | None, retry: RetryState
+        self, path: str, offset: int, length: int | None, retry: RetryState, *, records: bool
     ) -> Generator[Any, Any, tuple[Located, list[ChunkPart]]]:
         """Locate a file, and return the chunk ranges that cover ``length`` bytes from ``offset``; None: to the end."""
         located: Located = yield from self._locate(path, retry, fresh=length is None)
         if located.has_blocks:
             raise PanguRejected(f"{path} is a random access file: open_blocks opens it for reads in blocks", "kind")
-        end = None if length is None else offset + length
-        if end is not None and end > located.size_bytes:
+        if length is not None and offset + length > located.size_bytes:
             located = yield from self._locate(path, retry, fresh=True)
-        return located, _parts(located.places, offset, end)
+        return located, self._split(located.places, offset, length, records=records)
+
+    def _split(self, places: Sequence[ChunkPlace], offset: int, length: int | None, *, records: bool) -> list[ChunkPart]:
+        """Return the parts of chunks that hold a byte range. Records are stored whole, so they ignore the stripe unit."""
+        parts = _parts(places, offset, None if length is None else offset + length)
+        if records or not self._unit_bytes:
+            return parts
+        by_stripe = groupby(parts, lambda part: places[part[0]].stripe)
+        return [part for _, group in by_stripe for part in self._interleave(places, list(group))]
+
+    def _interleave(self, places: Sequence[ChunkPlace], parts: list[ChunkPart]) -> list[ChunkPart]:
+        """Convert consecutive parts of one stripe to those that hold the same bytes if its pieces take units in turn."""
+        position, skip, _ = parts[0]
+        stripe = places[position].stripe
+        if stripe is None:
+            return parts
+        data_count = self._data_count
+        own = stripe.chunks.index(places[position].chunk)
+        first = position - own
+        pieces = places[max(0, first) : first + data_count]
+        lengths = [place.length_bytes for place in pieces]
+        stripe_bytes = sum(lengths)
+        even = [(stripe_bytes + data_count - 1 - piece) // data_count for piece in range(data_count)]
+        if lengths != even or tuple(place.chunk for place in pieces) != stripe.chunks[:data_count]:
+            # Whole chunks that were coded later, or a truncated file.
+            return parts
+        start = sum(lengths[:own]) + skip
+        end = min(stripe_bytes, start + sum(wanted for part, _, wanted in parts if places[part].length_bytes))
+        found: list[ChunkPart] = []
+        for piece in range(data_count if start < end else 0):
+            low = count_bytes_before(start, piece, stripe_bytes, data_count, self._unit_bytes)
+            high = count_bytes_before(end, piece, stripe_bytes, data_count, self._unit_bytes)
+            if low < high:
+                found.append((first + piece, low, high - low))
+        return found
 
     def forget(self, path: str) -> None:
         """Drop the cached chunk locations of a file."""

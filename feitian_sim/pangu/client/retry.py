@@ -66,7 +66,7 @@ class RetryState:
         # Cached: an operation cut off by the end of the run exits after the simulation is gone.
         self._unfinished = sim.unfinished
         self._load = load
-        self._path = path
+        self.path = path
         self.progress = OperationProgress()
 
     def __enter__(self) -> Self:
@@ -114,7 +114,7 @@ class RetryState:
         """Record that the attempt started at ``since_ns`` failed; the operation counts as stalled from then."""
         if self._stalled_since_ns < 0:
             self._stalled_since_ns = since_ns
-            self._stall = self._unfinished.start(since_ns, ClientPaused.kind, "", self._load, self._path)
+            self._stall = self._unfinished.start(since_ns, ClientPaused.kind, "", self._load, self.path)
 
     def wait(self, since_ns: int | None, reason: str, sooner: Any = None) -> Steps:
         """Back off before the next attempt, or until the event ``sooner`` fires.

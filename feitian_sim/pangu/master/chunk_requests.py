@@ -42,6 +42,7 @@ from typing import Any, Literal
 
 from feitian_sim.kernel import Stream, record
 from feitian_sim.pangu.facts import ClusterFull
+from feitian_sim.pangu.master.blocked_writes import BlockedWrites
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
 from feitian_sim.pangu.master.leases import Lease
@@ -125,6 +126,7 @@ class ChunkRequests:
         self._handle_again = handle_again
         self._grants: dict[int, Grant] = {}
         self._was_full = False
+        self._blocked = BlockedWrites(context, stream)
         # Writes under a lease may continue this long after it ends: a write session may start at its very end.
         config = context.config
         self._last_turn_ns = config.lease + 2 * config.client.call_deadline
@@ -601,13 +603,15 @@ class ChunkRequests:
         now_ns: int,
     ) -> tuple[tuple[int, ...], tuple[int, ...]]:
         """Return ``minimum`` to ``width`` servers for a write, and those that it avoids. Raises PlacementImpossible."""
+        all_silent = self.list_silent(now_ns)
+        self._blocked.check(request.path, all_silent, now_ns, is_stripe=isinstance(request, AddStripe))
         # A new master first waits for the servers that are up.
         minimum = minimum if self._knows_all(now_ns) else width
         place = partial(
             place_at_least, policy, self._context.view, width, minimum, self._stream,
             writer=request.writer, size_bytes=size_bytes,
         )  # fmt: skip
-        silent = [server for server in self.list_silent(now_ns) if server not in request.exclude]
+        silent = [server for server in all_silent if server not in request.exclude]
         avoided = (*request.exclude, *silent)
         try:
             return place(exclude=avoided), avoided

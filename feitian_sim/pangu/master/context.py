@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 import numpy as np
 
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.inactive_groups import InactiveGroups, find_active_pieces
 from feitian_sim.pangu.master.chunk_table import Counts, Ints, Locations
 from feitian_sim.pangu.master.effects import Effect, Log, Send
 from feitian_sim.pangu.master.leases import Leases
@@ -82,11 +83,17 @@ class MasterContext:
     #: came back or were deleted. No decision uses it; observers compare it with ``locations``.
     missing_balance: int = 0
     orphans: OrphanedReplicas = field(init=False)
+    #: By whether they hold stripes; empty if the policy's groups never block.
+    inactive_groups: dict[bool, InactiveGroups] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         # By then a server that did not answer because it is dead has been declared dead.
         beat = self.config.heartbeat
         self.orphans = OrphanedReplicas(beat.timeout + 2 * beat.scan)
+        if pieces := find_active_pieces(self.policy, self.config):
+            delay_ns = self.config.repair.delay
+            self.inactive_groups[False] = InactiveGroups(self.policy, self.view, self.config.min_replicas, delay_ns)
+            self.inactive_groups[True] = InactiveGroups(self.stripe_policy, self.view, pieces, delay_ns)
 
     @property
     def replicas(self) -> int:

@@ -245,6 +245,8 @@ class ReplicaTracker:
         context.view.alive[server] = False
         context.registered.pop(server, None)
         context.doubt(server)
+        for groups in () if context.state.roster.is_out(server) else context.inactive_groups.values():
+            groups.note_dead(server, now_ns)
         chunks = context.locations.held_by(server)
         context.locations.remove_many(chunks, server)
         context.locations.set_absent(chunks, 1)

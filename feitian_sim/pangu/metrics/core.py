@@ -527,7 +527,8 @@ METRICS: tuple[Metric, ...] = (
         "",
         "The largest number of chunks that had no undamaged replica on a running, reachable chunk server at one instant, "
         "whether the master knew it or not (pangu.unserved). The chunks that the master knew of are in "
-        "pangu.chunk_unavailable. A coded chunk counts only while it cannot be decoded either.",
+        "pangu.chunk_unavailable. A coded chunk counts only while it cannot be decoded either. Under crush, the "
+        "chunks of a placement group with fewer than pangu.min_pieces such replicas or pieces count too.",
         lambda tables: largest("chunks", "pangu.unserved")(tables) or 0.0,
         label="peak unavailable chunks",
         category="failure",

@@ -11,7 +11,7 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.columns import Column, constant, grown
 from feitian_sim.pangu.master.chunk_table import Counts
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.observer.shortfall import Shortfall
+from feitian_sim.pangu.observer.shortfall import ANY_READABLE, Minimum, Shortfall
 
 #: Some of the chunks whose count has changed.
 Part = npt.NDArray[np.int64] | list[int]
@@ -25,8 +25,13 @@ class IntactCount:
     """
 
     def __init__(
-        self, local_replicas: dict[int, LocalReplicas], replicas: int, counts: Callable[[LocalReplicas], bool]
+        self,
+        local_replicas: dict[int, LocalReplicas],
+        replicas: int,
+        counts: Callable[[LocalReplicas], bool],
+        minimum: Minimum = ANY_READABLE,
     ) -> None:
+        self._minimum = minimum
         self._local_replicas = local_replicas
         self._replicas = replicas
         self._counts = counts
@@ -41,7 +46,7 @@ class IntactCount:
         """Initialize from a dataset that was just placed: all replicas exist, so no counting is needed."""
         self._state = state
         self._found = constant(self._replicas if state.chunks.stripes is None else 1, state.chunks.count, np.int8)
-        self._shortfall = Shortfall(state.chunks, self._replicas)
+        self._shortfall = Shortfall(state.chunks, self._replicas, self._minimum)
         self._shares = {server: ServerShare(replicas) for server, replicas in self._local_replicas.items()}
         for share in self._shares.values():
             share.load()
@@ -64,7 +69,7 @@ class IntactCount:
             self._shares = {server: ServerShare(replicas) for server, replicas in self._local_replicas.items()}
             self._noted = dict.fromkeys(self._local_replicas)
             self._found = np.zeros(table.count, dtype=np.int8)
-            self._shortfall = Shortfall(table, self._replicas)
+            self._shortfall = Shortfall(table, self._replicas, self._minimum)
         if table.count > len(self._found):
             self._found = grown(self._found, table.count)
         elif (self._noted or len(table.raised) > self._raises_seen) and not self._found.flags.writeable:

@@ -16,6 +16,7 @@ from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.facts import AtRisk, MasterReady, MasterStopped, Unserved
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.intact_count import IntactCount
+from feitian_sim.pangu.observer.shortfall import Minimum
 from feitian_sim.pangu.reachability import Reachability
 from feitian_sim.pangu.stripe_facts import Exposure
 
@@ -36,6 +37,7 @@ class RiskObserver:
         state: Callable[[], MasterState],
         replicas: int,
         emits_exposure: bool,
+        minimum: Minimum,
     ) -> None:
         self._sim = sim = datacenter.sim
         self._stores = stores
@@ -46,7 +48,7 @@ class RiskObserver:
         # Copies of the live state, which has already changed when its notification arrives.
         self._responsive = [True] * len(stores)
         self._serving = [False] * len(stores)
-        self._count = IntactCount(stores, replicas, lambda store: self._serving[store.machine.index])
+        self._count = IntactCount(stores, replicas, lambda store: self._serving[store.machine.index], minimum)
         # The instant of the changes that were not evaluated yet.
         self._changed_ns: int | None = 0
         self._unserved = 0

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from itertools import chain, zip_longest
+from typing import NamedTuple
 
 import numpy as np
 import numpy.typing as npt
@@ -18,6 +19,17 @@ _BLOCK_ROWS = 1 << 20
 _FEW = 64
 
 
+class Minimum(NamedTuple):
+    """The replicas of a chunk, and the pieces of a stripe, without which it serves no reads."""
+
+    replicas: int
+    pieces: int
+
+
+#: Whatever is there or can be decoded is served.
+ANY_READABLE = Minimum(replicas=1, pieces=0)
+
+
 class Shortfall:
     """Counts the sealed chunks of one chunk table by the number of replicas that they are missing.
 
@@ -25,7 +37,8 @@ class Shortfall:
     missing none: it has no data to lose, and no copy can be made of it.
     """
 
-    def __init__(self, table: ChunkTable, replicas: int) -> None:
+    def __init__(self, table: ChunkTable, replicas: int, minimum: Minimum = ANY_READABLE) -> None:
+        self._minimum = minimum
         self._table = table
         self._replicas = replicas
         self._settled_seen = 0
@@ -36,7 +49,7 @@ class Shortfall:
         self._empty: set[int] = set()
         # Of the chunks that are not coded.
         self._chunks = [0] * (replicas + 2)
-        self._stripes = None if table.stripes is None else StripeShortfall(table, table.stripes)
+        self._stripes = None if table.stripes is None else StripeShortfall(table, table.stripes, minimum.pieces)
 
     @property
     def empty_without_replica(self) -> int:
@@ -62,8 +75,8 @@ class Shortfall:
 
     @property
     def unreadable(self) -> int:
-        """The number of file chunks that hold data, have no replica and cannot be decoded."""
-        return self._levels()[-1] + (0 if self._stripes is None else self._stripes.unreadable)
+        """The number of file chunks that hold data, and cannot be read or decoded or are below the minimum."""
+        return sum(self._levels()[-self._minimum.replicas :]) + (0 if self._stripes is None else self._stripes.unreadable)
 
     @property
     def critical(self) -> int:
@@ -154,7 +167,8 @@ class Shortfall:
 class StripeShortfall:
     """Tracks the erasure-coded stripes that are missing fragments."""
 
-    def __init__(self, chunks: ChunkTable, stripes: StripeTable) -> None:
+    def __init__(self, chunks: ChunkTable, stripes: StripeTable, min_pieces: int = 0) -> None:
+        self._max_missing = stripes.code.width - min_pieces
         self._chunks = chunks
         self._stripes = stripes
         # For each degraded stripe: its missing pieces, whether it is critical, and its unreadable chunks.
@@ -188,7 +202,9 @@ class StripeShortfall:
             self._count(self._short.pop(stripe, (0, False, 0)), -1)
             missing = stripes.missing(stripe, good)
             if missing and self._chunks.knows(stripes.members(stripe)[0]):
-                found = missing.bit_count(), stripes.code.margin(missing) <= 0, len(stripes.unreadable(stripe, missing))
+                is_blocked = missing.bit_count() > self._max_missing
+                unreadable = stripes.of_files(stripe) if is_blocked else stripes.unreadable(stripe, missing)
+                found = missing.bit_count(), stripes.code.margin(missing) <= 0, len(unreadable)
                 self._short[stripe] = found
                 self._count(found, 1)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field
 
@@ -22,7 +22,11 @@ class CrushPlacement(HashedGroupsPlacement):
     ``1 / (N + 1)`` of the replicas move, but up to twice that share of the pieces of stripes that span most racks. There
     are as many sets of disks as groups, so failed disks lose data less often than with ``rack-spread``. All repair
     crosses racks.
+
+    If ``pangu.min_pieces`` is stated, a group with fewer live pieces blocks its reads and writes, as below ``min_size``.
     """
+
+    blocks_below_minimum: ClassVar[bool] = True
 
     kind: Literal["crush"] = "crush"
     attempts: int = Field(

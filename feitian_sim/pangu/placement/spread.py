@@ -139,6 +139,10 @@ class _UnderRule(PlacementPolicy):
     def has_fixed_groups(self) -> bool:  # type: ignore[override]
         return self._inner.has_fixed_groups
 
+    @property
+    def blocks_below_minimum(self) -> bool:  # type: ignore[override]
+        return self._inner.blocks_below_minimum
+
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         self._inner.prepare(view, replicas, stream)
 

@@ -69,6 +69,11 @@ class EmptierFirst(PlacementPolicy):
         """Whether the inner policy has fixed groups."""
         return self._inner.has_fixed_groups
 
+    @property
+    def blocks_below_minimum(self) -> bool:  # type: ignore[override]
+        """Whether the groups of the inner policy block."""
+        return self._inner.blocks_below_minimum
+
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Delegates to the inner policy."""
         self._inner.prepare(view, replicas, stream)

@@ -6,6 +6,7 @@ from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.batched.requests.state import (
     DEGRADED,
     FIRST_SERVER_DRAW,
+    GROUP_DRAW,
     LOCATION_AGE_DRAW,
     LOCATION_MISS_DRAW,
     NEVER,
@@ -20,6 +21,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     fixed_sources,
     group_width,
     has_local_groups,
+    is_blocked,
     loss_margin,
     missing_mask,
 )
@@ -144,6 +146,11 @@ def _choose_local_sources(table: Table, traffic: Traffic, request: Request, grou
 @inlined
 def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int) -> int:
     """Return the mask of the pieces to read now, as the explicit client chooses them; 0 if too few are left."""
+    unlisted = 0
+    for piece in range(group_width(table) if table.counts.active_pieces else 0):
+        unlisted |= int(listed_server(table, traffic, group, piece) < 0) << piece
+    if is_blocked(table, unlisted):
+        return 0
     failed = request.failed_pieces | _unknown_piece(traffic, request, group)
     read = request.read_pieces
     needed = data_count(table)
@@ -176,9 +183,17 @@ def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int)
 
 @inlined
 def choose_to_write(table: Table, request: Request, group: int) -> int:
-    """Return the mask of the replicas or pieces that a write can reach; 0 if those could not hold its data."""
+    """Return the mask of the replicas or pieces that a write can reach; 0 if those are too few."""
     missing = missing_mask(table, group, SILENT) | request.failed_pieces
-    return 0 if loss_margin(table, missing) < 0 else int((1 << group_width(table)) - 1 & ~missing)
+    if loss_margin(table, missing) < 0 or is_blocked(table, missing):
+        return 0
+    return int((1 << group_width(table)) - 1 & ~missing)
+
+
+@inlined
+def waits_for_group(traffic: Traffic, request: Request) -> bool:
+    """Return whether the next chunk of a write is in a placement group that blocks (:mod:`...inactive_groups`)."""
+    return derive_draw(request.first_draw + request.chunk, GROUP_DRAW) < traffic.progress.blocked_share * (1 << 31)
 
 
 @inlined

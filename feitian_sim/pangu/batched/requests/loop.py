@@ -19,6 +19,7 @@ from feitian_sim.pangu.batched.requests.choice import (
     find_location,
     listed_server,
     use_cache,
+    waits_for_group,
 )
 from feitian_sim.pangu.batched.requests.clients import take_request, think
 from feitian_sim.pangu.batched.requests.disks import serve_disk
@@ -62,6 +63,7 @@ from feitian_sim.pangu.batched.requests.state import (
 from feitian_sim.pangu.batched.requests.timers import age_ns, derive_draw, free_leg, new_leg, pop_timer, wait
 from feitian_sim.pangu.batched.table.pieces import count_bits, data_count, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import Table
+from feitian_sim.pangu.stripe_units import count_bytes_before
 
 #: The rows of the table are prefetched this many arrivals ahead.
 _AHEAD = 8
@@ -94,6 +96,7 @@ def _admit(traffic: Traffic, arrival: Arrival) -> int:
     request.failures = 0
     request.skipped_ns = 0
     request.draw = arrival.draw
+    request.first_draw = arrival.draw
     request.outcome = OK
     request.extra_ns = 0
     request.credit_ns = 0
@@ -175,6 +178,15 @@ def _back_off(traffic: Traffic, request: Request) -> bool:
     return True
 
 
+def _find_units(request: Request, piece: int, data_pieces: int, unit_bytes: int) -> tuple[int, int]:
+    """Return the range of offsets in a data piece that a step covers, if the pieces take units in turn."""
+    start = request.stripe_offset_bytes
+    return (
+        count_bytes_before(start, piece, request.stripe_bytes, data_pieces, unit_bytes),
+        count_bytes_before(start + request.step_bytes, piece, request.stripe_bytes, data_pieces, unit_bytes),
+    )
+
+
 @inlined
 def _plan_step(table: Table, traffic: Traffic, request: Request, group: int, own: int) -> None:
     """Set the bytes and the data chunks of a request's next step, which starts in chunk ``own`` of ``group``."""
@@ -188,15 +200,33 @@ def _plan_step(table: Table, traffic: Traffic, request: Request, group: int, own
         request.wanted_pieces |= int(part_bytes > 0) << piece
         request.step_bytes = request.step_bytes + part_bytes
         offset_bytes = 0
+    if not load.unit_bytes:
+        return
+    request.stripe_bytes = 0
+    request.stripe_offset_bytes = request.offset_bytes
+    for piece in range(data_count(table)):
+        request.stripe_bytes += int(table.lengths[group, piece])
+        request.stripe_offset_bytes += int(table.lengths[group, piece]) * int(piece < own)
+    request.wanted_pieces = 0
+    for piece in range(data_count(table)):
+        low, high = _find_units(request, piece, data_count(table), load.unit_bytes)
+        request.wanted_pieces |= int(low < high) << piece
 
 
 @inlined
-def _find_range(table: Table, request: Request, group: int, own: int, pieces: int) -> tuple[int, int]:
+def _find_range(table: Table, request: Request, group: int, own: int, pieces: int, unit_bytes: int) -> tuple[int, int]:
     """Return the smallest range of offsets that includes the step's part of each of ``pieces``; (0, 0) for none."""
     start = request.offset_bytes
     end = request.offset_bytes + request.step_bytes
     low = NEVER
     high = 0
+    if unit_bytes:
+        for piece in range(data_count(table)):
+            if pieces >> piece & 1:
+                start, end = _find_units(request, piece, data_count(table), unit_bytes)
+                low = min(low, start)
+                high = max(high, end)
+        return min(low, high), high
     for piece in range(own, data_count(table) if pieces else own):
         length = int(table.lengths[group, piece])
         if pieces >> piece & 1:
@@ -219,7 +249,7 @@ def _start_step(table: Table, traffic: Traffic, request: Request, group: int, ow
         taken = pieces if data_pieces == 1 else 1 << piece
         if data_pieces > 1 and not load.is_write:
             # Its own part and the range to decode, as one range. It may be shorter than the chunk to decode.
-            start, end = _find_range(table, request, group, own, request.wanted_pieces & taken | decoded)
+            start, end = _find_range(table, request, group, own, request.wanted_pieces & taken | decoded, load.unit_bytes)
             size_bytes = min(end, piece_size(table, group, piece)) - start
         calls_ns = max(calls_ns, start_leg(table, traffic, request, group, taken, size_bytes))
         pieces ^= taken
@@ -230,6 +260,8 @@ def _start_step(table: Table, traffic: Traffic, request: Request, group: int, ow
 def _continue_request(table: Table, traffic: Traffic, request: Request) -> int:
     """Run a request until it has to wait, and return -1; or until it ends, and return its outcome."""
     while request.phase < TRANSFER and request.chunk >= 0:
+        if request.phase == ALLOCATE and waits_for_group(traffic, request):
+            break
         if _call_master(table, traffic, request):
             return -1
     if request.phase == FINISH:
@@ -241,7 +273,7 @@ def _continue_request(table: Table, traffic: Traffic, request: Request) -> int:
     group = request.chunk // data_count(table)
     own = request.chunk % data_count(table)
     pieces = 0
-    if request.chunk >= 0:
+    if request.chunk >= 0 and request.phase == TRANSFER:
         _plan_step(table, traffic, request, group, own)
         pieces = choose_to_write(table, request, group) if is_write else choose_to_read(table, traffic, request, group)
     has_failed = request.setback == CALL_FAILED
@@ -285,7 +317,9 @@ def _end_leg(table: Table, traffic: Traffic, leg: Leg) -> int:
         if data_pieces > 1 and is_write:
             _charge_coding(traffic, request, request.step_bytes)
         elif data_pieces > 1 and decoded:
-            low, high = _find_range(table, request, group, chunk % data_pieces, decoded)
+            low, high = _find_range(
+                table, request, group, chunk % data_pieces, decoded, traffic.loads[request.load].unit_bytes
+            )
             _charge_coding(traffic, request, (high - low) * min(data_pieces, count_bits(request.read_pieces)))
         request.left_bytes -= request.step_bytes
         request.offset_bytes += request.step_bytes

@@ -33,7 +33,7 @@ POSITIONING, FLOWING, SENDING, ENDING, LOG_SYNCING, LOG_REPLYING, THINKING, BLOC
 OK, DEGRADED, UNAVAILABLE, TIMED_OUT, FULL = range(OUTCOMES := 5)
 SIMULATED, COUNT, LATENCY_NS, SIZE_BYTES = range(4)
 # The purposes for which values are derived from a request's draw. Lower numbers are those of pieces.
-NEXT_DRAW, LOCATION_MISS_DRAW, LOCATION_AGE_DRAW, PAGE_CACHE_DRAW = range(64, 68)
+NEXT_DRAW, LOCATION_MISS_DRAW, LOCATION_AGE_DRAW, PAGE_CACHE_DRAW, GROUP_DRAW = range(64, 69)
 FIRST_SERVER_DRAW = 128
 #: Bins for each doubling of latency, so that none is wider than 1.6 %.
 BINS_PER_OCTAVE = 64
@@ -90,6 +90,8 @@ class Progress(Record):
     starved_load: int
     #: The real time at which the latest repair ended.
     rebuilt_ns: int
+    #: The share of the placement groups that block their writes.
+    blocked_share: float
     timers: int
     free_requests: int
     free_legs: int
@@ -111,6 +113,8 @@ class Load(Record):
     is_write: bool
     #: Whether its files are striped, so that a step covers a stripe instead of a chunk.
     is_striped: bool
+    #: The unit in which the pieces of the stripes that it reads take turns; 0 if each is contiguous.
+    unit_bytes: int
     #: Whether it deletes an old file for each new one by now.
     deletes: bool
     traffic_class: int
@@ -171,9 +175,14 @@ class Request(Record):
     hit_ratio: float
     worker: int
     think_ns: int
+    #: The draw of its arrival, which no retry changes.
+    first_draw: int
     phase: int
     left_bytes: int
     step_bytes: int
+    #: With a stripe unit: the data of the step's stripe, and where the step starts in it.
+    stripe_bytes: int
+    stripe_offset_bytes: int
     open_legs: int
     #: Bit masks: the data chunks that the step covers, and the pieces that have failed and have been read.
     wanted_pieces: int

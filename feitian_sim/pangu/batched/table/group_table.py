@@ -311,19 +311,24 @@ class GroupTable:
 
     def review(self, silent: Sequence[int], returned: Sequence[int]) -> None:
         """Update which chunks or stripes are unavailable after servers stopped responding or came back."""
+        fewest_missing = min(self._fewest_fatal, self.scheme.width - int(self.counts.active_pieces) + 1)
         if self.counts.unavailable_groups:
             servers = [*silent, *returned]
         elif not silent:
             return
-        elif (down := len(self._holding_down())) >= self._fewest_fatal or self.shares_servers:
+        elif (down := len(self._holding_down())) >= fewest_missing or self.shares_servers:
             servers = list(silent)
         else:
             # With this few servers down, only groups that have already lost a piece can become unavailable.
-            if self.arrays.by_gone[self._fewest_fatal - down :].any():
+            if self.arrays.by_gone[fewest_missing - down :].any():
                 table_loops.review(self.arrays, self._degraded())
             return
         for server in servers:
             table_loops.review(self.arrays, self.on_server(server))
+
+    def list_unavailable(self) -> Numbers:
+        """Return the chunks or stripes that are marked as unavailable, by a scan of the table."""
+        return np.flatnonzero(self.arrays.states & UNAVAILABLE).astype(np.int32)
 
     def by_missing(self) -> Ints:
         """Histogram of chunks or stripes by unreadable replicas or fragments; last bin: lost or unavailable."""
@@ -352,6 +357,8 @@ class GroupTable:
         if not self.scheme.is_code or not unavailable + lost:
             return unavailable + lost
         groups = np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_server, self._holding_down())])
+        if self.counts.active_pieces:
+            groups = np.concatenate([groups, self._degraded()])
         return lost + int(table_loops.count_unavailable_chunks(self.arrays, np.unique(groups)))
 
     def recount(self) -> Recount:

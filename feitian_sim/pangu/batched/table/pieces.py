@@ -62,6 +62,12 @@ def loss_margin(table: Table, missing: int) -> int:
 
 
 @inlined
+def is_blocked(table: Table, missing: int) -> bool:
+    """Whether a group without the pieces in the mask ``missing`` is below the minimum for serving requests."""
+    return bool(group_width(table) - count_bits(missing) < table.counts.active_pieces)
+
+
+@inlined
 def is_local(table: Table, piece: int, missing: int) -> bool:
     """Whether a fragment can be rebuilt locally: the rest of its local parity group is present."""
     return bool(table.local[piece] & (missing | 1 << piece) == 1 << piece)

@@ -43,6 +43,8 @@ class TableCounts(Record):
     global_parities: int
     first_global_parity: int
     allocation_unit_bytes: int
+    #: A group with fewer live pieces blocks its requests (:mod:`feitian_sim.pangu.inactive_groups`); 0 if none does.
+    active_pieces: int
     free_pages: int
     lost_groups: int
     lost_chunks: int

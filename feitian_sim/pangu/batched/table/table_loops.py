@@ -10,6 +10,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     data_count,
     group_ahead,
     group_width,
+    is_blocked,
     is_unrecoverable,
     loss_margin,
     missing_mask,
@@ -104,10 +105,9 @@ def review(table: Table, groups: Numbers) -> None:
     """Update the ``UNAVAILABLE`` flag of the chunks or stripes ``groups``, and the unavailable count."""
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
-        is_out = (
-            loss_margin(table, missing_mask(table, group, SILENT)) < 0
-            and loss_margin(table, missing_mask(table, group, GONE)) >= 0
-        )
+        unreadable = missing_mask(table, group, SILENT)
+        is_out = loss_margin(table, unreadable) < 0 or is_blocked(table, unreadable)
+        is_out = is_out and loss_margin(table, missing_mask(table, group, GONE)) >= 0
         if (is_out or table.counts.unavailable_groups) and is_out != bool(table.states[group] & UNAVAILABLE):
             table.states[group] ^= UNAVAILABLE
             table.counts.unavailable_groups += row_weight(table, group) * (1 if is_out else -1)
@@ -146,18 +146,18 @@ def count_unreadable(table: Table, disk: int, groups: Numbers, by_missing: Ints)
 
 @compiled(lambda table, groups: len(groups) * group_width(table))
 def count_unavailable_chunks(table: Table, groups: Numbers) -> int:
-    """Count the data chunks in ``groups`` that can currently be neither read nor decoded, but are not lost."""
+    """Count the data chunks in ``groups`` that are blocked or can be neither read nor decoded, but are not lost."""
     count = 0
     for row, group in enumerate(groups):
         prefetch(table.disks, group_ahead(groups, row))
         unreadable = missing_mask(table, group, SILENT)
-        if loss_margin(table, unreadable) < 0:
+        blocks = is_blocked(table, unreadable)
+        if blocks or loss_margin(table, unreadable) < 0:
             gone = missing_mask(table, group, GONE)
             for chunk in range(data_count(table)):
                 is_lost = loss_margin(table, gone) < 0 and is_unrecoverable(table, group, chunk, gone)
-                count += (
-                    row_weight(table, group) if is_unrecoverable(table, group, chunk, unreadable) and not is_lost else 0
-                )
+                is_out = (blocks and table.lengths[group, chunk] > 0) or is_unrecoverable(table, group, chunk, unreadable)
+                count += row_weight(table, group) if is_out and not is_lost else 0
     return count
 
 

@@ -180,6 +180,7 @@ def _allocate_load(load: ReadLoad | WriteLoad, config: PanguConfig) -> Rows[stat
         1,
         is_write=is_write,
         is_striped=count_stripe_chunks(load, config) > 1,
+        unit_bytes=0 if is_write else config.stripe_unit_bytes,
         is_closed=load.arrival is None,
         miss_ratio=1.0,
         traffic_class=_CLASSES[load.traffic_class],

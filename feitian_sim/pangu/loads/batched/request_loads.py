@@ -319,6 +319,10 @@ def disk_work(
         # A range at a random offset crosses so many borders of chunks.
         chunks = k * np.ceil(files / step_bytes)
         parts = np.minimum(chunks, 1 + sizes / files * chunks)
+        if pangu.stripe_unit_bytes:
+            # Or of units, but the units of one piece are read together.
+            units = np.minimum(1 + sizes / pangu.stripe_unit_bytes, k * (1 + sizes / step_bytes))
+            parts = np.clip(units, parts, chunks)
     count, small, size_bytes = (
         portable_math.plain_sum(values.tolist()) / len(sizes)
         for values in (parts, parts * (sizes / parts <= quantum), sizes)

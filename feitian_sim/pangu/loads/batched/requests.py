@@ -458,7 +458,11 @@ class Requests:
         self.hardware.note_cluster()
         self._store_waiting()
         self._note_copies()
+        self._note_groups()
         self._set_tick()
+
+    def _note_groups(self) -> None:
+        self.hardware.traffic.progress.blocked_share = self._cell.compute_blocked_share()
 
     def _copy_tick_ns(self) -> int:
         """How long the list of running copies is valid: a copy transfers nothing while it is being dispatched."""
@@ -501,6 +505,9 @@ class Requests:
         if copies_start or self._is_copying or self._noted_copies:
             tick_ns = int(min(self._copy_tick_ns() / self._share(), self._duration_ns))
             delays_ns.append(max(tick_ns, self._find_idle_ns()))
+        groups = self._cell.inactive_groups if self.hardware.traffic.progress.blocked_share else None
+        if groups is not None and (out_ns := groups.find_next_out_ns(self._sim.now)) is not None:
+            delays_ns.append(out_ns - self._sim.now)
         if delays_ns:
             self._tick = self._sim.timer(min(delays_ns), self._end_segment)
 
@@ -519,6 +526,7 @@ class Requests:
             self._note_copies()
         else:
             self.hardware.note_speeds()
+        self._note_groups()
         self._set_tick()
 
     def _watch_copies(self) -> None:

@@ -2,8 +2,8 @@
 #
 # Not reproduced: Ceph's protocols and CPU costs, objects of 4 MiB, mClock, scrubbing
 # and the full ratios. A client codes its writes itself and reads only the pieces that
-# it needs; in Ceph the primary OSD codes, and reads whole stripes. A write avoids a
-# group that is below min_size while other disks have room; in Ceph it blocks. Added
+# it needs; in Ceph the primary OSD codes, and reads all pieces even for less than
+# k stripe units. Added
 # machines get data only with `pangu.rebalance`. Each client detects a silent server by
 # itself, and also gives up on one that is only slow; in Ceph the monitors tell all.
 # BlueStore acknowledges small writes to hard disks from its log, so below saturation
@@ -13,10 +13,12 @@ pangu:
   placement: {kind: crush, balancer: true}
   # osd_crush_chooseleaf_type: the failure domain is the host.
   spread: {machine: 1}
-  coding: {on_write: true}
+  # osd_pool_erasure_code_stripe_unit.
+  coding: {on_write: true, stripe_unit: 4KiB}
   # No monitor takes part in a write, so the masters' log must not limit it.
   log: {nvram: true}
-  # osd_pool_default_min_size: 2 of 3 replicas, and k + 1 pieces.
+  # osd_pool_default_min_size: 2 of 3 replicas, and k + 1 pieces. A group with fewer
+  # blocks its reads and writes.
   min_pieces: k+1
   # bluestore_min_alloc_size_hdd, since Ceph 16.
   allocation_unit: 4KiB

@@ -1,15 +1,16 @@
 # Pangu with the defaults of HDFS 3. Select it with `extends: hdfs`. It was compared
 # with HDFS 2.7.3 on the testbed, without codes and with disks in memory.
 #
-# Not reproduced: HDFS's protocols, the block scanner, the cells of 1 MiB within a
-# stripe, and the faster repair of the last replica (max-streams-hard-limit). With a
+# Not reproduced: HDFS's protocols, the block scanner, the fewer blocks of a coded
+# file below k cells, and the faster repair of the last replica (max-streams-hard-limit). With a
 # code, set `placement: rack-spread`, as HDFS changes its policy too.
 pangu:
   # BlockPlacementPolicyDefault.
   placement: hdfs
   # dfs.blocksize.
   chunk_size: 128MiB
-  coding: {on_write: true}
+  # The cells of the built-in policies, such as RS-6-3-1024k.
+  coding: {on_write: true, stripe_unit: 1MiB}
   # The edit log is not on a DataNode's disk.
   log: {nvram: true}
   # dfs.namenode.replication.min is 1; a striped write needs its data blocks.

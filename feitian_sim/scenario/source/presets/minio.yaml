@@ -7,7 +7,7 @@
 # inside their metadata. Nuwa and the masters need a majority of their machines,
 # whereas MinIO still reads with half of its drives. A piece costs no disk accesses for
 # its directory, xl.meta and renaming, so small PUTs to hard disks are several times
-# too fast.
+# too fast. A read of less than 1 MiB takes only its own pieces; MinIO reads whole blocks.
 #
 # Clients here write and read the pieces themselves. In MinIO the server that takes a
 # request forwards or gathers them, so writes and reads cross the network once more, and
@@ -20,10 +20,13 @@ pangu:
   redundancy: rs-12-4
   # Objects are hashed to sets, which fill evenly.
   placement: {kind: crush, balancer: true}
-  coding: {on_write: true}
+  # Blocks of 1 MiB (blockSizeV2 in cmd/object-api-common.go) are split over the k data
+  # drives (ShardSize in cmd/erasure-coding.go). With another k, set 1 MiB / k.
+  coding: {on_write: true, stripe_unit: 87382B}
   # There is no metadata server, so the masters' log must not limit writes.
   log: {nvram: true}
-  # The write quorum. Set k+1 if half of the pieces are parities.
+  # The write quorum. Set k+1 if half of the pieces are parities; here reads then need
+  # that many too.
   min_pieces: k
   # The block size of XFS.
   allocation_unit: 4KiB

@@ -1,0 +1,81 @@
+"""What a reader learns of placement groups from the master, under a policy that blocks below ``pangu.min_pieces``.
+
+It waits while a chunk's group is inactive (:mod:`feitian_sim.pangu.inactive_groups`). After a call has failed, it asks
+which servers are dead, as a client of Ceph gets the monitors' map, so that it does not wait for one after another.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Generator, Iterable, Sequence
+from contextlib import suppress
+from typing import Any
+
+from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.client.master_calls import MasterCalls
+from feitian_sim.pangu.client.retry import PanguRejected, RetryState
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.messages.master import ChunkPlace, Locate, Located
+from feitian_sim.pangu.messages.stripes import NONE
+from feitian_sim.pangu.suspects import SuspectList
+
+
+class GroupStates:
+    """The view of one client. ``active_pieces``: see :func:`.find_active_pieces`; with 0 it never calls the master."""
+
+    def __init__(
+        self, sim: Simulation, config: PanguConfig, master: MasterCalls, suspects: SuspectList, active_pieces: int
+    ) -> None:
+        self._sim = sim
+        self._master = master
+        self._suspects = suspects
+        self._active_pieces = active_pieces
+        self._active_replicas = config.min_replicas
+        # Otherwise the master knows no more than the client when a call fails.
+        self._is_master_first = bool(active_pieces) and config.heartbeat.timeout <= config.client.data_deadline
+
+    def list_doubtful(self, places: Iterable[ChunkPlace]) -> list[ChunkPlace]:
+        """Return the chunks that are below the minimum without the servers that this client suspects."""
+        if not self._active_pieces:
+            return []
+        suspects = self._suspects.avoided(self._sim.now)
+        return [place for place in places if self._is_blocked(place, suspects)]
+
+    def await_active(self, places: Sequence[ChunkPlace], retry: RetryState) -> Generator[Any, Any, Located]:
+        """Wait until the master lists the minimum for each of these chunks of the operation's file; return its reply."""
+        chunks = {place.chunk for place in places}
+        while True:
+            since_ns = retry.now_ns
+            located = yield from self._locate(places, retry)
+            if not any(place.chunk in chunks and self._is_blocked(place, ()) for place in located.places):
+                return located
+            yield from retry.wait(since_ns, "its placement group has fewer live pieces than pangu.min_pieces")
+
+    def learn_dead(self, place: ChunkPlace, retry: RetryState) -> Generator[Any, Any, bool]:
+        """After a call has failed, suspect the servers of a chunk or its stripe that the master no longer lists.
+
+        Returns whether the master was asked.
+        """
+        if self._is_master_first:
+            # The chunk can still be read if its file has another name by now.
+            with suppress(PanguRejected):
+                yield from self._locate([place], retry)
+        return self._is_master_first
+
+    def _locate(self, places: Sequence[ChunkPlace], retry: RetryState) -> Generator[Any, Any, Located]:
+        located: Located = yield from self._master.query(Locate(retry.path), retry)
+        known = {place.chunk: place for place in places}
+        for place in located.places:
+            if place.chunk in known:
+                gone = [server for server in _list_servers(known[place.chunk]) if server not in _list_servers(place)]
+                self._suspects.failed(gone, self._sim.now)
+        return located
+
+    def _is_blocked(self, place: ChunkPlace, suspects: Collection[int]) -> bool:
+        if (stripe := place.stripe) is not None:
+            return len(stripe.chunks) - (stripe.missing | stripe.on(suspects)).bit_count() < self._active_pieces
+        is_empty = place.is_sealed and not place.length_bytes
+        return not is_empty and sum(server not in suspects for server in place.servers) < self._active_replicas
+
+
+def _list_servers(place: ChunkPlace) -> Sequence[int]:
+    return place.servers if place.stripe is None else [server for server in place.stripe.servers if server != NONE]

@@ -1,0 +1,82 @@
+"""Placement groups that serve no requests, because they have fewer than ``pangu.min_pieces`` live pieces.
+
+Ceph calls them inactive. A read waits if its own chunk or stripe has too few pieces. New data is hashed to any group with
+equal probability, and cannot go to another. So each write draws a number from 0 to 1 once, and waits while that is below
+the share of inactive groups, which this module computes for both models.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.policy import Mask, PlacementPolicy
+
+
+def find_active_pieces(policy: PlacementPolicy, config: PanguConfig) -> int:
+    """Return the live pieces without which a group of ``config.scheme`` blocks its requests; 0 if groups never do."""
+    return (config.min_pieces or 0) if policy.blocks_below_minimum else 0
+
+
+class InactiveGroups:
+    """The share of the groups of ``policy`` that have fewer than ``minimum`` live pieces.
+
+    A dead server stays in its groups for ``delay_ns`` (it is *down*). Then it is *out*, and others take its place.
+    """
+
+    def __init__(self, policy: PlacementPolicy, view: ClusterView, minimum: int, delay_ns: int) -> None:
+        self._policy = policy
+        self._view = view
+        self._minimum = minimum
+        self._delay_ns = delay_ns
+        self._out_ns = np.zeros(view.count, dtype=np.int64)
+        # The masks of the servers for which the groups were counted last, and the result.
+        self._counted = b"", 0.0
+        # The chunks or stripes below the minimum, and all that there were when that number last rose.
+        self._blocked_count = 0
+        self._total_count = 1
+
+    def note_dead(self, server: int, now_ns: int) -> None:
+        """Record that a server was declared dead."""
+        self._out_ns[server] = now_ns + self._delay_ns
+
+    def note_data(self, blocked_count: int, total_count: int) -> None:
+        """Record how many of all chunks or stripes are below the minimum, lost ones included."""
+        if blocked_count > self._blocked_count:
+            # Later writes go to active groups only, so they are no sample of all groups.
+            self._total_count = total_count
+        self._blocked_count = blocked_count
+
+    def find_next_out_ns(self, now_ns: int) -> int | None:
+        """Return the next time at which a dead server is out, if there is one."""
+        return min(self._out_ns[self._out_ns > now_ns].tolist(), default=None)
+
+    def compute_share(self, silent: Sequence[int], now_ns: int) -> float:
+        """Return the share of inactive groups, from 0 to 1. ``silent``: servers that are down and not declared dead.
+
+        A group whose servers are out, or whose disks have failed, is inactive until its data is repaired. The share of
+        such groups is that of the data in :meth:`note_data`.
+        """
+        is_live = self._view.alive.copy()
+        is_live[list(silent)] = False
+        is_member = self._view.alive | (self._out_ns > now_ns)
+        is_member[list(silent)] = True
+        key = is_live.tobytes() + is_member.tobytes()
+        if key != self._counted[0]:
+            self._counted = key, self._measure_down(is_live, is_member)
+        return self._counted[1] or self._blocked_count / self._total_count
+
+    def _measure_down(self, is_live: Mask, is_member: Mask) -> float:
+        """Return the share of the groups on the servers ``is_member`` that have too few pieces on those ``is_live``."""
+        if np.array_equal(is_live, is_member):
+            return 0.0
+        members = self._view.copy()
+        members.alive[:] = is_member
+        disks = self._policy.disk_groups(members)
+        if disks is None:
+            return 0.0
+        live_counts = np.r_[is_live[members.disk_list.server], False][disks].sum(axis=1)
+        return int(np.count_nonzero(live_counts < self._minimum)) / len(disks)
