@@ -72,6 +72,8 @@ class BatchedCell:
         #: Called before and after servers or pieces change their state.
         self.before_change: list[Callable[[], object]] = []
         self.after_change: list[Callable[[], object]] = []
+        #: Called when repairs may have brought blocked groups back to the minimum.
+        self.after_review: list[Callable[[], object]] = []
         self.table = table
         #: The servers; ``alive`` are those that are serving.
         self.view = view = layout.view.copy()
@@ -325,6 +327,8 @@ class BatchedCell:
                 self._blocked = self.table.list_unavailable()
             table_loops.review(self.table.arrays, self._blocked)
             self._emit_losses()
+            for callback in self.after_review:
+                callback()
         self._plan_review(changed_ns)
 
     def compute_blocked_share(self) -> float:

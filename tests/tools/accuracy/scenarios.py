@@ -19,6 +19,7 @@ Node = dict[str, Any]
 
 KIB, MIB = 1 << 10, 1 << 20
 _CODES = ("rs-3-2", "rs-4-2", "rs-6-3", "lrc-4-2-1")
+_UNITS = {"4KiB": 4 * KIB, "1MiB": MIB}
 _PLACEMENTS = ("rack-spread", "random", "hdfs", "two-choices", "available-space", "copyset", "crush")
 #: The work of one run of requests, in reads, and the cost of a written chunk in reads. Sized to about a CPU second.
 _READS, _WRITE_COST = 2000, 8
@@ -145,6 +146,13 @@ def _max_rate(cluster: Node, size_bytes: int, copies: int) -> float:
     return float(min(servers * machine["disks"] / disk_s, min(mbit) * 1e6 / 8 / size_bytes, 2000 * servers)) / copies
 
 
+def _max_read_rate(cluster: Node, pangu: Node, size_bytes: int) -> float:
+    """Return :func:`_max_rate` for reads, each of which accesses every piece of which it covers a stripe unit."""
+    unit = pangu.get("coding", {}).get("stripe_unit")
+    pieces = min(redundancy_from(pangu["redundancy"]).data_count, 1 + size_bytes // _UNITS[unit]) if unit else 1
+    return _max_rate(cluster, size_bytes // pieces, 1) / pieces
+
+
 def _storage(random: Random, coded_share: float) -> tuple[Node, int]:
     """Return a ``pangu`` section without a dataset, and the number of pieces of its scheme."""
     scheme = random.choice(_CODES if random.random() < coded_share else ("replicas-3", "replicas-3", "replicas-2"))
@@ -160,6 +168,8 @@ def _storage(random: Random, coded_share: float) -> tuple[Node, int]:
         pangu["log"] = {"nvram": True}
     if pangu.get("placement") == "crush" and write_path.random() < 0.5:
         pangu["placement"] = {"kind": "crush", "balancer": True}
+    if "coding" in pangu and write_path.random() < 0.5:
+        pangu["coding"]["stripe_unit"] = write_path.choice(tuple(_UNITS))
     return pangu, redundancy_from(scheme).width
 
 
@@ -180,7 +190,10 @@ def _requests(random: Random) -> Node:
     sizes = random.choice((*mixes, *mixes[2:], {"small": small, "writes": written}))
     busy = random.uniform(0.15, 0.55)
     pieces = width if "coding" in pangu else 3
-    limits = {name: _max_rate(cluster, size, pieces if name == "writes" else 1) for name, size in sizes.items()}
+    limits = {
+        name: _max_rate(cluster, size, pieces) if name == "writes" else _max_read_rate(cluster, pangu, size)
+        for name, size in sizes.items()
+    }
     # Each load needs enough requests for a percentile, so none is over three times as frequent as another.
     shares = {name: min(limit, 3 * min(limits.values())) for name, limit in limits.items()}
     scale = busy / sum(shares[name] / limits[name] for name in sizes)
@@ -213,6 +226,8 @@ def _incident(random: Random) -> Node:
     pangu, width = _storage(random, 0.3)
     if (degraded := _fork(random)).random() < 0.2:
         return _degraded_writes(degraded)
+    if degraded.random() < 0.15:
+        return _blocked_groups(degraded)
     cluster = _cluster(random, max(6, width + 2), (1, 2))
     pangu |= {"heartbeat": {"timeout": "30s"}, "dataset": _dataset(pangu, 50 * _servers(cluster))}
     size_bytes, machine = random.choice((64 * KIB, MIB, 8 * MIB, 32 * MIB)), _last_machine(cluster)
@@ -225,7 +240,7 @@ def _incident(random: Random) -> Node:
             {"kind": "disk-slow", "factor": 2, "duration": "1m", "target": {"disk": f"{machine}/d0"}},
         )
     )
-    rate = min(_READS / 120, random.uniform(0.1, 0.6) * _max_rate(cluster, size_bytes, 1))
+    rate = min(_READS / 120, random.uniform(0.1, 0.6) * _max_read_rate(cluster, pangu, size_bytes))
     arrival = {"kind": "poisson", "rate": f"{rate:.2f}/s"}
     load: Node = {"kind": "read", "name": "reads", "read_size": f"{size_bytes // KIB}KiB", "arrival": arrival}
     faults = [fault | {"at": "30s"}]
@@ -253,6 +268,27 @@ def _degraded_writes(random: Random) -> Node:
     load["arrival"] = {"kind": "poisson", "rate": "2/s"}
     fault = {"kind": "machine-crash", "at": "30s", "duration": "40s", "target": {"machine": _last_machine(cluster)}}
     return _timed(118) | {"cluster": cluster, "pangu": pangu, "load": [load], "faults": [fault]}
+
+
+def _blocked_groups(random: Random) -> Node:
+    """Reads and writes while two servers are down, so that some placement groups are below their minimum."""
+    scheme = random.choice(("replicas-3", "rs-2-2", "rs-3-2"))
+    cluster = _cluster(random, redundancy_from(scheme).width + 3, (1, 2), is_exact=True)
+    pangu: Node = {
+        "redundancy": scheme,
+        "placement": {"kind": "crush", "balancer": True},
+        "min_pieces": "k+1",
+        "heartbeat": {"timeout": "10s"},
+    }
+    if scheme != "replicas-3":
+        pangu["coding"] = {"on_write": True}
+    pangu["dataset"] = _dataset(pangu, 200 * _servers(cluster))
+    common: Node = {"start": f"{_START_S}s", "arrival": {"kind": "poisson", "rate": "4/s"}}
+    reads = common | {"kind": "read", "name": "reads", "read_size": "64KiB"}
+    writes = common | {"kind": "write", "name": "writes", "file_size": "256KiB"}
+    machines = [f"r{cluster['racks'] - back}/m0" for back in (1, 2)]
+    fault = {"kind": "machine-crash", "at": "20s", "duration": "70s", "target": {"machine": machines, "mode": "all"}}
+    return _timed(118) | {"cluster": cluster, "pangu": pangu, "load": [reads, writes], "faults": [fault]}
 
 
 def _saturation(random: Random) -> Node:

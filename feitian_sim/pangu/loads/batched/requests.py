@@ -184,6 +184,7 @@ class Requests:
         cell.scheduler.has_clients = True
         cell.before_change.append(self._emit)
         cell.after_change.append(self._note_change)
+        cell.after_review.append(self._end_segment)
         cell.scheduler.before_run.append(self._watch_copies)
         cell.scheduler.after_run.append(self._watch_end_of_copies)
         for kind in ("faults.started", "faults.ended"):

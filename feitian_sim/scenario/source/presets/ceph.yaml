@@ -3,9 +3,10 @@
 # Not reproduced: Ceph's protocols and CPU costs, objects of 4 MiB, mClock, scrubbing
 # and the full ratios. A client codes its writes itself and reads only the pieces that
 # it needs; in Ceph the primary OSD codes, and reads all pieces even for less than
-# k stripe units. Added
-# machines get data only with `pangu.rebalance`. Each client detects a silent server by
-# itself, and also gives up on one that is only slow; in Ceph the monitors tell all.
+# k stripe units.
+# Added machines get data only with `pangu.rebalance`.
+# Each client detects a silent server by itself before it asks for the others, and also
+# gives up on one that is only slow; in Ceph the monitors tell all.
 # BlueStore acknowledges small writes to hard disks from its log, so below saturation
 # they are faster than here if the log is on an SSD. Metadata costs no disk access.
 pangu:

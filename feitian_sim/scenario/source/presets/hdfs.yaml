@@ -2,8 +2,9 @@
 # with HDFS 2.7.3 on the testbed, without codes and with disks in memory.
 #
 # Not reproduced: HDFS's protocols, the block scanner, the fewer blocks of a coded
-# file below k cells, and the faster repair of the last replica (max-streams-hard-limit). With a
-# code, set `placement: rack-spread`, as HDFS changes its policy too.
+# file below k cells, and the faster repair of the last replica
+# (max-streams-hard-limit). With a code, set `placement: rack-spread`, as HDFS
+# changes its policy too.
 pangu:
   # BlockPlacementPolicyDefault.
   placement: hdfs
