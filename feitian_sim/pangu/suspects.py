@@ -8,6 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+#: A server that has missed this many heartbeats is stale: the master suspects it without a failed call.
+STALE_BEATS = 3
+
 
 class SuspectList:
     """Servers suspected to be down, by one client or master; each suspicion ends after ``for_ns``."""

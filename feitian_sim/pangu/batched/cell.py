@@ -37,6 +37,7 @@ from feitian_sim.pangu.move_facts import ServerJoined
 from feitian_sim.pangu.reachability import Reachability
 from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.scrub_load import charge_scrubbing
+from feitian_sim.pangu.suspects import STALE_BEATS
 from feitian_sim.runtime.heartbeats import BeatTimes
 
 CHUNK_SERVER_ROLE = "pangu.chunkserver"
@@ -335,10 +336,18 @@ class BatchedCell:
         """Return the share of the placement groups that block their writes now, from 0 to 1."""
         if self.inactive_groups is None:
             return 0.0
-        counts = self.table.counts
-        total_count = self.table.group_count - int(counts.deleted_groups)
-        self.inactive_groups.note_data(int(counts.unavailable_groups + counts.lost_groups), total_count)
-        return self.inactive_groups.compute_share(list(self.silent), self._sim.now)
+        heard_until_ns = self._sim.now - STALE_BEATS * self._config.heartbeat.every
+        stale = [
+            server
+            for server, (since_ns, _) in self.silent.items()
+            if self.beats.last_arrival_ns(self.view.names[server], since_ns) <= heard_until_ns
+        ]
+        if len(stale) == len(self.silent):
+            # Otherwise the counts include pieces that the master does not miss yet.
+            counts = self.table.counts
+            total_count = self.table.group_count - int(counts.deleted_groups)
+            self.inactive_groups.note_data(int(counts.unavailable_groups + counts.lost_groups), total_count)
+        return self.inactive_groups.compute_share(stale, self._sim.now)
 
     def _check_quorum(self) -> None:
         """Record whether a majority of the masters is down, cut off, or has lost the log on its first disk."""

@@ -67,13 +67,11 @@ from feitian_sim.pangu.messages.master import (
 )
 from feitian_sim.pangu.messages.stripes import AddStripe
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, full_servers
-from feitian_sim.pangu.suspects import SuspectList
+from feitian_sim.pangu.suspects import STALE_BEATS, SuspectList
 from feitian_sim.pangu.trace_facts import ChunkClosed, LeaseGranted
 
 #: The ticket of an internal request of the master; its reply is discarded.
 NO_TICKET = 0
-#: A server that has missed this many heartbeats is stale.
-_STALE_BEATS = 3
 #: Reason for a version round: the chunk is new; its lease is renewed; its version is raised, to continue writing or to
 #: seal it; or no replica is known, and all servers are queried.
 GrantReason = Literal["new", "renew", "raise", "seal", "poll"]
@@ -629,7 +627,7 @@ class ChunkRequests:
         config, suspects = self._context.config, self._suspects.avoided(now_ns)
         if config.min_pieces is None and not config.codes_on_write:
             return suspects
-        return (*suspects, *self._context.detector.list_stale(now_ns - _STALE_BEATS * config.heartbeat.every))
+        return (*suspects, *self._context.detector.list_stale(now_ns - STALE_BEATS * config.heartbeat.every))
 
     def reject_unplaced(self, ticket: int, error: PlacementImpossible) -> list[Effect]:
         """Let a writer retry, since its data has no place now."""
