@@ -483,6 +483,13 @@ class BlockFileConfig(StrictModel):
         "flush. Keep slow_after above the wait in a disk's queue (no unit); default false. Source: RFC 1813, sec. 3.3.7: "
         "unstable and stable writes.",
     )
+    via_primary: Annotated[bool, OneOf(True)] = Field(
+        default=False,
+        description="Whether the client sends each write only to the chunk's first replica, which forwards it to the "
+        "others and answers for all. That takes a second round trip, and the client's NIC carries one copy (no unit); "
+        "default false: the client sends it to each replica. Source: primary-copy replication in Ceph, Weil et al., "
+        "PDSW 2007, sec. 3.1.",
+    )
 
 
 class SurveyConfig(StrictModel):

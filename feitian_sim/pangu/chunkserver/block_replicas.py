@@ -31,11 +31,13 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import checksum
 from feitian_sim.pangu.messages.blocks import (
     BlockNumbers,
+    BlocksForwarded,
     BlocksRead,
     BlocksRefused,
     BlocksTaken,
     CompareBlocks,
     FlushBlocks,
+    ForwardBlocks,
     OpenReplica,
     PreloadBlocks,
     PullBlocks,
@@ -116,6 +118,7 @@ class BlockReplicas:
         self._owner.on_death(self._release_all)
         endpoint.serve(OpenReplica, self._serve_open, BE_SERVER)
         endpoint.serve(WriteBlocks, self._serve_write, WRITE_CHUNK)
+        endpoint.serve(ForwardBlocks, self._serve_forward, WRITE_CHUNK)
         endpoint.serve(PreloadBlocks, self._serve_preload, WRITE_CHUNK)
         endpoint.serve(FlushBlocks, self._serve_flush, WRITE_CHUNK)
         endpoint.serve(ReadBlocks, self._serve_read, READ_CHUNK)
@@ -205,31 +208,49 @@ class BlockReplicas:
 
     def _served(self, call: IncomingCall) -> _OpenReplica | None:
         """Return the open replica that a call requests, or reject the call and return None."""
-        request = call.message
-        found = self._open.get(request.chunk)
-        if found is None or found.version != request.version:
+        return self._find_open(call.message.chunk, call.message.version, call.reply)
+
+    def _find_open(self, chunk: int, version: int, reply: Callable[[object], object]) -> _OpenReplica | None:
+        found = self._open.get(chunk)
+        if found is None or found.version != version:
             here = "not open" if found is None else f"of version {found.version}"
-            call.reply(BlocksRefused(f"the replica is {here}", closed=True))
-        elif self._replicas.is_quarantined(request.chunk):
-            call.reply(BlocksRefused("the replica here is damaged", damaged=True))
+            reply(BlocksRefused(f"the replica is {here}", closed=True))
+        elif self._replicas.is_quarantined(chunk):
+            reply(BlocksRefused("the replica here is damaged", damaged=True))
         else:
             return found
         return None
 
     def _serve_write(self, call: IncomingCall) -> None:
-        request: WriteBlocks = call.message
-        found = self._served(call)
+        self._write(call.message, call.reply)
+
+    def _serve_forward(self, call: IncomingCall) -> None:
+        request: ForwardBlocks = call.message
+        replies: dict[int, object] = {}
+
+        def note(server: int, reply: object) -> None:
+            replies[server] = reply
+            if len(replies) > len(request.secondaries):
+                call.reply(BlocksForwarded(replies))
+
+        for server in request.secondaries:
+            ended = partial(note, server)
+            self._endpoint.call(self._address_of(server), request.write, self._config.block_file.slow_after, ended, ended)
+        self._write(request.write, partial(note, self._endpoint.machine.index))
+
+    def _write(self, request: WriteBlocks, reply: Callable[[object], object]) -> None:
+        found = self._find_open(request.chunk, request.version, reply)
         if found is None:
             return
         written = _Written(request.chunk, found.table.version, request.blocks)
         journal = found.disk.journal(_JOURNAL)
         try:
             if self._config.block_file.write_through:
-                journal.write_through(written, request.wire_bytes, self._owner, self._acknowledge, call, found.disk)
+                journal.write_through(written, request.wire_bytes, self._owner, self._acknowledge, reply, found.disk)
             else:
-                journal.append(written, request.wire_bytes, self._owner, call.reply, BlocksTaken())
+                journal.append(written, request.wire_bytes, self._owner, reply, BlocksTaken())
         except SimulatedError as error:
-            call.reply(BlocksRefused(str(error)))
+            reply(BlocksRefused(str(error)))
             return
         for place, block in request.blocks:
             old = found.get(place)
@@ -239,9 +260,9 @@ class BlockReplicas:
                 size_bytes = block.extent.length_bytes
                 caches.add(self._endpoint.machine, request.chunk, place * size_bytes, size_bytes)
 
-    def _acknowledge(self, call: IncomingCall, disk: Disk) -> None:
+    def _acknowledge(self, reply: Callable[[object], object], disk: Disk) -> None:
         if self._settle(disk):
-            call.reply(BlocksTaken())
+            reply(BlocksTaken())
 
     def _serve_preload(self, call: IncomingCall) -> None:
         found = self._served(call)

@@ -4,7 +4,8 @@ The client orders its writes by numbering them, and sends each to all replicas a
 replica has it. The client buffers it until a flush has made it durable everywhere, as an NFS client does until its COMMIT
 (RFC 1813, section 3.3.21). When a replica fails or has restarted, the master raises the chunk's version
 (:mod:`feitian_sim.pangu.master.block_requests`), and the client replays its buffered writes to the remaining replicas. So
-no write is lost while the client is alive, even if replicas lose data.
+no write is lost while the client is alive, even if replicas lose data. With ``pangu.block_file.via_primary``, the first
+replica forwards each write to the others, and returns their replies.
 
 A client that takes a file over does not know its predecessor's unflushed writes, and replicas may differ in exactly those
 blocks. The client queries all replicas for the write numbers of these blocks, writes the newest content to all replicas,
@@ -31,11 +32,13 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum
 from feitian_sim.pangu.messages.blocks import (
     BlockNumbers,
+    BlocksForwarded,
     BlocksRead,
     BlocksRefused,
     BlocksTaken,
     CompareBlocks,
     FlushBlocks,
+    ForwardBlocks,
     OpenChunk,
     PreloadBlocks,
     ReadBlocks,
@@ -50,6 +53,8 @@ from feitian_sim.pangu.trace_facts import ReplicasAddressed
 Failures = tuple[int, ...] | None
 #: Maximum bytes that one request reads or writes.
 PIECE_BYTES = 1 << 20
+#: The client waits so much longer for a primary than that waits for a secondary, so that it blames the right one.
+_PRIMARY_MARGIN = 1 / 8
 
 
 @dataclass(frozen=True, slots=True)
@@ -222,7 +227,7 @@ class BlockChunk:
         for start in range(0, len(blocks), step):
             piece = blocks[start : start + step]
             request = WriteBlocks(opened.chunk, opened.version, piece)
-            failed = yield from self._query_all(opened.servers + opened.joining, request, self._calls.slow_after_ns)
+            failed = yield from self._write_all(opened.servers + opened.joining, request)
             if failed is not None:
                 return failed
             for place, block in piece:
@@ -230,6 +235,15 @@ class BlockChunk:
                 if entry is not None and entry.block is block:
                     entry.is_taken = True
         return None
+
+    def _write_all(self, servers: tuple[int, ...], request: WriteBlocks) -> Generator[Any, Any, Failures]:
+        calls = self._calls
+        if not calls.config.block_file.via_primary:
+            return (yield from self._query_all(servers, request, calls.slow_after_ns))
+        deadline_ns = int(calls.slow_after_ns * (1 + _PRIMARY_MARGIN))
+        replies = yield calls.query_all(servers[:1], ForwardBlocks(request, servers[1:]), deadline_ns)
+        reply = replies[servers[0]]
+        return self._failures(reply.replies if isinstance(reply, BlocksForwarded) else replies, BlocksTaken)
 
     def _sync(self, opened: OpenChunk) -> Generator[Any, Any, Failures]:
         """Flush the blocks that all replicas have accepted, and drop them from the buffer."""

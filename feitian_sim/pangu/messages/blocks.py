@@ -138,6 +138,28 @@ class WriteBlocks:
 
 
 @record
+class ForwardBlocks:
+    """Client to primary: apply ``write``, and send it to the ``secondaries``. Answered by :class:`BlocksForwarded`."""
+
+    write: WriteBlocks
+    secondaries: tuple[int, ...]
+
+    has_idle_timeout = True
+
+    @property
+    def wire_bytes(self) -> int:
+        """Bytes on the wire: the write, and an entry for each secondary."""
+        return self.write.wire_bytes + _BYTES_PER_ENTRY * len(self.secondaries)
+
+
+@record
+class BlocksForwarded:
+    """Primary to client: by server, the reply of each replica or the error of its call."""
+
+    replies: dict[int, object]
+
+
+@record
 class PreloadBlocks:
     """Client to replica: mark blocks as written before time 0. Answered by :class:`BlocksTaken`."""
 

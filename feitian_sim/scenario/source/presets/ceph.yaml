@@ -48,6 +48,8 @@ pangu:
     slow_after: 23s
     # An OSD replies when a write is durable, and each write costs it a disk access.
     write_through: true
+    # The primary OSD forwards each write. Reads here still take the nearest replica.
+    via_primary: true
 kuafu: {keepalive: 23s}
 # With another kind of network, repeat stall_timeout.
 cluster: {network: {kind: tree, stall_timeout: 23s}}
