@@ -101,6 +101,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("pangu.client.tie", "pangu.client.tie=true", "pangu.replicas=1", READ),
     ("pangu.coding.delay", "pangu.coding.delay=1s"),
     ("pangu.coding.rate", "pangu.coding={on_write: true, rate: 1MB/s}", "pangu.redundancy=rs-6-3"),
+    ("pangu.coding.stripe_unit", "pangu.coding.stripe_unit=4KiB", "pangu.redundancy=rs-6-3"),
     (
         "load[0].write_size",
         "load=[{kind: write, clients: 1, file_size: 1MB, write_size: 1kB}]",

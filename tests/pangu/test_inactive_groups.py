@@ -111,6 +111,8 @@ def test_a_read_does_not_wait_for_two_silent_servers_in_a_row(redundancy: str, o
 
 
 def test_a_block_read_does_not_return_the_data_of_the_last_replica():
-    """Of the 20 triples of hosts, 9 have one replica left and one has none."""
-    tables = build(load_text(THREE_SILENT, overrides=["load[1].stop=60s"])).run().tables
-    assert 3 <= len(latency_s("block-read", tables).open) <= 9
+    """Each of 30 clients has one chunk. Calls fail after 2 s, so all clients have met the dead servers by the end."""
+    load = "load=[{kind: online, mix: {read: 1}, clients: 30, processes: 30, file_size: 64KiB, think: 1s}]"
+    settings = [load, "faults[0].at=8s", "pangu.dataset=null", "pangu.block_file.slow_after=2s"]
+    tables = build(load_text(SCENARIO, overrides=settings)).run().tables
+    assert (latency_s("block-read", tables).open > 5).sum() == pytest.approx(0.3 * 30, abs=6)

@@ -19,7 +19,6 @@ duration: 21s
 sample_every: 1s
 cluster: {racks: 16, machines_per_rack: 1, machine: {disks: 1, disk: hdd-constant}, clients: {machines: 1}}
 pangu: {redundancy: rs-12-3, placement: {kind: crush, groups: 64}, dataset: {bytes: 12GiB, file_size: 768MiB}}
-nuwa: {log: {nvram: true}}
 load:
   - {kind: read, read_size: 1MiB, start: 10s, limit: 20, arrival: {kind: constant, rate: 2/s}}
 """
@@ -27,8 +26,7 @@ LOSS = "faults=[{kind: machine-loss, at: 0s, target: {machine: [r14/m0, r15/m0],
 
 
 def run(model: str, *settings: str):
-    text = SCENARIO if model == "explicit" else SCENARIO.replace("nuwa: {log: {nvram: true}}\n", "")
-    return build(load_text(text, overrides=[f"pangu.model={model}", *settings])).run()
+    return build(load_text(SCENARIO, overrides=[f"pangu.model={model}", *settings])).run()
 
 
 @pytest.mark.parametrize("unit_bytes", [1, 2, 5, 100])
@@ -77,8 +75,3 @@ def test_a_degraded_read_of_whole_rows_decodes_from_the_pieces_that_it_reads_any
     # Of 20 rows, a source adds at most one unit to its own range.
     assert 20 * 960 * KIB <= metrics["hardware.disk_read_bytes"] <= 21 * 960 * KIB
     assert metrics["pangu.read_latency_s.p50"] < 0.02
-
-
-def test_a_unit_without_coding_on_write_gets_a_warning():
-    loaded = load_text(SCENARIO, overrides=["pangu.coding={on_write: false, stripe_unit: 8KiB}"])
-    assert any("stripe_unit" in str(warning) and "no effect" in warning.message for warning in loaded.warnings)

@@ -57,6 +57,7 @@ _OF_CLIENTS = (
     "pangu.log.nvram", "pangu.log_file.slow_after", "pangu.block_file.slow_after", "pangu.block_file.write_through",
     "pangu.client.call_deadline", "pangu.client.data_deadline", "kuafu.keepalive", "cluster.network.stall_timeout",
     "pangu.client.avoid", "pangu.client.location_cache_ttl", "cluster.sharing.background", "pangu.repair.weight",
+    "pangu.block_file.via_primary",
 )  # fmt: skip
 
 
