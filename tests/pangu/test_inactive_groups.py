@@ -114,5 +114,8 @@ def test_a_block_read_does_not_return_the_data_of_the_last_replica():
     """Each of 30 clients has one chunk. Calls fail after 2 s, so all clients have met the dead servers by the end."""
     load = "load=[{kind: online, mix: {read: 1}, clients: 30, processes: 30, file_size: 64KiB, think: 1s}]"
     settings = [load, "faults[0].at=8s", "pangu.dataset=null", "pangu.block_file.slow_after=2s"]
-    tables = build(load_text(SCENARIO, overrides=settings)).run().tables
-    assert (latency_s("block-read", tables).open > 5).sum() == pytest.approx(0.3 * 30, abs=6)
+    result = build(load_text(SCENARIO, overrides=settings)).run()
+    reads = result.tables.settled("pangu.operation", op="block-read")
+    waiting = 30 - len(set(reads["client"][reads["time_s"] > 27].tolist()))
+    assert waiting == result.metrics["pangu.chunks_unavailable_max_count"] == pytest.approx(0.3 * 30, abs=6)
+    assert result.metrics["pangu.block_read_latency_s.max"] > 20
