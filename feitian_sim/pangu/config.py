@@ -155,6 +155,14 @@ class RepairConfig(StrictModel):
         "calibrated, the one free parameter, to the recovery of GFS, SOSP 2003, sec. 6.2.5 (23.2 minutes where the "
         "limits alone allow 18.0).",
     )
+    object_size: Size | None = Field(
+        default=None,
+        gt=0,
+        description="A repair or move pays dispatch_cost for each object of at most this size, in size units; a piece of "
+        "a code holds 1/k of each object; default: once for a chunk or piece. Source: Ceph recovers object by object, "
+        "and RBD, CephFS and RGW cut their data into objects of 4MiB.",
+        examples=["4MiB"],
+    )
     dispatch_spread: Ratio = Field(
         default=0.5,
         ge=0,
@@ -212,9 +220,19 @@ class RepairConfig(StrictModel):
         "heartbeats, so that the cause is detected by then.",
     )
 
-    def draw_dispatch_ns(self, stream: Stream) -> int:
-        """Draw the dispatch cost of one repair or move."""
-        return int(self.dispatch_cost * (1 + self.dispatch_spread * (2 * stream.uniform() - 1)))
+    def compute_object_bytes(self, data_count: int) -> int:
+        """Return the bytes of an object in one of ``data_count`` data pieces; 0 if a chunk or piece is one object."""
+        return -(-(self.object_size or 0) // data_count)
+
+    def compute_dispatch_ns(self, size_bytes: int, data_count: int = 1) -> int:
+        """Return the mean dispatch cost of copying a replica, or a piece of a code with ``data_count`` data pieces."""
+        object_bytes = self.compute_object_bytes(data_count)
+        return self.dispatch_cost * (max(1, -(-size_bytes // object_bytes)) if object_bytes else 1)
+
+    def draw_dispatch_ns(self, stream: Stream, size_bytes: int, data_count: int = 1) -> int:
+        """Draw the dispatch cost of one repair or move; see :meth:`compute_dispatch_ns`."""
+        mean_ns = self.compute_dispatch_ns(size_bytes, data_count)
+        return int(mean_ns * (1 + self.dispatch_spread * (2 * stream.uniform() - 1)))
 
     def server_slots(self, disks: npt.NDArray[np.int64]) -> int:
         """Return ``per_server``, or its default for servers with these disk counts."""
@@ -815,6 +833,14 @@ class PanguConfig(StrictModel):
     def stripe_unit_bytes(self) -> int:
         """The unit in which the pieces of a striped file take turns; 0 if each is a contiguous part of its file."""
         return (self.coding.stripe_unit or 0) if self.codes_on_write else 0
+
+    @property
+    def typical_dispatch_ns(self) -> int:
+        """The mean dispatch cost of copying a full chunk, or a piece of a mean file of the dataset if that is smaller."""
+        size_bytes = self.chunk_size
+        if self.dataset is not None:
+            size_bytes = int(min(size_bytes, self.dataset.file_size.expected() / self.stripe_chunks))
+        return self.repair.compute_dispatch_ns(size_bytes, self.scheme.data_count)
 
     @property
     def min_replicas(self) -> int:

@@ -128,7 +128,7 @@ class Formulas:
         disk_s = size.seek_s + piece / size.disk_rate
         # A piece of a code is written after its sources are read.
         transfer_s = max(size.seek_s + sources * piece / bytes_per_s(config.rate), disk_s) + disk_s * (sources > 1)
-        copy_s = config.dispatch_cost / SECOND + transfer_s
+        copy_s = config.compute_dispatch_ns(round(piece), self._scheme.data_count) / SECOND + transfer_s
         slots = min(config.cluster_slots(live), servers * config.server_slots(size.disks) / sources)
         disks_rate = share * int(size.disks.sum()) * piece / disk_s / (sources + (not self._peers))
         rate = min(slots * piece / copy_s, disks_rate * free, share * self._network_rate(size) / sources)

@@ -185,7 +185,8 @@ class Coder:
         self._running[parities[0]] = _Attempt(order, encoder, now_ns)
         moving_ns = (sum(lengths) + sum(stripe.lengths)) * 8 * 1_000_000_000 // self._config.rate
         deadline_ns = 2 * context.config.client.data_deadline + _TIMEOUT * moving_ns
-        send = Send(encoder, order, deadline_ns, hold_ns=context.config.repair.dispatch_cost)
+        dispatch_ns = context.config.repair.compute_dispatch_ns(max(lengths), code.data_count)
+        send = Send(encoder, order, deadline_ns, hold_ns=dispatch_ns)
         context.locations.cover(parities.stop)
         return context.log(ChunksReserved(parities.stop), send)
 

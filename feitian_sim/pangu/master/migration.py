@@ -221,7 +221,8 @@ class Migration:
     def _start(self, move: Move, reason: Reason, reader: int, now_ns: int) -> Send:
         config, limits = self._context.config, self.moves.limits[reason]
         version = int(self._context.state.chunks.versions[move.chunk])
-        dispatch_ns = config.repair.draw_dispatch_ns(self._dispatch_stream)
+        data_count = config.scheme.data_count if self._context.state.chunks.is_coded(move.chunk) else 1
+        dispatch_ns = config.repair.draw_dispatch_ns(self._dispatch_stream, move.size_bytes, data_count)
         self.moves.start(Running(move, reason, reader, now_ns, dispatch_ns))
         epoch, members = self._context.incarnation, self._context.members(move.chunk)
         apart = tuple(members) if self._context.per_machine > 1 and len(members) > 1 else ()

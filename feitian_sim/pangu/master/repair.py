@@ -67,7 +67,7 @@ class Clone:
     target: int
     queued_ns: int
     started_ns: int
-    #: The time until its command is sent; ``pangu.repair.dispatch_cost`` on average.
+    #: The time until its command is sent; ``pangu.repair.dispatch_cost`` for each object, on average.
     dispatch_ns: int
     #: Of a piece that is rebuilt: its stripe, what is read, and the tree of each slice.
     stripe: StripePlace | None = None
@@ -477,7 +477,7 @@ class RepairPlanner:
             target=target,
             queued_ns=queued_ns,
             started_ns=now_ns,
-            dispatch_ns=self._config.draw_dispatch_ns(self._dispatch_stream),
+            dispatch_ns=self._config.draw_dispatch_ns(self._dispatch_stream, length_bytes),
         )
         return self._take_slots(clone)
 
@@ -517,7 +517,8 @@ class RepairPlanner:
             self._waiting.pop(chunk),
             stripe.to_ranges(stripes.code, reads),
         )
-        times_ns = queued_ns, now_ns, self._config.draw_dispatch_ns(self._dispatch_stream)
+        dispatch_ns = self._config.draw_dispatch_ns(self._dispatch_stream, length_bytes, stripes.code.data_count)
+        times_ns = queued_ns, now_ns, dispatch_ns
         return self._take_slots(
             Clone(chunk, version, length_bytes, left, source, target, *times_ns, stripe, ranges, trees)
         )

@@ -30,7 +30,8 @@ class RepairLimitMonitor:
         self._masters = masters
         self._rate_bytes_per_s = config.repair.rate / 8
         self._is_coded = config.code is not None
-        self._dispatch_ns = config.repair.dispatch_cost
+        self._repair = config.repair
+        self._data_count = config.scheme.data_count
         self._link_limits = {topology.NIC: limits.NICS, topology.RACK: limits.UPLINKS, topology.CORE: limits.CORE}
         self._link_limits[topology.ZONE] = limits.ZONE_LINKS
         if network.topology.has_choice:
@@ -124,12 +125,13 @@ class RepairLimitMonitor:
         times_ns = transfer_s * SECOND, alone_s * SECOND
         # The slices of a rebuild share its dispatch.
         core = self._masters.core
-        dispatch_ns = self._dispatch_ns // (1 if core is None or move is not None else core.context.repair.slices)
+        slices = 1 if core is None or move is not None else core.context.repair.slices
+        dispatch_ns = self._repair.compute_dispatch_ns(flow.size_bytes * slices, self._data_count) // slices
         free, queued = limits.copy_limits(dispatch_ns, *times_ns, flow.size_bytes * reads, slowest, busiest)
         if move is not None:
             if free == limits.RATE and transfer_s > limits.BELOW_RATE * alone_s:
                 free = busiest
-            self._move_ns[move][free] += self._dispatch_ns + self._sim.now - flow.start_ns
+            self._move_ns[move][free] += dispatch_ns + self._sim.now - flow.start_ns
             return
         for state, before_ns in each_ns.items():
             is_bound_by_wait = queued == limits.SLOTS or state == limits.STARTS

@@ -62,7 +62,8 @@ def _span(fault: Any, scenario: Any, lost: float, chunk_bytes: float) -> tuple[f
         return 0.0, duration_s, lost
     repair = scenario.pangu.repair
     slots = repair.cluster_slots(np.array([kind.machine.disk_count for _, kind in scenario.cluster.inventory.named()]))
-    per_s = slots / (chunk_bytes * 8 / repair.rate + repair.dispatch_cost / SECOND)
+    dispatch_ns = repair.compute_dispatch_ns(round(chunk_bytes), scenario.pangu.scheme.data_count)
+    per_s = slots / (chunk_bytes * 8 / repair.rate + dispatch_ns / SECOND)
     start_s = (fault.at + scenario.pangu.heartbeat.timeout) / SECOND
     repaired = max(0.0, min(lost, per_s * (duration_s - start_s)))
     return start_s, start_s + repaired / per_s, repaired

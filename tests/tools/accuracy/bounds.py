@@ -190,7 +190,8 @@ def _limits_s(run: Run, kind: str) -> tuple[dict[str, float], float, float]:
         by_server.update(copies["read_from"].tolist())
     rate_bps = min(rate_bps, machines[0].config.nic, reads * disk.write_bandwidth)
     # A piece of a code is written after its sources have been read.
-    copy_s = pangu.repair.dispatch_cost / 1e9 + 8 * size_bytes * (reads / rate_bps + (reads > 1) / disk.write_bandwidth)
+    dispatch_ns = pangu.repair.compute_dispatch_ns(round(size_bytes), pangu.scheme.data_count)
+    copy_s = dispatch_ns / 1e9 + 8 * size_bytes * (reads / rate_bps + (reads > 1) / disk.write_bandwidth)
     assert run.meter is not None
     limits_s = {" ".join(resource): sum(used_s.values()) for resource, used_s in run.meter.used_s.items()}
     limits_s["cluster slots"] = count * copy_s / per_cluster

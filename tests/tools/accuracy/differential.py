@@ -104,8 +104,9 @@ def _weighted(scenario: Scenario) -> tuple[Settings, Settings] | None:
     chunk_bytes = int(pangu.dataset.bytes / pangu.scheme.data_share_ratio / (16 * pieces))
     if 16 * pieces > _MAX_SINGLE_PIECES or not 4096 <= chunk_bytes <= pangu.chunk_size:
         return None
-    dispatch_ns = pangu.repair.dispatch_cost * chunk_bytes // pangu.chunk_size
+    dispatch_ns = pangu.typical_dispatch_ns * chunk_bytes // pangu.chunk_size
     finer: Settings = (*BATCHED, f"pangu.chunk_size={chunk_bytes}B", f"pangu.repair.dispatch_cost={dispatch_ns}ns")
+    finer += ("pangu.repair.object_size=null",) if pangu.repair.object_size else ()
     finer += (f"pangu.allocation_unit={max(1, pangu.allocation_unit * chunk_bytes // pangu.chunk_size)}B",)
     return (*finer, f"pangu.max_pieces={10**9}"), (*finer, f"pangu.max_pieces={pieces}")
 

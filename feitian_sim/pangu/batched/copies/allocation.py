@@ -70,10 +70,11 @@ def allocate_copies(
     max_planned = BATCH + MAX_CHECKS
     settings = CopySettings.allocate(
         1,
-        dispatch_ns=repair.dispatch_cost,
+        object_ns=repair.dispatch_cost,
+        object_bytes=repair.compute_object_bytes(table.scheme.data_count),
         dispatch_spread=repair.dispatch_spread,
         dispatch_key=datacenter.sim.stream("pangu.placement", "", "dispatch").integer(1 << 31),
-        lead_ns=int(repair.dispatch_cost * (1 - repair.dispatch_spread)),
+        lead_ns=int(config.typical_dispatch_ns * (1 - repair.dispatch_spread)),
         stall_timeout_ns=datacenter.config.network.stall_timeout,
         start_interval_ns=config.heartbeat.every,
         source_rule=_SOURCE_RULES[repair.source],

@@ -210,7 +210,7 @@ def _fail_repair(table: Table, copies: Copies, copy: Copy, has_timed_out: bool) 
     release_legs(copies, copy)
     copy.is_reset = has_timed_out
     timeout_ns = max(0, find_timeout_ns(table, copies, copy))
-    sent_ns = max(copies.progress.clock_ns, copy.started_ns + copies.settings.dispatch_ns)
+    sent_ns = max(copies.progress.clock_ns, copy.started_ns + copy.dispatch_ns)
     start_failing(copy, copies.progress.clock_ns if has_timed_out else sent_ns + timeout_ns)
     count_limits(copies, copy, 1)
 

@@ -39,6 +39,7 @@ from feitian_sim.pangu.batched.copies.state import (
     Lane,
 )
 from feitian_sim.pangu.batched.copies.transfers import (
+    compute_dispatch_ns,
     estimate_latest_end_ns,
     estimate_next_event_ns,
     find_move_limit,
@@ -197,6 +198,7 @@ def _start(table: Table, copies: Copies, lane: int, place: int, choices: int) ->
     copy.started_ns = copies.progress.clock_ns
     copy.weight = weight
     copy.written_bytes = weight * piece_bytes
+    copy.dispatch_ns = compute_dispatch_ns(copies, piece_bytes)
     copy.remaining = weight
     copy.parallel = 1.0
     copy.earlier_rounds = 0.0
@@ -211,7 +213,7 @@ def _start(table: Table, copies: Copies, lane: int, place: int, choices: int) ->
         copy.slots = count_parallel_copies(table, copies, copy, sharing_rows) if weight > 1 else 1.0
         start_transfer(table, copies, copy)
     else:
-        start_failing(copy, copy.started_ns + copies.settings.dispatch_ns + timeout_ns)
+        start_failing(copy, copy.started_ns + copy.dispatch_ns + timeout_ns)
     count_limits(copies, copy, 1)
     set_place(table, group, RUNNING)
     _prefetch_starts(table, copies, lane, place)

@@ -32,11 +32,13 @@ NO_LINK = -1
 class CopySettings(Record):
     """The constants of a run."""
 
-    #: The mean dispatch cost of a copy, the share by which it varies, and the key of its draws.
-    dispatch_ns: int
+    #: The mean dispatch cost of an object, and its bytes in a piece; 0 bytes if each piece is one object.
+    object_ns: int
+    object_bytes: int
+    #: The share by which the dispatch cost of a copy varies, and the key of its draws.
     dispatch_spread: float
     dispatch_key: int
-    #: The time from the start of a copy to its transfer: the shortest dispatch cost. The rest follows the transfer.
+    #: The time from the start of a copy to its transfer: the shortest dispatch cost of a typical piece.
     lead_ns: int
     stall_timeout_ns: int
     #: The interval in which ``CopyProgress.max_starts`` repairs may start.
@@ -167,7 +169,9 @@ class Copy(Record):
     #: The time in which all rounds decode their pieces, and then write them on an idle disk; 0 without decoding.
     decode_ns: int
     write_ns: int
-    #: The dispatch costs between the rounds, and the part of one that follows the last round.
+    #: The mean dispatch cost of one real copy.
+    dispatch_ns: int
+    #: The dispatch costs between the rounds, and what one exceeds ``CopySettings.lead_ns`` by, which may be negative.
     between_ns: int
     idle_ns: int
     #: The expected time of all transfers without other copies, and with them; each with the limit that sets it.

@@ -1,6 +1,7 @@
 """The transfer of a copy: its route, its legs, its bottleneck, and when it ends.
 
-The shortest dispatch cost precedes the transfer and the rest follows it, so transfers start in the order of their copies.
+A fixed lead precedes the transfer and the rest of the dispatch cost follows it, so transfers start in the order of their
+copies. The links run ahead by that lead, so a small copy whose cost is below it still ends after its legs.
 
 Each leg of a weighted row has the bytes of all its rounds. It runs as fast as its link allows, while real copies pause
 for their dispatch between rounds; :func:`_interleave` gives the time with these pauses. When a link of the row changes,
@@ -121,7 +122,7 @@ def _predict_shared_ns(copies: Copies, copy: Copy, number: int) -> int:
     leg = copies.legs[number]
     link = copies.links[leg.link]
     rivals = (link.copy_count - 1) / link.members
-    dispatch_ns = copy.rounds * copies.settings.dispatch_ns
+    dispatch_ns = copy.rounds * copy.dispatch_ns
     steady_ns = _interleave(min(float(STALLED_NS), (rivals + 1) * leg.alone_ns), leg.alone_ns, dispatch_ns)
     return max(steady_ns, _estimate_leg_ns(copies, copy, number))
 
@@ -246,14 +247,21 @@ def _draw_deviation(key: int, group: int, piece: int) -> float:
     return (value ^ (value >> 16)) / (1 << 30) - 1.0
 
 
+@inlined
+def compute_dispatch_ns(copies: Copies, size_bytes: int) -> int:
+    """Return the mean dispatch cost of one real copy, as ``RepairConfig.compute_dispatch_ns`` does."""
+    settings = copies.settings
+    return settings.object_ns * (max(1, -(-size_bytes // settings.object_bytes)) if settings.object_bytes else 1)
+
+
 def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
     """Draw the dispatch costs of a copy's rounds. They vary, so that copies that start together leave lockstep."""
     settings = copies.settings
-    deviation_ns = settings.dispatch_ns * settings.dispatch_spread
+    deviation_ns = copy.dispatch_ns * settings.dispatch_spread
     deviation_ns *= _draw_deviation(settings.dispatch_key, copy.group, copy.piece)
-    copy.idle_ns = max(0, int(settings.dispatch_ns + deviation_ns) - settings.lead_ns)
+    copy.idle_ns = int(copy.dispatch_ns + deviation_ns) - settings.lead_ns
     # The deviations of many rounds cancel.
-    copy.between_ns = int(max(0.0, copy.rounds - 1) * settings.dispatch_ns)
+    copy.between_ns = int(max(0.0, copy.rounds - 1) * copy.dispatch_ns)
 
 
 def _name_bottleneck(copies: Copies, copy: Copy) -> None:
@@ -261,7 +269,7 @@ def _name_bottleneck(copies: Copies, copy: Copy) -> None:
     serial_ns = copy.decode_ns + copy.write_ns
     slowest_limit = limits.DISKS if copy.write_ns > copy.alone_ns else copy.slowest_limit
     copy.limit, copy.queued_limit = limits.copy_limits(
-        copy.rounds * copies.settings.dispatch_ns,
+        copy.rounds * copy.dispatch_ns,
         float(copy.shared_ns + serial_ns),
         float(copy.alone_ns + serial_ns),
         copy.rounds * (copy.read_bytes // copy.weight),
@@ -278,7 +286,7 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
     if copy.stalled_ratio and stalled_ns > copy.shared_ns:
         copy.shared_ns = stalled_ns
         copy.busiest_limit = limits.CLIENTS
-    copies.progress.transfer_ratio = copy.shared_ns / (copy.shared_ns + copy.rounds * copies.settings.dispatch_ns)
+    copies.progress.transfer_ratio = copy.shared_ns / (copy.shared_ns + copy.rounds * copy.dispatch_ns)
 
 
 def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
@@ -376,7 +384,7 @@ def measure_progress_ratio(copies: Copies, copy: Copy, at_ns: int) -> float:
     if at_ns >= copy.transfer_end_ns:
         return 1.0
     # Each of several rounds has a dispatch cost, also the last.
-    span_ns = copy.transfer_end_ns - copy.transfer_start_ns + (copies.settings.dispatch_ns if copy.rounds > 1 else 0)
+    span_ns = copy.transfer_end_ns - copy.transfer_start_ns + (copy.dispatch_ns if copy.rounds > 1 else 0)
     ratio = (at_ns - copy.transfer_start_ns) / max(1, span_ns)
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.leg_count):

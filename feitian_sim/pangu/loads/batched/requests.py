@@ -158,6 +158,7 @@ class Requests:
         # The fastest that a copy can be, in bits a second.
         disk_rate = max(disk.config.read_bandwidth for disk in cell.disks)
         self._copy_rate = min(config.repair.rate, disk_rate)
+        self._typical_dispatch_ns = config.typical_dispatch_ns
         # Real times: the end of the last segment, of the last histogram, the last change, the last look at the copies.
         self._done_ns = self._emitted_ns = self._changed_ns = self._noted_ns = 0
         self._noted_clock_ns = self._noted_copies = 0
@@ -468,7 +469,7 @@ class Requests:
     def _copy_tick_ns(self) -> int:
         """How long the list of running copies is valid: a copy transfers nothing while it is being dispatched."""
         transfer_ns = int(8 * self._config.chunk_size * SECOND / self._copy_rate)
-        return max(self._config.repair.dispatch_cost, transfer_ns // _TICKS_PER_COPY, 10 * MILLISECOND)
+        return max(self._typical_dispatch_ns, transfer_ns // _TICKS_PER_COPY, 10 * MILLISECOND)
 
     def _find_idle_ns(self) -> int:
         """Return how long it is certain that no request is in flight, so that the running copies do not matter."""

@@ -1,6 +1,6 @@
 # Pangu with the defaults of Ceph 18 on hard disks. Select it with `extends: ceph`.
 #
-# Not reproduced: Ceph's protocols and CPU costs, objects of 4 MiB, mClock, scrubbing
+# Not reproduced: Ceph's protocols and CPU costs, a seek for each 4 MiB, mClock, scrubbing
 # and the full ratios. A client codes its writes itself and reads only the pieces that
 # it needs; in Ceph the primary OSD codes, and reads all pieces even for less than
 # k stripe units.
@@ -33,11 +33,11 @@ pangu:
     # osd_max_backfills is one for each disk, the default of per_server. There is no
     # limit for the cluster.
     per_cluster: 1000000
-    # An object of 4 MiB, then osd_recovery_sleep_hdd of 0.1 s. Ceph's study of mClock
-    # and WPQ measured 23 MiB/s beside clients, and 388 MiB/s on NVMe: set that rate
-    # for SSDs.
-    rate: 30MB/s
-    dispatch_cost: 0s
+    # osd_recovery_sleep_hdd, after each object. RBD, CephFS and RGW cut their data
+    # into objects of at most 4 MiB. The rate of a copy is not limited.
+    dispatch_cost: 100ms
+    object_size: 4MiB
+    rate: 10GB/s
   # A client has no timeout (rados_osd_op_timeout is 0). It waits until a silent OSD is
   # marked down: osd_heartbeat_grace and up to one osd_heartbeat_interval, 20 to 26 s.
   # The waits below are the middle of that range. data_deadline is its end, since it

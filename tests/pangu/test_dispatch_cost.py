@@ -1,0 +1,96 @@
+"""The cost of a repair or move beside its bytes, in both models."""
+
+from __future__ import annotations
+
+import pytest
+
+from feitian_sim.kernel import MIB, MILLISECOND
+from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.scenario import build, load_text
+
+MODELS = pytest.mark.parametrize("model", ["explicit", "batched"])
+#: One copy at a time, between disks so fast that only the dispatch cost counts.
+SERIAL = """
+name: serial
+duration: 10m
+cluster:
+  racks: 7
+  machines_per_rack: 1
+  machine: {disks: 1, nic: 800Gbit/s, disk: {read_bandwidth: 100GB/s, write_bandwidth: 100GB/s, seek: 1us}}
+pangu:
+  heartbeat: {timeout: 10s}
+  coding: {core_rate: 1000GB/s}
+  repair: {per_cluster: 1, rate: 100GB/s, dispatch_spread: 0}
+  drain: {per_cluster: 1, bandwidth: 200GB/s}
+"""
+LOSS = "faults=[{kind: machine-loss, at: 5s, target: {machine: r6/m0}}]"
+BY_OBJECT = "pangu.repair.dispatch_cost=100ms", "pangu.repair.object_size=4MiB"
+CODED = "pangu.redundancy=rs-4-2", "pangu.coding.on_write=true"
+
+
+def measure(text: str, model: str, *settings: str) -> dict[str, float]:
+    return build(load_text(text, overrides=[f"pangu.model={model}", *settings])).run().metrics
+
+
+def measure_copy_s(model: str, file_mib: int, *settings: str) -> float:
+    dataset = f"pangu.dataset={{bytes: {30 * file_mib}MiB, file_size: {file_mib}MiB}}"
+    metrics = measure(SERIAL, model, dataset, LOSS, *settings)
+    return metrics["pangu.restore_after_detection_s"] / metrics["pangu.replicas_repaired_count"]
+
+
+@pytest.mark.parametrize(
+    ("size_bytes", "data_count", "objects"),
+    [(0, 1, 1), (4 * MIB, 1, 1), (4 * MIB + 1, 1, 2), (64 * MIB, 1, 16), (64 * MIB, 4, 64), (4 * MIB // 9 + 1, 9, 1)],
+)
+def test_the_objects_of_a_copy(size_bytes: int, data_count: int, objects: int):
+    config = RepairConfig.model_validate({"dispatch_cost": "100ms", "object_size": "4MiB"})
+    assert config.compute_dispatch_ns(size_bytes, data_count) == objects * 100 * MILLISECOND
+
+
+@MODELS
+@pytest.mark.parametrize(
+    ("file_mib", "settings", "copy_s"),
+    [(64, BY_OBJECT[:1], 0.1), (64, BY_OBJECT, 1.6), (10, BY_OBJECT, 0.3), (16, (*BY_OBJECT, *CODED), 0.4)],
+)
+def test_a_repair_pays_for_each_object(model: str, file_mib: int, settings: tuple[str, ...], copy_s: float):
+    assert measure_copy_s(model, file_mib, *settings) == pytest.approx(copy_s, rel=0.1)
+
+
+@MODELS
+def test_a_small_piece_among_large_ones_pays_only_for_itself(model: str):
+    """A file is a chunk of 16 objects and one of a single object."""
+    dataset = "pangu.dataset={bytes: 1950MiB, file_size: 65MiB}"
+    metrics = measure(SERIAL, model, dataset, LOSS, *BY_OBJECT)
+    copies = metrics["pangu.replicas_repaired_count"]
+    duration_s = metrics["pangu.restore_after_detection_s"]
+    large = round((metrics["pangu.repair_bytes_per_s"] * duration_s / MIB - copies) / 63)
+    assert 0 < large < copies
+    assert duration_s == pytest.approx(1.6 * large + 0.1 * (copies - large), rel=0.03)
+
+
+@MODELS
+def test_a_move_pays_for_each_object(model: str):
+    """16 objects in each 64 MiB."""
+    drain = "operations=[{kind: machine-drain, at: 5s, target: {machine: r6/m0}}]"
+    metrics = measure(SERIAL, model, "pangu.dataset={bytes: 2GiB}", drain, *BY_OBJECT)
+    assert metrics["pangu.drain_bytes_per_s"] == pytest.approx(64 * MIB / 1.6, rel=0.1)
+
+
+SMALL_IN_CEPH = """
+extends: ceph
+name: small-objects-in-ceph
+duration: 3m
+cluster: {racks: 6, machines_per_rack: 1, machine: {disks: 1}}
+pangu: {dataset: {bytes: 15MiB, file_size: 64KiB}, repair: {delay: 30s, per_server: 1}}
+faults:
+  - {kind: machine-loss, at: 30s, target: {machine: r5/m0}}
+"""
+
+
+@MODELS
+def test_cephs_preset_pauses_after_each_small_object(model: str):
+    """Five OSDs each pause for 0.1 s after an object. Seeks and idle slots add to that."""
+    metrics = measure(SMALL_IN_CEPH, model)
+    pauses_s = metrics["pangu.replicas_repaired_count"] * 0.1 / 5
+    assert pauses_s > 2
+    assert pauses_s <= metrics["pangu.restore_after_detection_s"] - 30 <= 3 * pauses_s
