@@ -20,6 +20,9 @@ from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 
 #: Default clones per two-disk server in the cluster, and the default drain bandwidth per disk in bits per second.
 _GFS_SHARE, _DRAIN_BPS_PER_DISK = 0.4, 400_000_000
+#: The default dispatch cost of a copy of at least this size; a smaller one pays in proportion.
+FULL_DISPATCH_NS = 1_900_000_000
+FULL_DISPATCH_BYTES = 64 << 20
 #: A minimum of pieces, relative to the data pieces.
 _SPARE = r"^k(?: ?\+ ?(\d{1,2}))?$"
 
@@ -148,19 +151,19 @@ class RepairConfig(StrictModel):
         "Source: a third of a disk's sequential bandwidth; balancing and repair limits of HDFS and Ceph lie between 10 "
         "and 50 MB/s.",
     )
-    dispatch_cost: Duration = Field(
-        default=written("1.9s"),
+    dispatch_cost: Duration | None = Field(
+        default=None,
         description="Time that a clone occupies its slot beside moving bytes: being planned, commanded, set up, "
-        "synced and reported, on average; default 1.9s. Source: "
+        "synced and reported, on average; default: in proportion to its size, up to 1.9s for 64MiB or more. Source: "
         "calibrated, the one free parameter, to the recovery of GFS, SOSP 2003, sec. 6.2.5 (23.2 minutes where the "
-        "limits alone allow 18.0).",
+        "limits alone allow 18.0), whose large chunks say nothing about a fixed cost of small ones.",
     )
     object_size: Size | None = Field(
         default=None,
         gt=0,
-        description="A repair or move pays dispatch_cost for each object of at most this size, in size units; a piece of "
-        "a code holds 1/k of each object; default: once for a chunk or piece. Source: Ceph recovers object by object, "
-        "and RBD, CephFS and RGW cut their data into objects of 4MiB.",
+        description="A repair or move pays a stated dispatch_cost for each object of at most this size, in size units; a "
+        "piece of a code holds 1/k of each object; default: once for a chunk or piece. Source: Ceph recovers object by "
+        "object, and RBD, CephFS and RGW cut their data into objects of 4MiB.",
         examples=["4MiB"],
     )
     dispatch_spread: Ratio = Field(
@@ -226,6 +229,8 @@ class RepairConfig(StrictModel):
 
     def compute_dispatch_ns(self, size_bytes: int, data_count: int = 1) -> int:
         """Return the mean dispatch cost of copying a replica, or a piece of a code with ``data_count`` data pieces."""
+        if self.dispatch_cost is None:
+            return FULL_DISPATCH_NS * min(size_bytes, FULL_DISPATCH_BYTES) // FULL_DISPATCH_BYTES
         object_bytes = self.compute_object_bytes(data_count)
         return self.dispatch_cost * (max(1, -(-size_bytes // object_bytes)) if object_bytes else 1)
 

@@ -265,6 +265,8 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
          "with pangu.coding.on_write: each request is a stripe, whose size pangu.chunk_size limits"),
     Rule(RepairConfig, "per_cluster_share", lambda repair, _: repair.per_cluster is not None,
          "when per_cluster is set: set only one of them"),
+    Rule(RepairConfig, "object_size", lambda repair, _: repair.dispatch_cost is None,
+         "without dispatch_cost, whose default follows the bytes: state the cost of an object"),
     Rule(PanguConfig, "survey", lambda pangu, _: pangu.dataset is None, "without pangu.dataset: add one"),
     Rule(PanguConfig, "share_layout request_budget max_pieces", lambda pangu, _: pangu.model != "batched",
          "in the explicit model: set pangu.model: batched"),

@@ -7,7 +7,8 @@ description: >-
   each using at most 6.25 MB/s, all chunks were restored in 23.2 minutes, at 440 MB/s. Their GB is 1024 MB (600 x
   1024 MB / 1392 s = 441 MB/s), so the mean chunk holds 41 MiB, and 18.0 minutes is the floor that the limits set. The
   difference to 23.2 is work around each clone that the paper does not itemise; it is the one calibrated
-  parameter, pangu.repair.dispatch_cost, and the same default serves every Pangu scenario. How that cluster's
+  parameter, pangu.repair.dispatch_cost, and the same default serves every Pangu scenario. It was fitted as 1.9 s for
+  each clone, and is now paid in proportion below 64 MiB, which makes this recovery 8 % shorter. How that cluster's
   racks were wired is not published: here every machine stands alone behind a 100 Mbit/s NIC, as in the paper's
   micro-benchmarks, on switches that do not limit, so that the limits on cloning are what binds.
 seed: 42

@@ -108,6 +108,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
         "pangu={redundancy: rs-6-3, coding: {on_write: true}}",
     ),
     ("pangu.repair.per_cluster_share", "pangu.repair={per_cluster: 5, per_cluster_share: 10%}"),
+    ("pangu.repair.object_size", "pangu.repair.object_size=4MiB"),
     ("pangu.survey", "pangu={survey: {}}"),
     ("pangu.share_layout", "pangu.share_layout=true"),
     ("pangu.rebalance.bandwidth", "pangu.rebalance={kind: lazy, bandwidth: 1MB/s}"),

@@ -58,7 +58,8 @@ def test_p3_a_server_that_comes_back_keeps_what_is_good_and_drops_the_rest():
 
 
 def test_a_replica_that_missed_the_end_of_its_chunk_but_no_byte_of_it_is_good_when_its_server_returns():
-    harness = CellHarness()
+    # The server must return before its replica is replaced.
+    harness = CellHarness(repair={"dispatch_cost": "1.9s"})
     client = harness.client("r0/m1")
     harness.do(client.create("/log"))
     harness.do(client.append("/log", MIB))

@@ -76,6 +76,30 @@ def test_a_move_pays_for_each_object(model: str):
     assert metrics["pangu.drain_bytes_per_s"] == pytest.approx(64 * MIB / 1.6, rel=0.1)
 
 
+@MODELS
+@pytest.mark.parametrize(("chunk_mib", "copy_s"), [(16, 0.475), (64, 1.9), (128, 1.9)])
+def test_the_default_cost_follows_the_size_up_to_a_default_chunk(model: str, chunk_mib: int, copy_s: float):
+    assert measure_copy_s(model, chunk_mib, f"pangu.chunk_size={chunk_mib}MiB") == pytest.approx(copy_s, rel=0.05)
+
+
+SMALL_ON_SSDS = """
+name: small-objects
+duration: 2m
+cluster: {racks: 5, machines_per_rack: 1, machine: {disks: 1, disk: ssd-1tb}}
+pangu: {dataset: {bytes: 16MB, file_size: 32kB}, repair: {per_server: 4}}
+faults:
+  - {kind: disk-fail, at: 1m, replace_after: 1s, target: {disk: r4/m0/d0}}
+"""
+
+
+@MODELS
+def test_small_objects_do_not_pay_the_cost_of_a_chunk(model: str):
+    """Two slots. A copy takes 1.9 s x 32 kB / 64 MiB = 0.9 ms, 0.64 ms at 50 MB/s, and an access and messages."""
+    metrics = measure(SMALL_ON_SSDS, model)
+    copy_s = 2 * metrics["pangu.restore_after_detection_s"] / metrics["pangu.replicas_repaired_count"]
+    assert 0.0015 < copy_s < 0.003
+
+
 SMALL_IN_CEPH = """
 extends: ceph
 name: small-objects-in-ceph

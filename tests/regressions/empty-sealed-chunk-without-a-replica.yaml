@@ -10,6 +10,7 @@ cluster:
   clients: {machines: 1}
 nuwa: {servers: 3}
 pangu:
+  repair: {dispatch_cost: 1.9s}
   chunk_size: 1MiB
   lease: 250ms
   heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}

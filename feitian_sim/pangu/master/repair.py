@@ -67,7 +67,7 @@ class Clone:
     target: int
     queued_ns: int
     started_ns: int
-    #: The time until its command is sent; ``pangu.repair.dispatch_cost`` for each object, on average.
+    #: The time until its command is sent; ``RepairConfig.compute_dispatch_ns`` on average.
     dispatch_ns: int
     #: Of a piece that is rebuilt: its stripe, what is read, and the tree of each slice.
     stripe: StripePlace | None = None

@@ -11,7 +11,8 @@ from tests.support.pangu.cell_harness import CellHarness
 @pytest.mark.parametrize("is_sealed", [True, False], ids=["sealed", "open"])
 @pytest.mark.parametrize(("size_bytes", "lost"), [(0, 0), (100, 1)])
 def test_a_chunk_without_replicas_is_lost_only_if_it_has_bytes(size_bytes: int, lost: int, is_sealed: bool) -> None:
-    harness = CellHarness()
+    # The disks must fail before a repair puts a replica beside a master's log.
+    harness = CellHarness(repair={"dispatch_cost": "1.9s"})
     client = harness.client()
     if is_sealed:
         harness.do(client.create("/g"))

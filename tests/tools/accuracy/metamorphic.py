@@ -153,7 +153,10 @@ def _relieve(run: Run, key: str) -> Settings:
             balancer, name = balancer_of(scenario), key.rpartition(".")[2]
             relieved = getattr(balancer, name) // 2 if name == "interval" else 2 * getattr(balancer, name)
             key, value = "pangu.rebalance", balancer.model_copy(update={name: relieved}).model_dump_json()
-        case "pangu.repair.dispatch_cost" | "pangu.repair.delay" | "pangu.heartbeat.timeout" | "kuafu.cpu_per_message":
+        case "pangu.repair.dispatch_cost":
+            stated_ns = pangu_of(scenario).repair.dispatch_cost
+            value = f"{(pangu_of(scenario).typical_dispatch_ns if stated_ns is None else stated_ns) // 2}ns"
+        case "pangu.repair.delay" | "pangu.heartbeat.timeout" | "kuafu.cpu_per_message":
             value = f"{_value_of(scenario, key) // 2}ns"
         case _ if key.endswith((".nic", ".rate", ".bandwidth", ".core", ".link")) and _value_of(scenario, key):
             value = f"{2 * _value_of(scenario, key)}bit/s"

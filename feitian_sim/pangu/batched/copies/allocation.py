@@ -33,7 +33,7 @@ from feitian_sim.pangu.batched.copies.state import (
 )
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.config import FULL_DISPATCH_BYTES, FULL_DISPATCH_NS, PanguConfig
 from feitian_sim.pangu.master.moves import Limits
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 
@@ -70,7 +70,8 @@ def allocate_copies(
     max_planned = BATCH + MAX_CHECKS
     settings = CopySettings.allocate(
         1,
-        object_ns=repair.dispatch_cost,
+        object_ns=FULL_DISPATCH_NS if repair.dispatch_cost is None else repair.dispatch_cost,
+        full_cost_bytes=FULL_DISPATCH_BYTES if repair.dispatch_cost is None else 0,
         object_bytes=repair.compute_object_bytes(table.scheme.data_count),
         dispatch_spread=repair.dispatch_spread,
         dispatch_key=datacenter.sim.stream("pangu.placement", "", "dispatch").integer(1 << 31),

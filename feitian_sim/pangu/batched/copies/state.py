@@ -35,6 +35,8 @@ class CopySettings(Record):
     #: The mean dispatch cost of an object, and its bytes in a piece; 0 bytes if each piece is one object.
     object_ns: int
     object_bytes: int
+    #: If not 0, a piece below this size pays only its share of ``object_ns``.
+    full_cost_bytes: int
     #: The share by which the dispatch cost of a copy varies, and the key of its draws.
     dispatch_spread: float
     dispatch_key: int

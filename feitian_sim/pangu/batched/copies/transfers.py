@@ -251,6 +251,8 @@ def _draw_deviation(key: int, group: int, piece: int) -> float:
 def compute_dispatch_ns(copies: Copies, size_bytes: int) -> int:
     """Return the mean dispatch cost of one real copy, as ``RepairConfig.compute_dispatch_ns`` does."""
     settings = copies.settings
+    if settings.full_cost_bytes:
+        return settings.object_ns * min(size_bytes, settings.full_cost_bytes) // settings.full_cost_bytes
     return settings.object_ns * (max(1, -(-size_bytes // settings.object_bytes)) if settings.object_bytes else 1)
 
 
