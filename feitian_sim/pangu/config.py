@@ -550,13 +550,24 @@ class SurveyConfig(StrictModel):
         return tuple(dict.fromkeys(count for count in counts if count <= servers))
 
 
-def _master_log() -> ReplogConfig:
+class MasterLogConfig(ReplogConfig):
+    """Configuration of the masters' replicated log."""
+
+    nvram: bool = Field(
+        default=True,
+        description="Whether records go to a fast device of their own, so that a sync takes 0.1 ms and no time of the "
+        "machine's log disk. They are still lost with that disk. Default true. Source: the edit log of HDFS and the "
+        "monitors of Ceph are kept off the disks of data; GFS has machines for its master, SOSP 2003, sec. 6.1.",
+    )
+
+
+def _master_log() -> MasterLogConfig:
     """Return the default configuration of the masters' log, whose leader is elected through Nuwa.
 
     Standby masters need not learn at once that a record is committed: the next record usually carries that information,
     and a new leader finds out by itself. An HDFS standby reads the journal once a minute (dfs.ha.tail-edits.period).
     """
-    return ReplogConfig(self_elect=False, announce_after=written("1s"))
+    return MasterLogConfig(self_elect=False, announce_after=written("1s"))
 
 
 class MasterElectionConfig(StrictModel):
@@ -659,7 +670,7 @@ class PanguConfig(StrictModel):
         description="Masters, of which one is active and the others are standbys that apply its log (count); default "
         "3. Source: requirement P7 in docs/explanation/systems/pangu.md.",
     )
-    log: ReplogConfig = Field(default_factory=_master_log, description="The masters' replicated log.")
+    log: MasterLogConfig = Field(default_factory=_master_log, description="The masters' replicated log.")
     election: MasterElectionConfig = Field(
         default_factory=MasterElectionConfig, description="Choosing the active master."
     )

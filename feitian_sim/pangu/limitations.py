@@ -36,9 +36,7 @@ def _rereads_what_fits_memory(run: MeasuredRun) -> bool:
 
 
 def _shares_a_busy_disk_with_the_log(run: MeasuredRun) -> bool:
-    pangu = run.scenario.pangu
-    is_small = run.scenario.cluster.disk_count <= 10 * pangu.masters
-    return is_small and not pangu.log.nvram and not run.has_only_ssds and run.utilization("disk") > SATURATED
+    return not run.scenario.pangu.log.nvram and not run.has_only_ssds and run.utilization("disk") > SATURATED
 
 
 def _writes_small_files_to_busy_disks(run: MeasuredRun) -> bool:

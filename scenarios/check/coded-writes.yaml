@@ -26,6 +26,7 @@ nuwa:
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 
 pangu:
+  log: {nvram: false}
   masters: 3
   redundancy: rs-3-3
   coding: {on_write: true, delay: 100ms}

@@ -27,6 +27,7 @@ nuwa:
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 
 pangu:
+  log: {nvram: false}
   masters: 3
   replicas: 3
   chunk_size: 4MiB

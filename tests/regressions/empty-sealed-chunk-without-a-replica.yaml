@@ -10,6 +10,7 @@ cluster:
   clients: {machines: 1}
 nuwa: {servers: 3}
 pangu:
+  log: {nvram: false}
   repair: {dispatch_cost: 1.9s}
   chunk_size: 1MiB
   lease: 250ms

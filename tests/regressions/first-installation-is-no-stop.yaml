@@ -20,6 +20,7 @@ nuwa:
   read_cpu: 5ms
 zhongkui: {session: 1200ms, lifetime: 24s, renew_before: 19s, overlap: 24s, skew: 1s}
 pangu:
+  log: {nvram: false}
   masters: 3
   replicas: 3
   chunk_size: 1MiB

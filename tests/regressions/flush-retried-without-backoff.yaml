@@ -32,7 +32,7 @@ pangu:
   writer_lease: 400ms
   block_file: {slow_after: 150ms}
   admission: {order: lifo, drop_expired: never}
-  log: {heartbeat: 30ms, election_timeout: 120ms, election_spread: 15ms, self_elect: false, pre_vote: true, leader_needs_disk: false, lease: 
+  log: {nvram: false, heartbeat: 30ms, election_timeout: 120ms, election_spread: 15ms, self_elect: false, pre_vote: true, leader_needs_disk: false, lease: 
       120ms, clock_error: 5ms, retry: 300ms, batch_commands: 256, batch_bytes: 1MiB, window: 1, announce_after: 5ms, catch_up_bytes: 3300B, 
       snapshot_every: 10000, elide: true, propose_cpu: 10us, send_cpu: 1us, accept_cpu: 22us, replay_cpu: 10us}
   drain: {per_cluster: 1000, retry_after: 7500ms, linger: 1m, per_server: 1}

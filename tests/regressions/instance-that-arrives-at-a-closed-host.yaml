@@ -24,6 +24,7 @@ nuwa:
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 zhongkui: {servers: 1}
 pangu:
+  log: {nvram: false}
   masters: 3
   replicas: 3
   chunk_size: 1MiB

@@ -18,6 +18,7 @@ nuwa:
   backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 pangu:
+  log: {nvram: false}
   masters: 3
   replicas: 3
   chunk_size: 4MiB

@@ -11,6 +11,7 @@ cluster:
 kuafu: {keepalive: 1s, retransmit: 50ms}
 nuwa: {servers: 3}
 pangu:
+  log: {nvram: false}
   masters: 3
   replicas: 3
   chunk_size: 1MiB

@@ -41,7 +41,7 @@ pangu:
   dataset: {bytes: 64MiB, file_size: 8MiB}
   reclaim_after: 500ms
   admission: {order: lifo, drop_expired: never}
-  log: {heartbeat: 30ms, election_timeout: 120ms, election_spread: 60ms, self_elect: false, lease: 120ms, clock_error: 5ms, retry: 150ms, 
+  log: {nvram: false, heartbeat: 30ms, election_timeout: 120ms, election_spread: 60ms, self_elect: false, lease: 120ms, clock_error: 5ms, retry: 150ms, 
       batch_commands: 1, batch_bytes: 16kB, window: 4, announce_after: 30ms, catch_up_bytes: 16KiB, snapshot_every: 10000, elide: true, 
       propose_cpu: 230us, send_cpu: 300us, accept_cpu: 5us, replay_cpu: 20us}
   coding: {delay: 5m, per_cluster: 4, rate: 800Mbit/s}

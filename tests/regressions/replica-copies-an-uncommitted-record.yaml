@@ -35,7 +35,7 @@ pangu:
   client: {call_deadline: 300ms, data_deadline: 500ms, deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   writer_lease: 400ms
   block_file: {slow_after: 150ms}
-  log: {heartbeat: 30ms, election_timeout: 120ms, election_spread: 60ms, self_elect: false, lease: 120ms, clock_error: 5ms, retry: 300ms, 
+  log: {nvram: false, heartbeat: 30ms, election_timeout: 120ms, election_spread: 60ms, self_elect: false, lease: 120ms, clock_error: 5ms, retry: 300ms, 
       batch_commands: 256, batch_bytes: 1MiB, window: 4, announce_after: 1s, catch_up_bytes: 4MiB, snapshot_every: 16, elide: true, 
       propose_cpu: 10us, send_cpu: 1us, accept_cpu: 120us, replay_cpu: 10us}
 fuxi:

@@ -19,6 +19,7 @@ nuwa:
   log: {heartbeat: 100ms, election_timeout: 250ms, election_spread: 120ms, lease: 250ms}
 zhongkui: {session: 1200ms, lifetime: 24s, renew_before: 19s, overlap: 24s, skew: 1s}
 pangu:
+  log: {nvram: false}
   masters: 3
   replicas: 3
   chunk_size: 1MiB

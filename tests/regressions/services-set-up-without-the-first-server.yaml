@@ -17,6 +17,7 @@ nuwa:
   backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 pangu:
+  log: {nvram: false}
   repair: {dispatch_cost: 1.9s}
   masters: 3
   lease: 500ms

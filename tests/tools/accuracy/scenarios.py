@@ -165,7 +165,7 @@ def _storage(random: Random, coded_share: float) -> tuple[Node, int]:
     if write_path.random() < 0.2:
         pangu["allocation_unit"] = write_path.choice(("64KiB", "3MiB"))
     if write_path.random() < 0.3:
-        pangu["log"] = {"nvram": True}
+        pangu["log"] = {"nvram": False}
     if pangu.get("placement") == "crush" and write_path.random() < 0.5:
         pangu["placement"] = {"kind": "crush", "balancer": True}
     if "coding" in pangu and write_path.random() < 0.5:

@@ -16,8 +16,6 @@ pangu:
   spread: {machine: 1}
   # osd_pool_erasure_code_stripe_unit.
   coding: {on_write: true, stripe_unit: 4KiB}
-  # No monitor takes part in a write, so the masters' log must not limit it.
-  log: {nvram: true}
   # osd_pool_default_min_size: 2 of 3 replicas, and k + 1 pieces. A group with fewer
   # blocks its reads and writes.
   min_pieces: k+1

@@ -12,8 +12,6 @@ pangu:
   chunk_size: 128MiB
   # The cells of the built-in policies, such as RS-6-3-1024k.
   coding: {on_write: true, stripe_unit: 1MiB}
-  # The edit log is not on a DataNode's disk.
-  log: {nvram: true}
   # dfs.namenode.replication.min is 1; a striped write needs its data blocks.
   min_pieces: k
   # The block size of ext4 and XFS.

@@ -23,8 +23,6 @@ pangu:
   # Blocks of 1 MiB (blockSizeV2 in cmd/object-api-common.go) are split over the k data
   # drives (ShardSize in cmd/erasure-coding.go). With another k, set 1 MiB / k.
   coding: {on_write: true, stripe_unit: 87382B}
-  # There is no metadata server, so the masters' log must not limit writes.
-  log: {nvram: true}
   # The write quorum. Set k+1 if half of the pieces are parities; here reads then need
   # that many too.
   min_pieces: k
