@@ -231,7 +231,10 @@ class ClientMachines(StrictModel):
     """Client machines: one more rack, called ``clients``, in no power domain and without disks."""
 
     machines: int = Field(
-        default=16, ge=1, description="Client machines (count); default 16. Source: GFS, SOSP 2003, sec. 6.1."
+        default=16,
+        ge=1,
+        description="Client machines (count); default 16, and more if Pangu's loads could keep them over half busy. "
+        "Source: GFS, SOSP 2003, sec. 6.1.",
     )
     per_server: float | None = Field(
         default=None,
@@ -363,8 +366,8 @@ class ClusterConfig(StrictModel):
     )
     clients: ClientMachines | None = Field(
         default=None,
-        description="Client machines (no unit); default: one for ten machines of the cluster, 4 at least. Source: "
-        "chosen so that the clients' NICs carry a tenth of what the cluster's could, which loads no test here.",
+        description="Client machines (no unit); default: one for ten machines of the cluster, 4 at least, and more if "
+        "Pangu's loads could keep them over half busy. Source: chosen so that they are not the bottleneck.",
     )
     sample_machines: tuple[str, ...] | None = Field(
         default=None,

@@ -20,6 +20,7 @@ from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.pangu.config import DatasetConfig
+from feitian_sim.pangu.loads.client_demand import count_client_machines
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Position, Problem, ScenarioProblems, in_order
@@ -224,6 +225,7 @@ def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenar
         raise ScenarioError(str(error)) from None
     partial_scenario, listed = _with_listed_machines(partial_scenario, loaded.base_dir, loaded.data_dirs)
     partial_scenario, sized = _with_dataset_size(partial_scenario)
+    partial_scenario = _with_client_machines(partial_scenario)
     partial_scenario, coded = own_parts.with_loaded_code(partial_scenario, loaded.policies)
     if problems := listed + sized + coded + list(errors_of_settings(partial_scenario)):
         raise ScenarioProblems(problems)
@@ -298,6 +300,7 @@ def _checked(
         partial_scenario = replace(partial_scenario, base_dir=base_dir, data_dirs=folders)
         partial_scenario, listed = _with_listed_machines(partial_scenario, base_dir, folders)
         partial_scenario, sized = _with_dataset_size(partial_scenario)
+        partial_scenario = _with_client_machines(partial_scenario)
         found += listed + sized
     # A value that could not be read as YAML has its problem already.
     unread = {problem.position for problem in problems}
@@ -413,6 +416,23 @@ def _apply_disk_fill(partial_scenario: PartialScenario) -> list[Problem]:
     if is_kept:
         cluster.keep_disk_fill()
     return []
+
+
+def _with_client_machines(partial_scenario: PartialScenario) -> PartialScenario:
+    """Raise the number of client machines to what the loads need, where it is left out."""
+    scenario = partial_scenario.scenario
+    cluster = scenario.cluster
+    if scenario.pangu is None or partial_scenario.invalid:
+        return partial_scenario
+    # The result becomes a value of the scenario, so that the stored one, which states every key, gives the same run.
+    stated = partial_scenario.source.data["cluster"].get("clients") or {}
+    if "machines" in stated or stated.get("per_server"):
+        return partial_scenario
+    machines = count_client_machines(scenario.load, cluster, scenario.pangu, scenario.kuafu)
+    if machines <= cluster.client_config.machines:
+        return partial_scenario
+    cluster = cluster.model_copy(update={"clients": cluster.client_config.model_copy(update={"machines": machines})})
+    return replace(partial_scenario, scenario=scenario.model_copy(update={"cluster": cluster}))
 
 
 def _with_dataset_size(partial_scenario: PartialScenario) -> tuple[PartialScenario, list[Problem]]:

@@ -178,7 +178,7 @@ class Evaluator:
 
     @property
     def adds_clients(self) -> bool:
-        """Whether there is a client machine for each server. The few default ones would limit a large load."""
+        """Whether there is a client machine for each server, so that their number does not vary with the policy."""
         return bool(self.today.scenario.load) and not self.today.data["cluster"].get("clients")
 
     @property
