@@ -240,7 +240,7 @@ class BurstSurveyed(Fact):
 
 @fact("pangu.redundancy", canonical=False)
 class Redundancy(Fact):
-    """Sampled: number of chunks with ``missing`` replicas missing, by ground truth.
+    """Sampled: number of chunks with ``missing`` replicas missing, by ground truth and as in :class:`AtRisk`.
 
     An erasure-coded stripe counts as one chunk, and its fragments as replicas.
     """
@@ -388,7 +388,7 @@ class Survival(Fact):
     """Emitted at the end of a run: the number of sealed chunks in the namespace, and how many are lost.
 
     A chunk is lost if no working disk has a good replica. Disks of machines that are down count as working, because their
-    data may come back. ``under_replicated``: chunks of files that are missing a replica on the machines that are up, or
+    data may come back. ``under_replicated``: chunks of files that are missing a replica, as in :class:`AtRisk`, or
     whose stripe is missing a fragment; lost chunks are included. An open chunk counts, in all three numbers, only if
     acknowledged bytes of it are lost. An empty chunk is never lost.
     """

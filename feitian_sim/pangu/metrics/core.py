@@ -268,7 +268,7 @@ def repair_bytes_per_s(tables: Tables) -> Measured:
 
 
 def replicas_missing(tables: Tables) -> Measured:
-    """Return the number of replicas missing from the disks at the end of the run."""
+    """Return the number of replicas missing at the end of the run."""
     columns = tables.columns("pangu.redundancy")
     if not columns:
         return None
@@ -477,7 +477,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.under_replicated_chunks_count",
         "",
-        "Chunks that are missing one or more replicas on working disks of machines that are up, at the end of the run "
+        "Chunks that are missing one or more replicas, as pangu.time_at_risk_s defines it, at the end of the run "
         "(pangu.survival). Under a code, all chunks of data in the stripes that are missing a piece.",
         partial(Tables.last, kind="pangu.survival", column="under_replicated"),
         label="under-replicated chunks",
@@ -669,8 +669,6 @@ def find_degraded(tables: Tables) -> Iterator[Degraded]:
             yield Degraded("pangu", f"{lost:,} of {counted(total, 'chunk')}", "lost for good")
         if count > lost:
             yield Degraded("pangu", counted(count - lost, "chunk"), f"below full redundancy{cause}")
-    elif tables.last("pangu.at_risk", "at_risk"):
-        yield Degraded("pangu", "chunks", "below full redundancy, with replicas that are unreachable or corrupt")
     for server, reason in find_blocked_drains(tables).items():
         yield Degraded("pangu", f"the drain of {server}", f"is blocked: {reason}")
 

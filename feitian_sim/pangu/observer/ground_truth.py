@@ -40,7 +40,7 @@ from feitian_sim.pangu.master.trace import tree_fact
 from feitian_sim.pangu.messages.stripes import NONE
 from feitian_sim.pangu.move_facts import Balance
 from feitian_sim.pangu.observer.disk_use import DiskUse
-from feitian_sim.pangu.observer.intact_count import IntactCount, ServerShare
+from feitian_sim.pangu.observer.intact_count import ServerShare
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.observer.risk import RiskObserver
 from feitian_sim.pangu.observer.shortfall import Shortfall
@@ -83,7 +83,6 @@ class GroundTruth:
         self._acknowledged = acknowledged
         self._disk_use = disk_use
         self._replicas = replicas
-        self._up = IntactCount(local_replicas, replicas, lambda replicas: replicas.machine.up)
         self._risk = risk
         # The context of the active master, or of the last one while there is none.
         self._context: MasterContext | None = None
@@ -104,31 +103,26 @@ class GroundTruth:
         """Track the servers whose replicas or machine change, so that the others need no rescan."""
         index = {replicas.machine.name: server for server, replicas in self._local_replicas.items()}
 
-        def note(server: int) -> None:
-            self._up.note(server)
-            self._risk.note(server)
-
         def note_machine(_time_ns: int, fact: _MachineFact) -> None:
             if fact.machine in index:
-                note(index[fact.machine])
+                self._risk.note(index[fact.machine])
 
         for server, local_replicas in self._local_replicas.items():
-            local_replicas.store.on_change = partial(note, server)
+            local_replicas.store.on_change = partial(self._risk.note, server)
         for what in (MachineCrashed, MachineRestarted, MachineSwitchedOff, MachineSwitchedOn):
             self._sim.facts.subscribe(what, note_machine)
 
     def load(self) -> None:
         """Initialize from a dataset that was just placed, without scanning for its replicas."""
-        self._up.load(self.state())
         self._risk.load()
 
     def intact_replicas(self, state: MasterState) -> Counts:
-        """Return each chunk's number of undamaged, current replicas on machines that are up."""
-        return self._up.refreshed(state)
+        """Return each chunk's number of undamaged, current replicas on servers that serve (:mod:`.risk`)."""
+        return self._risk.count.refreshed(state)
 
     def shortfall(self) -> Shortfall:
-        """The chunks that are under-replicated on machines that are up."""
-        return self._up.shortfall(self.state())
+        """The chunks that are under-replicated on servers that serve (:mod:`.risk`)."""
+        return self._risk.count.shortfall(self.state())
 
     # Probes
 
@@ -170,7 +164,7 @@ class GroundTruth:
         self._sim.emit(last[2])
 
     def _sample_redundancy(self, state: MasterState) -> None:
-        shortfall = self._up.shortfall(state)
+        shortfall = self._risk.count.shortfall(state)
         for level, chunks in enumerate(shortfall.by_level):
             self._sim.emit(Redundancy(level, chunks))
 
@@ -200,16 +194,16 @@ class GroundTruth:
         return Space(int(lengths.sum()), int(lengths[table.coded].sum()), stored_bytes)
 
     def survival(self) -> Survival:
-        """Count the lost and the under-replicated chunks; a replica on a machine that is down is not lost."""
+        """Count the lost and the under-replicated chunks; a replica on a server that does not serve is not lost."""
         state = self.state()
-        shortfall = self._up.shortfall(state)
+        shortfall = self._risk.count.shortfall(state)
         chunks = sum(shortfall.by_level) if state.chunks.stripes is None else int(_of_files(state.chunks).sum())
         lost_open = self._lost_open_chunks(state.chunks)
         if not shortfall.unreadable:
             return Survival(chunks + lost_open, lost_open, lost_open + shortfall.under_replicated)
         found = self.intact_replicas(state).copy()
-        for replicas in self._local_replicas.values():
-            if not replicas.machine.up:
+        for server, replicas in self._local_replicas.items():
+            if not self._risk.is_serving(server):
                 ServerShare(replicas).refresh(found, state, [], counts=True)
         everywhere = Shortfall(state.chunks, self._replicas)
         everywhere.update(found, [])

@@ -48,7 +48,8 @@ class RiskObserver:
         # Copies of the live state, which has already changed when its notification arrives.
         self._responsive = [True] * len(stores)
         self._serving = [False] * len(stores)
-        self._count = IntactCount(stores, replicas, lambda store: self._serving[store.machine.index], minimum)
+        #: The replicas that count. All tables and metrics take the missing ones from here.
+        self.count = IntactCount(stores, replicas, lambda store: self._serving[store.machine.index], minimum)
         # The instant of the changes that were not evaluated yet.
         self._changed_ns: int | None = 0
         self._unserved = 0
@@ -56,15 +57,14 @@ class RiskObserver:
         #: Whether any chunk was missing a replica at the last evaluation.
         self.at_risk = False
         self._is_wanted = any(map(sim.facts.wants, (AtRisk, Unserved, Exposure)))
+        datacenter.on_change(self._note_machine)
         if self._is_wanted:
-            datacenter.on_change(self._note_machine)
             for kind in (MasterReady, MasterStopped):
                 sim.facts.subscribe(kind, lambda _time_ns, _fact: self.before_change())
 
     def load(self) -> None:
         """Initialize the replica counts from the preloaded dataset."""
-        if self._is_wanted:
-            self._count.load(self._state())
+        self.count.load(self._state())
 
     def before_change(self) -> None:
         """Evaluate the changes made at an earlier time, if any. Call before each change of the metadata."""
@@ -76,7 +76,7 @@ class RiskObserver:
         """Mark ``server`` as changed. Call before its replicas change, and when its process starts or stops."""
         self.before_change()
         self._serving[server] = self._stores[server].served and self._responsive[server]
-        self._count.note(server)
+        self.count.note(server)
 
     def is_serving(self, server: int) -> bool:
         """Return whether ``server`` is running, not paused, and able to reach the masters."""
@@ -97,7 +97,7 @@ class RiskObserver:
         since_ns, self._changed_ns = self._changed_ns, None
         if since_ns is None or not self._is_wanted:
             return
-        shortfall = self._count.shortfall(self._state())
+        shortfall = self.count.shortfall(self._state())
         degraded = sum(shortfall.by_level[1:])
         if (degraded > 0) != self.at_risk:
             self.at_risk = degraded > 0
