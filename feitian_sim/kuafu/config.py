@@ -35,6 +35,12 @@ class KuafuConfig(StrictModel):
         "Default: half of its cores. Source: own assumption; RPC libraries size their pools by the cores, and the "
         "servers need the other half.",
     )
+    threads_per_disk: int | None = Field(
+        default=None,
+        ge=1,
+        description="threads for each disk of a machine (count), where a server runs one daemon for each; default: see "
+        "threads, which wins. Source: ms_async_op_threads of Ceph, 3 for each OSD.",
+    )
     cpu_per_message: Annotated[Duration, Times(2, 5)] = Field(
         default=written("20us"),
         description="CPU time to receive one message (interrupt, copy, decode, dispatch), by a thread of the "
@@ -112,6 +118,6 @@ class KuafuConfig(StrictModel):
             raise ValueError("bulk_above must not exceed max_message_size: no message could be above it")
         return self
 
-    def count_threads(self, cores: int) -> int:
-        """Return the proxy's threads for each direction on a machine with this many cores."""
-        return min(cores, self.threads or max(1, cores // 2))
+    def count_threads(self, cores: int, disks: int) -> int:
+        """Return the proxy's threads for each direction on a machine with this many cores and disks."""
+        return min(cores, self.threads or (self.threads_per_disk or 0) * disks or max(1, cores // 2))

@@ -185,24 +185,27 @@ class ConnectionEnd:
         # Only one thread at a time writes to a connection.
         turn_ns = self.free_ns + near.send_ns
         self.free_ns = leaves_ns = turn_ns if turn_ns > leaves_ns else leaves_ns
+        take_ns = self.far.take_ns
+        if kuafu.extra_cpu_ns and request is envelope:
+            take_ns += int(kuafu.extra_cpu_ns.get(type(request.message), 0) * self.peer.cpu.pace_of(self.far.owner))
         if kuafu.messenger.injector is not None:
-            self._send_explicit(envelope, leaves_ns - now_ns)
+            self._send_explicit(envelope, leaves_ns - now_ns, take_ns)
             return
         kuafu.carry(
             self.machine,
             self.peer,
             envelope.size_bytes,
             leaves_ns - now_ns,
-            self.far.take_ns,
+            take_ns,
             kuafu.socket_ns,
             self.arrived,
             (envelope,),
             self.lost,
         )
 
-    def _send_explicit(self, envelope: Envelope, lead_ns: int) -> None:
+    def _send_explicit(self, envelope: Envelope, lead_ns: int, take_ns: int) -> None:
         """Send under per-message fault injection: one-way messages unordered, others with a sequence number."""
-        kuafu, size_bytes, take_ns = self._kuafu, envelope.size_bytes, self.far.take_ns
+        kuafu, size_bytes = self._kuafu, envelope.size_bytes
         here, there, args = self.machine, self.peer, (envelope,)
         if type(envelope) is Request and not envelope.number:
             taken_in, copied = self.arrived, self._copied

@@ -60,7 +60,7 @@ class Proxy:
         self.send_ns = int(kuafu.config.send_cpu * machine.slow_factor)
         self.take_ns = int(kuafu.config.cpu_per_message * machine.slow_factor)
         machine.cpu.on_pace(self._paced)
-        self.threads = kuafu.config.count_threads(machine.cpu.cores)
+        self.threads = kuafu.config.count_threads(machine.cpu.cores, machine.config.disk_count)
         kuafu.messenger.set_threads(machine, self.threads)
         #: Time at which its last message leaves the sending threads.
         self.free_ns = 0

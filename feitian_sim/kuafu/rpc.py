@@ -104,6 +104,8 @@ class Kuafu:
         #: The endpoints that may have calls in progress, by incarnation: each registers itself on its first call.
         self.callers: dict[int, Endpoint] = {}
         self._methods: dict[type, Method] = {}
+        #: By class of request, the time that it takes a receiving thread beyond ``cpu_per_message``.
+        self.extra_cpu_ns: dict[type, int] = {}
         self._counters: dict[str, ServiceCounters] = {}
         self._errors: dict[Release, ReleaseErrors] = {}
         # Owner of messages on the wire: the death of a process does not cancel what it has sent.

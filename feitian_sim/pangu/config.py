@@ -513,6 +513,11 @@ class BlockFileConfig(StrictModel):
         "default false: the client sends it to each replica. Source: primary-copy replication in Ceph, Weil et al., "
         "PDSW 2007, sec. 3.1.",
     )
+    write_cpu: Duration = Field(
+        default=written("0s"),
+        description="CPU time of a write of up to kuafu.bulk_above on each replica, beyond kuafu.cpu_per_message and on "
+        "the same threads, in time units; default 0s. Source: to be fitted; 75us for Ceph in the validation ceph-nvme.",
+    )
 
 
 class SurveyConfig(StrictModel):

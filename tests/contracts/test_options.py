@@ -69,6 +69,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("cluster.machine.disk.reordering", "cluster.machine.disk={constant_time: true, reordering: 0.5}"),
     ("cluster.network.oversubscription", "cluster.network={kind: tree, uplink: 1Gbit/s, oversubscription: 4}"),
     ("cluster.clients.machines", "cluster.clients={machines: 3, per_server: 1}"),
+    ("kuafu.threads_per_disk", "kuafu={threads: 2, threads_per_disk: 3}", READ),
     ("kuafu.retry.attempts", "kuafu.retry.attempts=9", READ),
     ("pangu.client.retry_reserve", "pangu.client.retry_reserve=3", READ),
     ("pangu.client.backoff_multiplier", "pangu.client={backoff_multiplier: 3, jitter: decorrelated}", READ),

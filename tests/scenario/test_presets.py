@@ -16,7 +16,7 @@ def load(preset: str, *settings: str):
     return load_text(f"extends: {preset}\n{CLUSTER}", overrides=["pangu.dataset.bytes=100GB", *settings])
 
 
-@pytest.mark.parametrize("preset", ["ceph", "hdfs", "minio"])
+@pytest.mark.parametrize("preset", PRESETS)
 def test_a_preset_loads_without_warnings_of_its_own_and_says_what_it_leaves_out(preset: str):
     assert [str(warning) for warning in load(preset).warnings if "no effect" in warning.message] == []
     assert "Not reproduced:" in PRESETS[preset].read_text(encoding="utf-8")
@@ -50,7 +50,7 @@ def test_a_minimum_outside_the_scheme_is_an_error_at_its_position(count: str):
 
 def test_an_unknown_preset_lists_the_known_ones():
     with pytest.raises(
-        ScenarioProblems, match=r"1:10: there is no preset or file 'gluster' \(presets: ceph, hdfs, minio"
+        ScenarioProblems, match=r"1:10: there is no preset or file 'gluster' \(presets: ceph, ceph-nvme, hdfs, minio"
     ):
         load("gluster")
 
@@ -70,7 +70,7 @@ def test_machines_that_join_under_crush_without_a_rebalancer_get_a_warning(setti
 
 #: The documented wait for a silent server, in seconds. Ceph: osd_heartbeat_grace and up to one osd_heartbeat_interval.
 #: HDFS: dfs.client.socket-timeout and 5 s for each DataNode of a pipeline. MinIO: MINIO_DRIVE_MAX_TIMEOUT.
-STALLS_S = {"ceph": (20, 26), "hdfs": (60, 75), "minio": (30, 30)}
+STALLS_S = {"ceph": (20, 26), "ceph-nvme": (20, 26), "hdfs": (60, 75), "minio": (30, 30)}
 SILENT_SERVER = """
 name: silent-server
 duration: 90s
@@ -123,3 +123,26 @@ def test_the_warning_and_the_note_about_the_minimum_agree_with_the_run(op: str, 
     assert (max(ended_s) > 80) == continues
     assert any("min_pieces" in warning.message for warning in loaded.warnings) == warns
     assert ("no-spare-server" in [note.name for note in find_notes([(loaded, result.metrics)])]) != continues
+
+
+NVME = """
+extends: ceph-nvme
+name: nvme
+warmup: 1020ms
+duration: 1035ms
+cluster: {racks: 3, machines_per_rack: 1, machine: {cores: 16, disks: 1, disk: nvme-8tb, nic: 100Gbit/s}}
+"""
+
+
+@pytest.mark.parametrize(("op", "per_s"), [("read", 3 * 3 / 45e-6), ("write", 3 / 120e-6)])
+def test_the_threads_of_cephs_osds_limit_small_requests_on_nvme(op: str, per_s: float):
+    """Three threads on each of three OSDs. A read takes one of them for 45 us, and a write one on each for 120 us."""
+    online = f"load=[{{kind: online, warm: 1s, mix: {{{op}: 1}}, file_size: 64KiB, clients: 96, processes: 48}}]"
+    metrics = build(load_text(NVME, overrides=[online])).run().metrics
+    assert metrics["pangu.goodput_per_s"] == pytest.approx(per_s, rel=0.15)
+
+
+def test_ceph_on_nvme_has_threads_for_each_drive_and_no_pause():
+    scenario = load("ceph-nvme").scenario
+    assert [scenario.kuafu.count_threads(48, disks) for disks in (1, 10, 24)] == [3, 30, 48]
+    assert scenario.pangu.typical_dispatch_ns == 0

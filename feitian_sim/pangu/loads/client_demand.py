@@ -72,7 +72,7 @@ def _estimate_busy_machines(
     # An operation brings its client a reply, or one from each replica.
     replies = nic_bytes / size_bytes if isinstance(load, OnlineLoad) else 1
     message_s = max(1, kuafu.cpu_per_message) / SECOND
-    threads = kuafu.count_threads(cluster.machine.cores)
+    threads = kuafu.count_threads(cluster.machine.cores, cluster.machine.disk_count)
     client_s = max(8 * nic_bytes / cluster.client_nic_bps, replies * message_s / threads)
     # Caches serve reads, and take the writes of an online load.
     needs_disks = not pangu.page_cache and not isinstance(load, OnlineLoad)
@@ -87,7 +87,8 @@ def _estimate_busy_machines(
             disks_per_s += group.count / max(access_s, 8 * disk_bytes / disk.head_bandwidth)
             # A client has one chunk or stripe in transit.
             fastest_s = min(fastest_s, access_s + 8 * size_bytes / pangu.stripe_chunks / disk.head_bandwidth)
-        machine_per_s = min(machine.nic / 8 / nic_bytes, kuafu.count_threads(machine.cores) / message_s / replies)
+        messages_per_s = kuafu.count_threads(machine.cores, machine.disk_count) / message_s
+        machine_per_s = min(machine.nic / 8 / nic_bytes, messages_per_s / replies)
         served_per_s += kind.count * (min(machine_per_s, disks_per_s) if needs_disks else machine_per_s)
     if load.arrival is not None:
         factor = max([1.0, *(stage.factor for stage in load.stages)]) * (max(load.day.factors) if load.day else 1)

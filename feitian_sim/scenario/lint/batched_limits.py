@@ -41,7 +41,7 @@ LOAD_KEYS = (
     "pangu.client.attempts", "pangu.client.attempt_timeout", "pangu.client.call_deadline", "pangu.log.window",
     "pangu.log.nvram",
     "pangu.log.propose_cpu", "pangu.log.accept_cpu", "cluster.sharing.nic_quantum", "kuafu.send_cpu", "kuafu.socket",
-    "kuafu.proxies", "kuafu.threads", "pangu.page_cache",
+    "kuafu.proxies", "kuafu.threads", "kuafu.threads_per_disk", "pangu.page_cache",
 )  # fmt: skip
 #: The keys that the batched model does not read, but for :data:`LOAD_KEYS`: it has no messages or master processes.
 IGNORED_KEYS = (
@@ -58,6 +58,7 @@ _OF_CLIENTS = (
     "pangu.client.call_deadline", "pangu.client.data_deadline", "kuafu.keepalive", "cluster.network.stall_timeout",
     "pangu.client.avoid", "pangu.client.location_cache_ttl", "cluster.sharing.background", "pangu.repair.weight",
     "pangu.block_file.via_primary",
+    "pangu.block_file.write_cpu", "kuafu.threads_per_disk", "kuafu.cpu_per_message",
 )  # fmt: skip
 
 

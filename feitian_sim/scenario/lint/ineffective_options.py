@@ -106,6 +106,8 @@ RULES: tuple[Rule[Scenario], ...] = (
          "when uplink is set: set only one of them"),
     Rule(ClientMachines, "machines", lambda clients, _: clients.per_server is not None,
          "when per_server is set: set only one of them"),
+    Rule(KuafuConfig, "threads_per_disk", lambda kuafu, _: kuafu.threads is not None,
+         "when threads is set: set only one of them"),
     Rule(KuafuConfig, "retry", lambda _, scenario: "rpc" not in scenario.load_kinds,
          "without a load of kind rpc: the clients of each subsystem have their own keys, such as pangu.client.backoff"),
     Rule(ClientPolicyConfig, "retry_reserve", lambda client, _: client.retry_budget is None, "without a retry_budget"),

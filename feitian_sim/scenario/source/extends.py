@@ -21,7 +21,9 @@ from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
 
 KEY = "extends"
 #: The presets by name, and how the file of a position in one of them starts.
-PRESETS = {path.stem: path for path in sorted(Path(__file__).with_name("presets").glob("*.yaml"))}
+PRESETS = {
+    path.stem: path for path in sorted(Path(__file__).with_name("presets").glob("*.yaml"), key=lambda path: path.stem)
+}
 PRESET_FILE = "preset "
 
 

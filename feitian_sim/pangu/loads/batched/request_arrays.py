@@ -76,7 +76,9 @@ def allocate_traffic(
             zone=[machine.zone for machine in machines],
             cores=[machine.config.cores for machine in machines],
             slowdown=1.0,
-            message_ns=[message_ns // kuafu.count_threads(machine.config.cores) for machine in machines],
+            message_ns=[
+                message_ns // kuafu.count_threads(machine.config.cores, machine.config.disk_count) for machine in machines
+            ],
         ),
         silent=empty,
         disks=disks,

@@ -1,6 +1,9 @@
 # Pangu with the defaults of MinIO for an erasure set of 16 drives. Select it with
 # `extends: minio`.
 #
+# Not measured: these values come from MinIO's documentation and source code, and no
+# MinIO server was run to test them.
+#
 # Not reproduced: fixed erasure sets. With more drives than one set, stripes here use
 # many more combinations of drives, and a failed drive is rebuilt on the others; MinIO
 # waits for its replacement. There is no scanner, and small objects are not stored

@@ -1,0 +1,21 @@
+# Pangu with the defaults of Ceph on NVMe drives, and with its CPU costs. Select it with
+# `extends: ceph-nvme`, and state your drives in `cluster.machine.disk`.
+#
+# The costs are those that the validation ceph-nvme has fitted to three nodes of Nelson,
+# "Ceph: A Journey to 1 TiB/s", 2024: a tuned Ceph 17 on AMD EPYC 9454P. Recovery on
+# NVMe was not measured.
+#
+# Not reproduced: what the preset ceph leaves out, apart from the CPU costs of requests.
+# Recovery pays only for its messages, and the cost of a write applies only to blocks
+# (loads of kind online and block-trace).
+extends: ceph
+pangu:
+  # osd_recovery_sleep_ssd.
+  repair: {dispatch_cost: 0s}
+  # Fitted to writes of 4 KiB: 120 us on each replica, with cpu_per_message.
+  block_file: {write_cpu: 75us}
+kuafu:
+  # ms_async_op_threads of each OSD.
+  threads_per_disk: 3
+  # Fitted to reads of 4 KiB.
+  cpu_per_message: 45us
