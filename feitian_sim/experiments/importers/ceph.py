@@ -27,7 +27,7 @@ from feitian_sim.experiments.importers.crush_rule import (
 )
 from feitian_sim.experiments.importers.dump import Field, read_json, read_text
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import Host, size, some, storage_scenario
+from feitian_sim.experiments.importers.layout import Host, Requests, Usage, size, some, storage_scenario
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 
@@ -80,8 +80,9 @@ def import_ceph(paths: Sequence[Path], pool: str | None = None, device_class: st
         raise ScenarioError(f"--device-class: {paths[0]} has no class {device_class!r} (classes: {some(classes)})")
     placement: dict[str, Any] = {"kind": "crush"}
     min_pieces = None
+    usage = Usage()
     if report:
-        scheme, takes, placement["groups"], min_pieces = _pool(report, buckets, disks, pool, device_class, result)
+        scheme, takes, placement["groups"], min_pieces, usage = _pool(report, buckets, disks, pool, device_class, result)
     elif pool is not None:
         raise ScenarioError(f"--pool: {paths[0]} has no pools: add the output of `ceph report`")
     else:
@@ -103,7 +104,10 @@ def import_ceph(paths: Sequence[Path], pool: str | None = None, device_class: st
     placement["balancer"] = _is_balanced(report, kept, placement.get("groups"), scheme.width, result)
     result.comments["pangu.placement"] = "Chunks are hashed to placement groups, and those to disks."
     result.ignored.append("Ceph's upmap entries, reweights and full ratios.")
-    return storage_scenario(result, "ceph", hosts, scheme, placement, spread, min_pieces)
+    preset_name = "ceph-nvme" if all(host.solid_state for host in hosts) else "ceph"
+    return storage_scenario(
+        result, "ceph", hosts, scheme, placement, spread, min_pieces, preset_name=preset_name, usage=usage
+    )
 
 
 def _is_balanced(report: Field, disks: Sequence[_Disk], groups: int | None, width: int, result: Imported) -> bool:
@@ -240,8 +244,8 @@ def _pool(
     wanted: str | None,
     device_class: str | None,
     result: Imported,
-) -> tuple[Redundancy, list[Take], int, int | None]:
-    """Choose a pool, and return its redundancy, its rule, its number of placement groups and its ``min_size``."""
+) -> tuple[Redundancy, list[Take], int, int | None, Usage]:
+    """Choose a pool, and return its redundancy, its rule, its number of placement groups, ``min_size`` and usage."""
     stats = (report["pool_stats"] or report["pgmap"]["pool_stats"]).items(optional=wanted is not None)
     stored = {item["poolid"].whole(): item["stat_sum"]["num_bytes"].number(least=-math.inf) for item in stats}
     pools = sorted(report["osdmap"]["pools"].items(), key=lambda pool: -stored.get(pool["pool"].whole(), 0))
@@ -275,7 +279,21 @@ def _pool(
     if others := [other["pool_name"].text() for other in pools if other is not pool]:
         result.assumed.append("All used bytes of these disks have this pool's layout, also those of other pools.")
         result.ignored.append(f"The layouts of the other pools (choose one with --pool): {some(others)}.")
-    return scheme, takes, groups, pool["min_size"].whole(0) or None
+    totals = next((item["stat_sum"] for item in stats if item["poolid"].whole() == pool["pool"].whole()), None)
+    return scheme, takes, groups, pool["min_size"].whole(0) or None, _read_usage(totals) if totals else Usage()
+
+
+def _read_usage(totals: Field) -> Usage:
+    """Return the mean object size and the requests in a pool's ``stat_sum``. Ceph's counters can be negative."""
+
+    def count(key: str) -> float:
+        return max(0.0, totals[key].number(0, least=-math.inf))
+
+    return Usage(
+        object_bytes=math.ceil(count("num_bytes") / count("num_objects")) if count("num_objects") >= 1 else 0,
+        reads=Requests(count("num_read"), 1024 * count("num_read_kb")),
+        writes=Requests(count("num_write"), 1024 * count("num_write_kb")),
+    )
 
 
 def _scheme(pool: Field, profiles: Field, result: Imported) -> Redundancy:

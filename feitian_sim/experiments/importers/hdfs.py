@@ -9,7 +9,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.importers.dump import Field, read_text
 from feitian_sim.experiments.importers.imported import Imported
-from feitian_sim.experiments.importers.layout import Host, size, some, storage_scenario
+from feitian_sim.experiments.importers.layout import Host, Usage, size, some, storage_scenario
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.redundancy import Replication
 
@@ -82,7 +82,12 @@ def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
         result.ignored.append(f"Datanodes in the state '{state}', with {total}: {some(node.name for node in group)}.")
     if other := sum(node.bytes("Configured Capacity") - node.available_bytes for node in live):
         result.read.append(f"Non DFS Used and reserved space, {size(other)}: the disks are smaller by that.")
-    result.ignored.append("Erasure coding policies, storage types, upgrade domains, caches and block counts.")
+    result.ignored.append("Erasure coding policies, storage types, upgrade domains and caches.")
+    # Since Hadoop 3.1.
+    replicas = sum(node["Num of Blocks"].whole(0) for node in live)
+    usage = Usage(
+        -(-sum(node.bytes("DFS Used") for node in live if node["Num of Blocks"]) // replicas) if replicas else 0
+    )
     racked = any(node["Rack"].text(_DEFAULT_RACK) != _DEFAULT_RACK for node in live)
     hosts = []
     for node in live:
@@ -101,7 +106,7 @@ def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
         + ("on at least two racks." if several else "on any machines.")
     )
     placement, spread = ("hdfs", {"rack": 2}) if several else ("rack-spread", {"machine": 1})
-    return storage_scenario(result, "hdfs", hosts, Replication(3), placement, spread)
+    return storage_scenario(result, "hdfs", hosts, Replication(3), placement, spread, usage=usage)
 
 
 def _blocks(path: Path) -> list[_Block]:

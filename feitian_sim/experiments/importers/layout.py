@@ -23,8 +23,8 @@ from feitian_sim.scenario.source.extends import PRESETS, read_extended
 _MIB = 1 << 20
 #: Pangu's preloaded data needs some free space on every machine.
 _MAX_FILL = 0.98
-#: Reads a second in the example load. At 20 ms for 1 MiB, they keep a hard disk 10% busy.
-_READS_PER_DISK = 5
+#: Disk accesses a second in the example load. At 20 ms for 1 MiB, they keep a hard disk 10% busy.
+_ACCESSES_PER_DISK = 5
 #: An example that continues the scenario after its last fault.
 _FOOTER = """\
 To see the repair of a whole machine with `feitian run`, uncomment this fault. Nines are then only a bound.
@@ -41,10 +41,10 @@ plan:
   buy: {{unit: machine}}  # like the last one in the list
   keep: []  # what must not change: redundancy, placement, repair
 load:  # as it is today
-  - {{kind: read, name: serving, read_size: 1MiB, arrival: {{kind: poisson, rate: {reads}/s}}}}
+{loads}
 expect:  # in every year; the data must also fit
   - durability.nines >= 11
-  - pangu.repair_read_latency_s.p99 < 200ms  # while a lost machine is rebuilt
+  - pangu.repair_{op}_latency_s.p99 < 200ms  # while a lost machine is rebuilt
 """
 
 
@@ -61,6 +61,36 @@ class Host:
     solid_state: bool = False
     #: Used over raw bytes of each disk; empty if the dump does not say.
     fills: tuple[float, ...] = ()
+
+
+@dataclass(frozen=True)
+class Requests:
+    """The reads or the writes that a dump has counted."""
+
+    count: float = 0
+    total_bytes: float = 0
+
+    def __bool__(self) -> bool:
+        """Return whether there were any with data."""
+        return self.count > 0 and self.total_bytes > 0
+
+    @property
+    def mean_bytes(self) -> int:
+        """The mean size of a request."""
+        return math.ceil(self.total_bytes / self.count)
+
+
+@dataclass(frozen=True)
+class Usage:
+    """What a dump says about the data and its requests."""
+
+    #: The mean size of an object; 0 if it is unknown.
+    object_bytes: int = 0
+    reads: Requests = Requests()
+    writes: Requests = Requests()
+
+
+_UNKNOWN_USAGE = Usage()
 
 
 def size(value: float) -> str:
@@ -132,12 +162,16 @@ def storage_scenario(
     placement: str | dict[str, Any],
     spread: dict[str, int],
     min_pieces: int | None = None,
+    *,
+    preset_name: str = "",
+    usage: Usage = _UNKNOWN_USAGE,
 ) -> Imported:
     """Complete ``result`` as a scenario in which these hosts store their used bytes through a year of failures.
 
-    It extends the preset ``name``. ``spread`` is the most pieces in a domain by level. ``min_pieces``: the minimum of a
-    write, if the dump has it.
+    It extends the preset ``preset_name``, by default ``name``. ``spread`` is the most pieces in a domain by level.
+    ``min_pieces``: the minimum of a write, if the dump has it.
     """
+    preset_name = preset_name or name
     list_machines(hosts, result)
     capacity, used = sum(host.capacity for host in hosts), sum(host.used for host in hosts)
     disks = sum(host.disks for host in hosts)
@@ -158,9 +192,11 @@ def storage_scenario(
         f"Disks are as fast as the presets {some(sorted({row['disk'] for row in result.machines}))} (to measure yours, "
         "see `feitian import fio`). Cores, memory and the network are the defaults."
     )
-    result.assumed.append(f"Timeouts, the write path and the limits of repair are those of the preset {name}.")
-    preset = PanguConfig.model_validate(read_extended(PRESETS[name])[0].data["pangu"] | {"redundancy": scheme.name})
-    chunk_size, settings = preset.chunk_size, dict[str, Any]()
+    result.assumed.append(f"Timeouts, the write path and the limits of repair are those of the preset {preset_name}.")
+    preset = PanguConfig.model_validate(
+        read_extended(PRESETS[preset_name])[0].data["pangu"] | {"redundancy": scheme.name}
+    )
+    settings: dict[str, Any] = {}
     if (
         min_pieces is not None
         and (min_pieces := max(scheme.data_count, min(scheme.width, min_pieces))) != preset.min_pieces
@@ -169,7 +205,8 @@ def storage_scenario(
         spare = min_pieces - scheme.data_count
         settings["min_pieces"] = None if min_pieces == scheme.width else f"k+{spare}" if spare else "k"
         result.read.append(f"A write needs {min_pieces} of {scheme.width} pieces.")
-    dataset: dict[str, Any] = {"file_size": format_size(chunk_size * scheme.data_count)}
+    file_bytes = _choose_file_bytes(result, usage, preset, scheme)
+    dataset: dict[str, Any] = {"file_size": format_size(file_bytes)}
     if used >= _MIB * scheme.width and isinstance(placement, dict) and any(host.fills for host in hosts):
         dataset["filled_by"] = {"kind": placement["kind"], "balancer": placement.get("balancer", False)}
     if used < _MIB * scheme.width:
@@ -183,7 +220,7 @@ def storage_scenario(
     days = 7 * math.ceil((2 + max(host.used for host in hosts) / 30e6 / 86400) / 7)
     servers = {"role": "pangu.chunkserver", "mode": "all"}
     result.scenario = {
-        "extends": name,
+        "extends": preset_name,
         "name": name,
         "question": "Is data lost when disks and machines fail, and how long do repairs take?",
         "seed": 1,
@@ -207,8 +244,48 @@ def storage_scenario(
         "faults": "Failure rates, for `feitian durability` and `feitian plan`. State yours.",
     }
     result.footer = _FOOTER.format(lost=json.dumps(lost))
-    result.plan = _PLAN.format(reads=_READS_PER_DISK * disks)
+    result.plan = _write_plan(result, usage, scheme, disks)
     return result
+
+
+def _choose_file_bytes(result: Imported, usage: Usage, preset: PanguConfig, scheme: Redundancy) -> int:
+    """Return the size of the dataset's files, and account for it."""
+    file_bytes = preset.chunk_size * scheme.data_count
+    if usage.object_bytes:
+        result.read.append(f"The mean object has {size(usage.object_bytes)} (pangu.dataset.file_size).")
+        result.assumed.append("All objects have the mean size.")
+        # An object is never split over stripes. The used space of HDFS includes checksums, and so exceeds its blocks.
+        return min(usage.object_bytes, file_bytes)
+    assumed = f"objects of {format_size(preset.repair.object_size)}, in " if preset.repair.object_size else ""
+    result.assumed.append(
+        f"The dump has no object size, so the data is {assumed}files of {format_size(file_bytes)}. Smaller objects are "
+        "repaired more slowly: state their size in pangu.dataset.file_size."
+    )
+    return file_bytes
+
+
+def _write_plan(result: Imported, usage: Usage, scheme: Redundancy, disks: int) -> str:
+    """Return the plan, whose load has the mix and the mean sizes of the dump, and account for it."""
+    counted = {op: requests for op, requests in (("read", usage.reads), ("write", usage.writes)) if requests}
+    mix = counted or {"read": Requests(1, _MIB)}
+    total = sum(requests.count for requests in mix.values())
+    if counted:
+        parts = (f"{each.count / total:.1%} {op}s of {size(each.mean_bytes)}" for op, each in mix.items())
+        result.read.append(f"Requests since the counters started, with their mean size: {' and '.join(parts)}.")
+    else:
+        result.assumed.append("The dump has no counts of reads and writes, so the plan's load is reads of 1MiB.")
+    result.assumed.append(f"The plan's load accesses each disk {_ACCESSES_PER_DISK} times a second. State your rates.")
+    pieces = {"read": scheme.data_count, "write": scheme.width}
+    accesses = sum(requests.count * pieces[op] for op, requests in mix.items())
+    keys = {"read": "name: serving, read_size", "write": "name: writing, file_size"}
+    loads = []
+    for op, requests in mix.items():
+        per_s = np.format_float_positional(
+            _ACCESSES_PER_DISK * disks * requests.count / accesses, 6, fractional=False, trim="-"
+        )
+        arrival = f"{{kind: poisson, rate: {per_s}/s}}"
+        loads.append(f"  - {{kind: {op}, {keys[op]}: {format_size(requests.mean_bytes)}, arrival: {arrival}}}")
+    return _PLAN.format(loads="\n".join(loads), op=next(iter(mix)))
 
 
 def _fill_cell(host: Host) -> str:

@@ -25,8 +25,10 @@ from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Axes, Study
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import FactTables, ScenarioError, Simulation
+from feitian_sim.kernel.distributions import Constant
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
+from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
@@ -41,6 +43,9 @@ from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, roles
 
 PLACEMENT = "pangu.placement"
 _DEPEND_ON_FILL = "loss probabilities, copysets, scatter width and imbalance"
+#: Above so many replicas or pieces, small files are placed in bundles: under fixed groups, and under other policies.
+_MAX_GROUPED_PIECES = 2_000_000
+_MAX_PIECES = 50_000_000
 #: The keys on which a survey depends, with everything below them.
 _LAYOUT_KEYS = (
     PLACEMENT, "pangu.dataset", "pangu.replicas", "pangu.redundancy", "pangu.chunk_size", "pangu.survey", "operations",
@@ -105,7 +110,10 @@ def survey_document(loaded: Loaded, folder: Path, notify: Callable[[str], None])
         sim.emit(fact)
     write_facts(run_folder(folder, 0), facts)
     low_fill = low_fill_warning(_config_of(loaded), loaded.scenario.cluster, _DEPEND_ON_FILL)
-    return {**asdict(measures), "warnings": [*warnings_of(measures), *filter(None, [low_fill])]}
+    bundled = None
+    if (files := round(chunk_count(_config_of(loaded)) / chunk_count(_bundle_files(loaded)))) > 1:
+        bundled = f"the files are too many to place one by one: each chunk that is counted here stands for {files:,}"
+    return {**asdict(measures), "warnings": [*warnings_of(measures), *filter(None, [low_fill, bundled])]}
 
 
 def read_variants(document: Mapping[str, Any]) -> list[Placed]:
@@ -142,12 +150,33 @@ def _config_of(loaded: Loaded) -> PanguConfig:
     return config
 
 
+def _bundle_files(loaded: Loaded) -> PanguConfig:
+    """Return the configuration to survey: where equal small files are too many, one file stands for several.
+
+    That changes no bytes, and under fixed groups no probability of a loss, so it starts earlier there.
+    """
+    config = _config_of(loaded)
+    assert config.dataset is not None
+    if not isinstance(config.dataset.file_size, Constant):
+        return config
+    file_bytes = max(1, config.dataset.file_size.value)
+    policy = loaded.create_policy(PLACEMENT)
+    max_pieces = _MAX_GROUPED_PIECES if policy is not None and policy.has_fixed_groups else _MAX_PIECES
+    pieces = config.scheme.groups_for(chunk_count(config)) * config.scheme.width
+    files = min(-(-pieces // max_pieces), config.chunk_size * config.stripe_chunks // file_bytes)
+    if files <= 1:
+        return config
+    file_size = config.dataset.file_size.model_copy(update={"value": files * file_bytes})
+    dataset = config.dataset.model_copy(update={"file_size": file_size})
+    return config.model_copy(update={"dataset": dataset, "allocation_unit": files * config.allocation_unit})
+
+
 def survey_of(loaded: Loaded) -> Survey:
     """Place a scenario's dataset and measure the resulting layout.
 
     Raises ScenarioError, and propagates PlacementImpossible from the policy.
     """
-    config = _config_of(loaded)
+    config = _bundle_files(loaded)
     own = next((part for part in loaded.policies if part.key == PLACEMENT), None)
     policy, of_replicas = (own.create() if own is not None else placement_from(config.placement) for _ in range(2))
     sim = Simulation(loaded.scenario.seed, 0)

@@ -13,6 +13,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.place.place import survey_of
 from feitian_sim.scenario import load
 
 TIB = 1 << 40
@@ -377,3 +378,38 @@ def test_the_plan_loads_with_the_uncommented_example(imported: Import, kind: str
 @pytest.mark.parametrize(("version", "balancer"), [("14.2.22", False), ("16.2.15", True)])
 def test_a_report_without_fills_has_the_balancer_of_its_release(imported: Import, version: str, balancer: bool | None):
     assert imported("ceph", report() | {"version": version}).pangu.placement.get("balancer") is balancer
+
+
+def read_account() -> str:
+    return " ".join(line.lstrip("# ") for line in Path("scenario.yaml").read_text().splitlines())
+
+
+def test_a_report_gives_the_object_size_and_the_mix_of_requests(imported: Import):
+    """24 disks take 120 accesses a second. Three reads and a write of three replicas take six."""
+    dump = report()
+    counters = {"num_objects": 1 << 25, "num_read": 300, "num_read_kb": 2400, "num_write": 100, "num_write_kb": 3200}
+    dump["pool_stats"][1]["stat_sum"] |= counters
+    assert imported("ceph", dump).pangu.dataset.file_size.expected() == 64 << 10
+    reads, writes = load("scenario.plan.yaml").scenario.load
+    assert (reads.read_size.expected(), reads.arrival.rate) == (8 << 10, 60)
+    assert (writes.file_size.expected(), writes.arrival.rate) == (32 << 10, 20)
+    assert "75.0% reads of 8.2 kB and 25.0% writes of 32.8 kB" in read_account()
+    # Its 800 million replicas are placed in bundles.
+    assert survey_of(load("scenario.yaml")).levels["machine"].domains == 12
+
+
+@pytest.mark.parametrize(("kind", "dump"), [("ceph", report()), ("ceph", tree()), ("hdfs", THREE)], ids=range(3))
+def test_an_import_says_what_it_assumes_about_objects_and_requests(imported: Import, kind: str, dump: Any):
+    imported(kind, dump)
+    assert "The dump has no object size" in read_account()
+    assert "The dump has no counts of reads and writes" in read_account()
+
+
+def test_the_blocks_of_datanodes_give_their_mean_size(imported: Import):
+    nodes = [datanode(f"10.0.0.{n}").replace("Last contact", "Num of Blocks: 1000000\nLast contact") for n in range(3)]
+    assert imported("hdfs", dfsadmin(Live=nodes)).pangu.dataset.file_size.expected() == 2_000_000
+
+
+@pytest.mark.parametrize(("pool", "pause_ns"), [("big", 100_000_000), ("fast", 0)])
+def test_only_a_pool_on_hard_disks_pauses_after_each_object(imported: Import, pool: str, pause_ns: int):
+    assert imported("ceph", report(), "--pool", pool).pangu.repair.dispatch_cost == pause_ns
