@@ -280,7 +280,8 @@ def _pool(
         result.assumed.append("All used bytes of these disks have this pool's layout, also those of other pools.")
         result.ignored.append(f"The layouts of the other pools (choose one with --pool): {some(others)}.")
     totals = next((item["stat_sum"] for item in stats if item["poolid"].whole() == pool["pool"].whole()), None)
-    return scheme, takes, groups, pool["min_size"].whole(0) or None, _read_usage(totals) if totals else Usage()
+    usage = replace(_read_usage(totals) if totals else Usage(), stripe_bytes=pool["stripe_width"].whole(0))
+    return scheme, takes, groups, pool["min_size"].whole(0) or None, usage
 
 
 def _read_usage(totals: Field) -> Usage:

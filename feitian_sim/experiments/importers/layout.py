@@ -88,6 +88,8 @@ class Usage:
     object_bytes: int = 0
     reads: Requests = Requests()
     writes: Requests = Requests()
+    #: The data of one round over all data pieces of a code; 0 if it is unknown.
+    stripe_bytes: int = 0
 
 
 _UNKNOWN_USAGE = Usage()
@@ -205,6 +207,11 @@ def storage_scenario(
         spare = min_pieces - scheme.data_count
         settings["min_pieces"] = None if min_pieces == scheme.width else f"k+{spare}" if spare else "k"
         result.read.append(f"A write needs {min_pieces} of {scheme.width} pieces.")
+    if scheme.is_code and (unit_bytes := usage.stripe_bytes // scheme.data_count):
+        settings["coding"] = {"stripe_unit": format_size(unit_bytes)}
+        result.read.append(f"The stripe unit is {format_size(unit_bytes)}.")
+    elif scheme.is_code:
+        result.assumed.append("The dump has no stripe width, so the stripe unit is the preset's.")
     file_bytes = _choose_file_bytes(result, usage, preset, scheme)
     dataset: dict[str, Any] = {"file_size": format_size(file_bytes)}
     if used >= _MIB * scheme.width and isinstance(placement, dict) and any(host.fills for host in hosts):

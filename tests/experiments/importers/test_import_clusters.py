@@ -413,3 +413,11 @@ def test_the_blocks_of_datanodes_give_their_mean_size(imported: Import):
 @pytest.mark.parametrize(("pool", "pause_ns"), [("big", 100_000_000), ("fast", 0)])
 def test_only_a_pool_on_hard_disks_pauses_after_each_object(imported: Import, pool: str, pause_ns: int):
     assert imported("ceph", report(), "--pool", pool).pangu.repair.dispatch_cost == pause_ns
+
+
+def test_a_coded_pool_keeps_its_stripe_unit(imported: Import):
+    dump = report(size=6, profile={"k": "4", "m": "2"})
+    imported("ceph", dump)
+    assert "The dump has no stripe width" in read_account()
+    dump["osdmap"]["pools"][1]["stripe_width"] = 4 * 65536
+    assert imported("ceph", dump).pangu.coding.stripe_unit == 65536
