@@ -86,6 +86,10 @@ def move_bottleneck(reason: str, tables: Tables) -> Bottleneck | None:
     facts = rows(tables.columns(MoveLimited.kind), reason=reason)
     name, share = facts["limit"][facts["duration_s"].argmax()], float(facts["duration_s"].max()) / total_s
     taken = total_s / (summary.active_s or span_s) / facts["cluster_slots"][0]
+    if name in ("dispatch", "rate") and tables.count("pangu.groups_remapped"):
+        # Placement groups move under the limits of repair.
+        limit = next(limit for limit in LIMITS if limit.name == name)
+        return Bottleneck(limit.label, share, limit.key)
     if name in ("dispatch", "rate") and taken >= _SLOTS_FULL:
         return Bottleneck("cluster slots", min(1.0, taken), f"{section}.per_cluster")
     if name == "dispatch":

@@ -123,7 +123,9 @@ class RepairConfig(StrictModel):
         ge=1,
         description="Clones that a server may take part in at once, each in and out (count); where servers differ, of "
         "one with the mean number of disks, and of others in proportion to theirs; default: one per disk, at least 2. "
-        "Source: osd_max_backfills of Ceph, 1 per disk; dfs.namenode.replication.max-streams of HDFS, 2 per server.",
+        "Under crush it counts placement groups, also those that move, and is divided among the disks, each of which has "
+        "1 by default. Source: osd_max_backfills of Ceph, 1 per disk; dfs.namenode.replication.max-streams of HDFS, "
+        "2 per server.",
     )
     per_cluster: Annotated[int | None, OneOf(4, 32)] = Field(
         default=None,

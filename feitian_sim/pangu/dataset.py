@@ -143,6 +143,19 @@ def preloaded_disks(
     return listed.index[disks]
 
 
+def find_groups(policy: PlacementPolicy, view: ClusterView, rows: Servers, given: Servers) -> Column | None:
+    """Return the placement group of each row, or -1, if the policy backfills. ``given``: of :func:`preloaded_disks`."""
+    if (group_map := policy.create_group_map()) is None:
+        return None
+    first_disk = np.searchsorted(view.disk_list.server, np.arange(view.count)).astype(np.int32)
+    groups = np.empty(len(rows), dtype=np.int32)
+    for first in range(0, len(rows), _BLOCK_ROWS):
+        block = slice(first, first + _BLOCK_ROWS)
+        disks = np.where(given[block] < 0, -1, first_disk[rows[block]] + given[block])
+        groups[block] = group_map.find_groups(disks, np.arange(first, first + len(disks)))
+    return groups
+
+
 def dealt_disks(view: ClusterView, rows: Servers, given: Servers | None, *, shares_servers: bool) -> Servers:
     """Return the disk of each piece in ``view.disk_list``, as the models assign them if all fit.
 

@@ -166,7 +166,7 @@ def added_machines_get_their_groups(scenario: LintContext) -> Iterator[Problem]:
     if pangu is None or not isinstance(scenario.create_policy("pangu.rebalance"), NoRebalance):
         return
     policy = scenario.create_policy("pangu.placement")
-    if policy is None or not policy.computes:
+    if policy is None or not policy.computes or policy.backfills:
         return
     for path, operation in scenario.items("operations"):
         if operation.kind == "machine-add":
@@ -175,6 +175,26 @@ def added_machines_get_their_groups(scenario: LintContext) -> Iterator[Problem]:
                 "no data moves to the added machines, although this placement would remap groups to them: set "
                 "pangu.rebalance: {kind: threshold, threshold: 1%} to fill them",
             )
+
+
+def backfills_obey_their_options(scenario: LintContext) -> Iterator[Problem]:
+    """Warn about options that do not apply to placement groups, which have fixed sources and targets."""
+    pangu = scenario.config(PanguConfig)
+    policy = None if pangu is None else scenario.create_policy("pangu.placement")
+    if pangu is None or policy is None or not policy.backfills:
+        return
+    for section, keys in (
+        ("repair", ("source", "target", "spread", "starts_per_server")),
+        ("drain", ("bandwidth", "per_server", "per_cluster")),
+    ):
+        config = getattr(pangu, section)
+        for key in keys:
+            if getattr(config, key) != getattr(type(config)(), key):
+                yield scenario.problem(
+                    ("pangu", section, key),
+                    "this has almost no effect, since this placement copies each group from its primary to a fixed disk: "
+                    "set pangu.repair.per_server, per_cluster or rate, which also limit joins and drains",
+                )
 
 
 def move_slots_can_be_filled(scenario: LintContext) -> Iterator[Problem]:
@@ -308,6 +328,7 @@ WARNINGS: tuple[LintRule, ...] = (
     fill_is_reproduced,
     surveyed_disks_are_filled,
     added_machines_get_their_groups,
+    backfills_obey_their_options,
     options_have_an_effect,
     replicas_are_not_overridden,
     minimum_applies,

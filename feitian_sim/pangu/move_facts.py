@@ -50,13 +50,20 @@ class MoveLimited(Fact):
 
 @fact("pangu.balance_planned", canonical=False)
 class BalancePlanned(Fact):
-    """The rebalancer has planned ``moves`` moves. Also emitted at the end of a run, without moves.
+    """The rebalancer, or a remapping of groups, has planned ``moves`` moves. Also emitted without moves as a run ends.
 
     ``state``: moving, paused (while chunks are under-replicated), or balanced (it finds nothing more to move).
     """
 
     moves: int
     state: str
+
+
+@fact("pangu.groups_remapped", canonical=False)
+class GroupsRemapped(Fact):
+    """So many placement groups have left disks that still work, and move their data under the limits of repair."""
+
+    groups: int
 
 
 @fact("pangu.misplaced", canonical=False)

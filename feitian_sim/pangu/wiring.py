@@ -112,6 +112,7 @@ class PanguCell:
         # Machines that are switched off at the start, to be added later.
         self._absent: tuple[int, ...] = ()
         self._dataset = datasets.EMPTY
+        self._dataset_groups: Column | None = None
         self._service_files = service_files
         self._clients = 0
         self._inner_clients = 0
@@ -267,6 +268,8 @@ class PanguCell:
             groups, sizes = placed, datasets.group_lengths(lengths, self._config.scheme)
             disks = datasets.preloaded_disks(self._stripe_policy, everywhere, placed, sizes)
             del sizes
+            if disks is not None:
+                self._dataset_groups = datasets.find_groups(self._stripe_policy, everywhere, placed, disks)
             if code is not None:
                 disks = None if disks is None else datasets.by_chunk(disks, len(lengths), code)
                 placed, lengths = datasets.by_chunk(groups, len(lengths), code), datasets.with_parities(lengths, code)
@@ -353,6 +356,7 @@ class PanguCell:
             stripe_policy=self._stripe_policy,
             homes=self.homes,
             detection=self._new_detector(),
+            dataset_groups=self._dataset_groups,
         )
         core.context.repair.plan = self._repair_plan
         if self._placements.is_active:
@@ -518,5 +522,7 @@ class ActiveMaster:
         core.context.all_reported_ns = self._sim.now
         view.used_bytes[elided] = self._disk_use.bytes[elided]
         for server in np.flatnonzero(elided & (view.capacity_bytes != self._disk_use.capacity_bytes)).tolist():
-            core.context.note_disks(server, sum(not disk.failed for disk in self._machines[server].disks))
+            disks = self._machines[server].disks
+            failed = tuple(disk.index for disk in disks if disk.failed)
+            core.context.note_disks(server, len(disks) - len(failed), failed)
         view.capacity_bytes[elided] = self._disk_use.capacity_bytes[elided]

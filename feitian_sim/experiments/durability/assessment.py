@@ -176,7 +176,9 @@ class Assessment:
             self._emit("measuring repairs")
             # Repairs and new disks make disks unequally full, which slows repairs down: the last table is probed. A probe
             # has the initial machines, so that table cannot be used where operations change them.
-            table = self.table if self.scenario.operations else self._last_table
+            # Placement groups that backfill return to their first disks.
+            is_initial = bool(self.scenario.operations) or self.runs.layout.policy.backfills
+            table = self.table if is_initial else self._last_table
             precision = 0.0
             if table.weight > 1:
                 # Large clusters make probes expensive.
@@ -185,6 +187,9 @@ class Assessment:
             else:
                 probe = partial(self._probe, None if table is self.table else self.runs.table_on(table.disks))
             waits = measured_waits(table, sources, probe, scrub_s, self._stream.child("probes"), precision)
+            layout = self.runs.layout
+            if layout.policy.backfills and (groups := layout.policy.disk_groups(layout.view)) is not None:
+                waits = replace(waits, batch_size=layout.table.group_count / len(groups))
         for source, quantiles in zip(sources, waits.quantiles_s[:, 0], strict=True):
             usual_s = float(quantiles[np.searchsorted(waits.cells, 0.5)])
             if self._spares.is_tight and self._spares.takes_servers(source) and not self._assumes_spares:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 import numpy as np
+import numpy.typing as npt
 
 from feitian_sim.experiments.planning import purchase
 from feitian_sim.hardware.added_machines import kind_to_add
@@ -48,11 +49,28 @@ class Size:
 
 
 class Repair(NamedTuple):
-    """The bytes that are restored in a second, the time of one copy, and the share of the disks' time that it takes."""
+    """The bytes that are restored in a second, the time of one copy, and the share of the disks' time that it takes.
+
+    ``group_s``: the time in which one placement group is copied; 0 if the policy does not backfill.
+    """
 
     rate: float
     copy_s: float
     busy_ratio: float
+    group_s: float = 0.0
+
+
+def _estimate_backfills(config: RepairConfig, disks: npt.NDArray[np.int64], groups: float) -> float:
+    """Return the mean number of backfills that run while so many ``groups`` are repaired on servers with these ``disks``.
+
+    The busiest of n disks gets about ``sqrt(2 m ln n)`` groups more than the mean m (Raab and Steger, Balls into bins,
+    1998), and its first group may wait for another disk.
+    """
+    count = max(1, int(disks.sum()))
+    mean = groups / count
+    slots = config.per_server * len(disks) / count if config.per_server else 1
+    rounds = (mean + math.sqrt(2 * mean * math.log(count))) / slots + 1
+    return groups / min(rounds, max(1.0, groups))
 
 
 class Formulas:
@@ -82,6 +100,7 @@ class Formulas:
         placement = today.create_policy("pangu.placement")
         #: The most servers from which a lost one is rebuilt; None for all.
         self._peers = placement.max_repair_peers(self._scheme.width) if placement is not None else None
+        self._backfilling = placement if placement is not None and placement.backfills else None
 
     def size(self, units: int) -> Size:
         """Return the servers after a purchase."""
@@ -130,11 +149,18 @@ class Formulas:
         transfer_s = max(size.seek_s + sources * piece / bytes_per_s(config.rate), disk_s) + disk_s * (sources > 1)
         copy_s = config.compute_dispatch_ns(round(piece), self._scheme.data_count) / SECOND + transfer_s
         slots = min(config.cluster_slots(live), servers * config.server_slots(size.disks) / sources)
+        group_s = 0.0
+        if self._backfilling and (groups := self._backfilling.count_groups(int(size.disks.sum()), self._scheme.width)):
+            # The primary sends a rebuilt piece on.
+            copy_s += (sources > 1) * piece / bytes_per_s(config.rate)
+            group_s = copy_s * self.data_bytes(years) / (groups * self._scheme.data_count * piece)
+            lost_groups = groups * self._scheme.width * size.largest_bytes / size.raw_bytes
+            slots = min(config.cluster_slots(live), _estimate_backfills(config, live, lost_groups))
         disks_rate = share * int(size.disks.sum()) * piece / disk_s / (sources + (not self._peers))
         rate = min(slots * piece / copy_s, disks_rate * free, share * self._network_rate(size) / sources)
-        if config.starts_per_server is not None:
+        if config.starts_per_server is not None and not group_s:
             rate = min(rate, config.starts_per_server * len(live) * piece * SECOND / self._pangu.heartbeat.every)
-        return Repair(rate, copy_s, rate / disks_rate)
+        return Repair(rate, copy_s, rate / disks_rate, group_s)
 
     def _network_rate(self, size: Size) -> float:
         network = self._scenario.cluster.network
@@ -194,8 +220,8 @@ class Formulas:
                 members = servers if is_machine else disks
                 shared = math.prod((scheme.width - done) / max(1, members - done) for done in range(1, level))
                 queued_bytes = fill * size.raw_bytes / members * (min(1, shared) if config.order == "priority" else level)
-                is_delayed = level < fatal - 1 or config.delays_last_copy
-                wait_s = repair.copy_s + queued_bytes / repair.rate / 2 + is_delayed * config.delay / SECOND
+                wait_s = repair.copy_s + max(queued_bytes / repair.rate, repair.group_s) / 2
+                wait_s += (level < fatal - 1 or config.delays_last_copy) * config.delay / SECOND
                 wait_s += is_machine * self._pangu.heartbeat.timeout / SECOND
                 if stated:
                     wait_s = stated.time.expected() / SECOND

@@ -247,7 +247,10 @@ def assumptions(loaded: Loaded) -> tuple[str, ...]:
 
 
 def rebalance_s(loaded: Loaded, before: int, after: int, data: int) -> float:
-    """Estimate the seconds in which the machines between two purchases are filled, at the limits of the rebalancer."""
+    """Estimate the seconds in which the machines between two purchases are filled.
+
+    The limits are those of the rebalancer, or of repair if the placement backfills.
+    """
     cluster = loaded.scenario.cluster
     pangu = _pangu(loaded)
     machine = kind_to_add(cluster, plan_of(loaded).buy.kind).machine
@@ -255,6 +258,11 @@ def rebalance_s(loaded: Loaded, before: int, after: int, data: int) -> float:
     new = _machines(loaded, after - before)
     share = new * machine.capacity_bytes / (cluster.capacity_bytes + (earlier + new) * machine.capacity_bytes)
     moved = round(data / pangu.scheme.data_share_ratio * share)
+    if moved and (placement := loaded.create_policy("pangu.placement")) is not None and placement.backfills:
+        repair = pangu.repair
+        copy_s = repair.compute_dispatch_ns(pangu.chunk_size) / SECOND + pangu.chunk_size / bytes_per_s(repair.rate)
+        slots = min(new * (repair.per_server or machine.disk_count), repair.per_cluster or math.inf)
+        return moved / min(slots * pangu.chunk_size / copy_s, new * bytes_per_s(machine.nic))
     limits: Rebalancer = loaded.create_policy("pangu.rebalance") or rebalancer_from("none")
     servers = min(new, cluster.inventory.with_disks[0] + earlier, limits.per_cluster / limits.per_server)
     return moved / (servers * bytes_per_s(min(limits.bandwidth, machine.nic))) if moved else 0.0

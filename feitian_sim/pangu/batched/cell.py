@@ -16,6 +16,7 @@ from feitian_sim.hardware.facts import DiskReplaced
 from feitian_sim.kernel import LATE, SECOND, Owner, Timer
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.allocation import allocate_copies
+from feitian_sim.pangu.batched.copies.backfills import Backfills
 from feitian_sim.pangu.batched.copies.moves import Balancing, Drains, Respreading
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import REPAIR, LogRow
@@ -93,10 +94,13 @@ class BatchedCell:
             table,
             view,
             has_fixed_groups=layout.policy.has_fixed_groups,
+            has_backfills=layout.policy.backfills,
             has_log=on_log is not None,
             merges_log=merges,
         )
-        self.scheduler = Scheduler(datacenter, config.repair, copies, table, view, targets, on_log)
+        group_map = layout.policy.create_group_map()
+        backfills = None if group_map is None else Backfills(sim, config.repair, group_map, table, view)
+        self.scheduler = Scheduler(datacenter, config.repair, copies, table, view, targets, on_log, backfills)
         self.drains = Drains(sim, datacenter.machines, config.drain, table, view, layout.policy, targets, self.scheduler)
         self.balancing = Balancing(sim, rebalancer, table, view, layout.policy, self.scheduler)
         #: None without a spread rule.
@@ -458,6 +462,7 @@ class BatchedCell:
         groups = self.table.on_disk(disk)
         server = self.disks[disk].machine.index
         self.was_near_loss |= bool(len(groups) and self.table.arrays.by_gone[self.table.scheme.fewest_fatal - 1 :].any())
+        self.scheduler.identify(groups)
         self.table.destroy(disk, groups)
         self._empty[disk] = True
         self._note_room(disk)
@@ -473,6 +478,7 @@ class BatchedCell:
         if disk in table.disks[group]:
             if len(table.weights) and table.weights[group] > 1:
                 group = self._split(group)
+            self.scheduler.identify(np.array([group], dtype=np.int32))
             self.table.destroy(disk, np.array([group], dtype=np.int32))
             if table.disk_states[disk] != DEAD:
                 self._latent.add(disk, group, self.disks[disk].machine.name)

@@ -30,19 +30,25 @@ DEPOSED = "another master has been elected since"
 
 
 def reserve_space(
-    call: IncomingCall, fence: Fence, replicas: LocalReplicas, rejected: str, taken: Collection[Disk] = ()
+    call: IncomingCall,
+    fence: Fence,
+    replicas: LocalReplicas,
+    rejected: str,
+    taken: Collection[Disk] = (),
+    preferred: int = -1,
 ) -> Disk | None:
     """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`) and return the disk.
 
     Replies with a failure and returns None if the requesting master is deposed, if no disk has room, or if the caller
-    passes its own rejection reason in ``rejected``. The disks in ``taken`` are not used.
+    passes its own rejection reason in ``rejected``. The disks in ``taken`` are not used, and that numbered ``preferred``
+    is if it has room.
     """
     order = call.message
     if not fence.admits(order.epoch):
         rejected = DEPOSED
     elif not rejected:
         try:
-            disk = replicas.emptiest_disk(order.length_bytes, taken)
+            disk = replicas.choose_disk(order.length_bytes, taken, preferred)
             disk.allocate(order.length_bytes)
             return disk
         except SimulatedError as error:
@@ -98,7 +104,8 @@ class Cloning:
             return
         rejected = "a clone of it is in progress here" if order.chunk in self._rooms else ""
         self._replicas.note_pieces(order.members, order.members)
-        disk = reserve_space(call, self._fence, self._replicas, rejected, self._replicas.disks_of_stripe(order.chunk))
+        taken = self._replicas.disks_of_stripe(order.chunk)
+        disk = reserve_space(call, self._fence, self._replicas, rejected, taken, order.disk)
         if disk is None:
             return
         self._rooms[order.chunk] = _Reservation(call, disk, order.length_bytes, self._endpoint.sim.now)

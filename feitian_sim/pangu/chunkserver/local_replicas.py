@@ -90,6 +90,11 @@ class LocalReplicas:
         return sum(not disk.failed for disk in self.machine.disks)
 
     @property
+    def failed_disks(self) -> tuple[int, ...]:
+        """The numbers of the disks that have failed."""
+        return tuple(disk.index for disk in self.machine.disks if disk.failed)
+
+    @property
     def used_bytes(self) -> int:
         """Bytes taken on the working disks."""
         return self.machine.used_bytes
@@ -224,6 +229,18 @@ class LocalReplicas:
             which = " without a piece of the stripe" if taken else ""
             raise DiskFull(f"no disk of {self.machine.name}{which} has {length_bytes} bytes left")
         return emptiest
+
+    def choose_disk(self, length_bytes: int, taken: Collection[Disk], preferred: int) -> Disk:
+        """Return the disk numbered ``preferred`` if it can take a copy, or else as :meth:`emptiest_disk`."""
+        if preferred >= 0:
+            disk = self.machine.disks[preferred]
+            if (
+                not disk.failed
+                and disk not in taken
+                and disk.free_bytes >= length_bytes + -length_bytes % self.unit_bytes
+            ):
+                return disk
+        return self.emptiest_disk(length_bytes, taken)
 
     def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None, barred: Sequence[list[int]] = ()) -> Ints | None:
         """Assign each replica in turn to the emptiest disk, and return the disks; None if they do not all fit.

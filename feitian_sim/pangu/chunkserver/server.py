@@ -367,7 +367,8 @@ class ChunkServer:
         sizes = replicas.capacity_bytes, replicas.used_bytes
         if self._sim.facts.wants(ReportMade):
             self._sim.emit(ReportMade(self._machine.name, " ".join(map(str, chunks.tolist()))))
-        return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes, replicas.working_disks)
+        disks = replicas.working_disks, replicas.failed_disks
+        return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes, *disks)
 
     def registered(self, reply: HoldingsRead) -> int:
         """Handle the master's reply to a replica report: drop unwanted replicas and return the master's epoch.
@@ -416,7 +417,12 @@ class ChunkServer:
         """Build a heartbeat with the used space and capacity of the disks."""
         replicas, machine = self.replicas, self._machine
         return Heartbeat(
-            machine.index, replicas.used_bytes, replicas.capacity_bytes, replicas.working_disks, machine.sim.now
+            server=machine.index,
+            used_bytes=replicas.used_bytes,
+            capacity_bytes=replicas.capacity_bytes,
+            working_disks=replicas.working_disks,
+            sent_ns=machine.sim.now,
+            failed_disks=replicas.failed_disks,
         )
 
     def epoch_in(self, reply: HeartbeatSeen) -> int:

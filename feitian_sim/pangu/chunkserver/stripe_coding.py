@@ -129,7 +129,7 @@ class StripeCoding:
         if order.shares_machines:
             members = tuple(chunk for chunk in order.stripe.chunks if chunk != NONE)
             self._replicas.note_pieces(members, members)
-        if self._reserve(call, order.read_bytes, rate_bps):
+        if self._reserve(call, order.read_bytes, rate_bps, order.disk):
             # One slice for each hop and read fills a pipeline; the others cover the latency of requests.
             self._request_slices(
                 call,
@@ -272,9 +272,10 @@ class StripeCoding:
 
     # Writing a piece
 
-    def _reserve(self, call: IncomingCall, moved_bytes: int, max_bps: int) -> bool:
+    def _reserve(self, call: IncomingCall, moved_bytes: int, max_bps: int, preferred: int = -1) -> bool:
         """Reserve disk space for the fragment that a command will write; False if the command was rejected."""
-        disk = reserve_space(call, self._fence, self._replicas, "", self._replicas.disks_of_stripe(call.message.chunk))
+        taken = self._replicas.disks_of_stripe(call.message.chunk)
+        disk = reserve_space(call, self._fence, self._replicas, "", taken, preferred)
         if disk is not None:
             self._rooms[call] = _Reservation(disk, self._endpoint.sim.now, moved_bytes, max_bps)
         return disk is not None

@@ -417,6 +417,7 @@ def _incidents_per_group(
             age_s = lost.now[row : row + 1] - lost.started[row, column]
             waiting *= float(waits.outlasting(lost.cause[row, column], lost.level[row, column], age_s)[0])
         earlier = tuple(injection for injection in injections[:-1] if injection is not None)
-        return Episode(int(lost.group[row]), earlier, injections[-1], waiting, float(natural[row] / biased[row]))
+        ratio = float(natural[row] / biased[row])
+        return Episode(int(lost.group[row]), earlier, injections[-1], waiting, ratio, waits.batch_size)
 
     return incidents_per_group(table, draw, precision)

@@ -44,6 +44,8 @@ class Episode:
     waiting: float = 1.0
     #: Its likelihood ratio.
     weight: float = 1.0
+    #: See :attr:`.Waits.batch_size`.
+    batch_size: float = 1.0
 
 
 def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precision: float) -> Estimate:
@@ -123,10 +125,24 @@ def _sample(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
     of_own = counted(table, numbers[is_lost], own[is_lost], None)
     others = np.where(is_lost, counts.sum(axis=0) - 1, -1)
     counts = table.weight * counts - of_own
-    shares = [_share(episode.waiting, *map(int, row)) for episode, *row in zip(episodes, *counts, strict=True)]
+    shares = [_share_in_batches(episode, *map(int, row)) for episode, *row in zip(episodes, *counts, strict=True)]
     ratios, waiting = np.array([(episode.weight, episode.waiting) for episode in episodes]).T
     sizes = [size.bit_length() for size in count_by_set(earlier | last).tolist()]
     return np.column_stack([shares, ratios, others, np.where(of_own[1], 1.0, waiting), sizes])
+
+
+def _share_in_batches(episode: Episode, before: int, certain: int, possible: int) -> float:
+    """As :func:`_share`, if whole batches wait independently of each other, and not single groups.
+
+    A batch in which some group still waits is either untouched, or being copied. In the latter case its remaining share f
+    has the density 2 f, so the mean of 1 / f is 2: at least half of a batch counts as lost.
+    """
+    size = episode.batch_size
+    if size <= 1 or certain or possible < size / 2:
+        return _share(episode.waiting, before, certain, possible)
+    batches = max(1, round((possible + 1) / size))
+    lost_of_each = max(1.0, (possible + 1) / batches * max(episode.waiting, 0.5))
+    return _share(episode.waiting, round(before / size), 0, batches - 1) / lost_of_each
 
 
 def _share(waiting: float, before: int, certain: int, possible: int) -> float:

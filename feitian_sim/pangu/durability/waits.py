@@ -54,6 +54,8 @@ class Waits:
     uncertainty: float = 0.0
     #: The ends of the cells of the quantiles.
     cells: Floats = field(default_factory=EVEN.copy)
+    #: The mean number of groups that one backfill repairs in a row: those of a placement group; 1 without backfills.
+    batch_size: float = 1.0
 
     def drawn(self, sources: Ints, levels: Ints, stream: Stream) -> tuple[Floats, Floats]:
         """Sample a repair wait per (failure source, missing-fragment count); also return the likelihood ratios."""

@@ -143,8 +143,9 @@ class MasterContext:
         rule = self.stripe_policy.rule
         return 1 if rule is None else rule.machine
 
-    def note_disks(self, server: int, working: int) -> None:
-        """Record a server's working disks. They matter only if pieces share machines: each needs its own disk."""
+    def note_disks(self, server: int, working: int, failed: tuple[int, ...]) -> None:
+        """Record a server's disks. The number of working ones matters only if pieces share machines."""
+        self.repair.note_failed_disks(server, failed)
         if self.per_machine > 1:
             self.view.disks[server] = working
 

@@ -10,12 +10,15 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import Fact, Stream, Unfinished
 from feitian_sim.pangu import repair_limits
+from feitian_sim.pangu.columns import Column
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import HotCopyMade, Repair, RepairFailed
+from feitian_sim.pangu.master.backfill_planner import BackfillPlanner
 from feitian_sim.pangu.master.block_requests import BlockRequests
 from feitian_sim.pangu.master.chunk_requests import ChunkRequests, SealOpenChunk
 from feitian_sim.pangu.master.chunk_table import Locations
@@ -88,7 +91,10 @@ _CLONE_TIMEOUT = 10
 
 
 class Master:
-    """The decision logic of one master incarnation. ``state`` is the state recovered from the log."""
+    """The decision logic of one master incarnation. ``state`` is the state recovered from the log.
+
+    ``dataset_groups``: the placement group of each preloaded chunk or stripe, if the policy backfills.
+    """
 
     def __init__(
         self,
@@ -103,6 +109,7 @@ class Master:
         stripe_policy: PlacementPolicy | None = None,
         homes: Mapping[int, PlacementPolicy] | None = None,
         detection: DetectionPolicy | None = None,
+        dataset_groups: Column | None = None,
     ) -> None:
         beat = config.heartbeat
         locations = Locations(config.replicas, view.count)
@@ -110,7 +117,9 @@ class Master:
         placing, repairing, moving = streams
         table, stripe_policy = state.chunks, stripe_policy or policy
         stripes = None if table.stripes is None else StripeLocations(table, table.stripes, locations)
-        planner = RepairPlanner(
+        group_map = stripe_policy.create_group_map()
+        create_planner = RepairPlanner if group_map is None else partial(BackfillPlanner, group_map, dataset_groups)
+        planner = create_planner(
             config=config.repair,
             replicas=config.replicas,
             chunks=table,
@@ -146,7 +155,7 @@ class Master:
         self._migration = Migration(
             self.context, rebalancer or NoRebalance(), self._replicas, moving, self._is_changing, now_ns
         )
-        self.context.is_moving = self._migration.moves.__contains__
+        self.context.is_moving = self._migration.is_moving
         planner.move_of = self._migration.moves.of
         self._coder: Coder | None = None
         if stripes is not None:
@@ -403,7 +412,7 @@ class Master:
             self.context.view.used_bytes[message.server] = message.used_bytes
             self.context.reported_ns[message.server] = now_ns
             self.context.view.capacity_bytes[message.server] = message.capacity_bytes
-            self.context.note_disks(message.server, message.working_disks)
+            self.context.note_disks(message.server, message.working_disks, message.failed_disks)
 
     def _dropped(self, server: int, requested: DropReplicas, reply: Any, now_ns: int) -> list[Effect]:
         if isinstance(reply, Done):
@@ -550,11 +559,13 @@ class Master:
             command: CloneChunk | RebuildPiece
             epoch, moved_bytes = self.context.incarnation, clone.length_bytes
             if clone.stripe is None or clone.reads is None:
-                command = CloneChunk(clone.chunk, clone.version, clone.length_bytes, clone.source, epoch=epoch)
+                command = CloneChunk(
+                    clone.chunk, clone.version, clone.length_bytes, clone.source, epoch=epoch, disk=clone.disk
+                )
             else:
                 shares = self.context.per_machine > 1
                 command = RebuildPiece(
-                    clone.chunk, clone.length_bytes, clone.stripe, clone.reads, clone.trees, epoch, shares
+                    clone.chunk, clone.length_bytes, clone.stripe, clone.reads, clone.trees, epoch, shares, clone.disk
                 )
                 moved_bytes += command.read_bytes
             moving_ns = moved_bytes * 8 * 1_000_000_000 // repair.rate

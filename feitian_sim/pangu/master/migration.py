@@ -4,7 +4,8 @@ A move is a clone and then a drop. When the clone has arrived, the chunk has one
 is dropped. If a replica was lost meanwhile, the clone replaces it and nothing is dropped. So a chunk never has fewer
 replicas than before the move. The rebalancer (:mod:`feitian_sim.pangu.rebalance`), the drains (:mod:`.drain`) and
 :mod:`.misplaced` decide which replicas move; this module starts the moves within their concurrency limits. Under a
-spread rule, a stripe has one move at a time, and none starts while one of its pieces is being repaired.
+spread rule, a stripe has one move at a time, and none starts while one of its pieces is being repaired. The moves of
+remapped placement groups are chosen and limited by :mod:`.backfill_planner`, and only started and ended here.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import numpy as np
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.facts import Repair
+from feitian_sim.pangu.master.backfill_planner import BackfillPlanner
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send, WakeAt
@@ -25,7 +27,15 @@ from feitian_sim.pangu.master.misplaced import MisplacedChunks
 from feitian_sim.pangu.master.moves import Limits, Moves, Reason, Running
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages.master import CloneChunk, Cloned, CloneFailed, Done
-from feitian_sim.pangu.move_facts import BalancePlanned, DrainBlocked, Misplaced, MoveFailed, ReplicaMoved, ServerDrained
+from feitian_sim.pangu.move_facts import (
+    BalancePlanned,
+    DrainBlocked,
+    GroupsRemapped,
+    Misplaced,
+    MoveFailed,
+    ReplicaMoved,
+    ServerDrained,
+)
 from feitian_sim.pangu.placement.cluster_view import Ints
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 from feitian_sim.pangu.rebalance.planner import Planner
@@ -61,6 +71,9 @@ class Migration:
         self._drains = Drains(context, self.moves, stream, is_being_written, drain.retry_after)
         has_rule = context.policy.rule is not None or context.stripe_policy.rule is not None or bool(context.repair.homes)
         self._misplaced = MisplacedChunks(context, self.moves, stream, is_being_written) if has_rule else None
+        self._backfills = context.repair if isinstance(context.repair, BackfillPlanner) else None
+        # Whether remapped groups move for another reason than a drain, as last published.
+        self._is_backfilling = False
         # The last number of misplaced chunks that was published.
         self._published: int | None = None
         # Moves of the rebalancer that wait for slots, by target.
@@ -81,6 +94,10 @@ class Migration:
         """Record that servers may have free transfer slots again, so that waiting moves are rechecked."""
         self._changed = True
 
+    def is_moving(self, chunk: int) -> bool:
+        """Return whether a replica of the chunk is being moved, or waits for the backfill of its group to move it."""
+        return chunk in self.moves or (self._backfills is not None and self._backfills.will_move(chunk))
+
     def _after(self, now_ns: int) -> int:
         return (now_ns // self._rebalancer.interval + 1) * self._rebalancer.interval
 
@@ -91,7 +108,8 @@ class Migration:
 
         Called after every input, once every chunk server has registered with this master or been declared dead.
         """
-        effects = [] if self._misplaced is None else self._move_back(self._misplaced, now_ns)
+        effects = [] if self._backfills is None else self._backfill(self._backfills, now_ns)
+        effects += [] if self._misplaced is None else self._move_back(self._misplaced, now_ns)
         if self._plans_ns is None and not self._changed and not self._drains.any:
             return effects
         if self._plans_ns is not None and now_ns >= self._plans_ns:
@@ -108,7 +126,25 @@ class Migration:
             effects.append(WakeAt(min(times)))
         return effects
 
+    def _backfill(self, planner: BackfillPlanner, now_ns: int) -> list[Effect]:
+        """Start the moves of groups that hold their slots, and publish when groups begin and cease to move."""
+        effects: list[Effect] = []
+        if planner.remapped_count:
+            effects.append(Emit(GroupsRemapped(planner.remapped_count)))
+            planner.remapped_count = 0
+        if self._is_backfilling != (planner.balancing_count > 0):
+            self._is_backfilling = planner.balancing_count > 0
+            state = "moving" if self._is_backfilling else "balanced"
+            effects.append(Emit(BalancePlanned(planner.balancing_count, state)))
+        while planner.due_moves:
+            due = planner.due_moves.popleft()
+            effects.append(self._start(due.move, due.reason, due.reader, now_ns, due.disk))
+        return effects
+
     def _plan(self, now_ns: int) -> list[Effect]:
+        if self._is_backfilling:
+            # Remapped groups are about to change the fill of the servers.
+            return []
         waiting = sum(map(len, self._planned.values()))
         if not self._planner.is_due(now_ns, self._context.view, self._count_degraded(), waiting, len(self.moves)):
             return []
@@ -121,7 +157,8 @@ class Migration:
     def conclude(self) -> list[BalancePlanned]:
         """Return the state of the rebalancer at the end of the run, if there is one."""
         is_active = self._rebalancer.active
-        return [self._planner.conclude(self.situation(), self.moves.count("balance"))] if is_active else []
+        balancing = self.moves.count("balance") + self._is_backfilling
+        return [self._planner.conclude(self.situation(), balancing)] if is_active else []
 
     def _count_degraded(self) -> int:
         return self._context.repair.queued_count + self._context.repair.running_count
@@ -218,8 +255,10 @@ class Migration:
             return False
         return keeps_rule(policy, view, group, [move.target if server == move.source else server for server in group])
 
-    def _start(self, move: Move, reason: Reason, reader: int, now_ns: int) -> Send:
-        config, limits = self._context.config, self.moves.limits[reason]
+    def _start(self, move: Move, reason: Reason, reader: int, now_ns: int, disk: int = -1) -> Send:
+        """Start a move. With a ``disk`` of its target it is a step of a backfill, which has the rate of repairs."""
+        config = self._context.config
+        rate_bps = self.moves.limits[reason].rate_bps if disk < 0 else config.repair.rate
         version = int(self._context.state.chunks.versions[move.chunk])
         data_count = config.scheme.data_count if self._context.state.chunks.is_coded(move.chunk) else 1
         dispatch_ns = config.repair.draw_dispatch_ns(self._dispatch_stream, move.size_bytes, data_count)
@@ -227,9 +266,9 @@ class Migration:
         epoch, members = self._context.incarnation, self._context.members(move.chunk)
         apart = tuple(members) if self._context.per_machine > 1 and len(members) > 1 else ()
         command = CloneChunk(
-            move.chunk, version, move.size_bytes, reader, limits.rate_bps, moving=True, epoch=epoch, members=apart
+            move.chunk, version, move.size_bytes, reader, rate_bps, moving=True, epoch=epoch, members=apart, disk=disk
         )
-        moving_ns = move.size_bytes * 8 * 1_000_000_000 // limits.rate_bps
+        moving_ns = move.size_bytes * 8 * 1_000_000_000 // rate_bps
         deadline_ns = config.client.data_deadline + _TIMEOUT * moving_ns
         return Send(move.target, command, deadline_ns, hold_ns=dispatch_ns)
 
@@ -293,6 +332,13 @@ class Migration:
         running = self.moves.end(requested.chunk)
         if running is None:
             return []
+        effects = self._conclude_move(running, requested, reply, now_ns)
+        if self._backfills is not None:
+            has_moved = any(isinstance(effect, Emit) and isinstance(effect.fact, ReplicaMoved) for effect in effects)
+            self._backfills.end_move(requested.chunk, now_ns, has_moved=has_moved)
+        return effects
+
+    def _conclude_move(self, running: Running, requested: CloneChunk, reply: object, now_ns: int) -> list[Effect]:
         self._changed = True
         if self._misplaced is not None:
             # If the move has failed, no replica changes, and nothing else would bring up its chunk again.
@@ -322,6 +368,9 @@ class Migration:
         fits = policy.satisfied(context.view, [*group, move.target])
         if len(holders) < wanted and context.view.alive[move.target] and fits:
             return self._substitutes_for(running, reply, len(holders), now_ns)
+        if move.source == move.target and move.source in holders:
+            # The copy has replaced the replica on another disk of its server.
+            return [self._report_move(running, reply)]
         rejection_reason = ""
         if not context.view.alive[move.target]:
             rejection_reason = "the target has died"
@@ -341,6 +390,10 @@ class Migration:
         if not context.knows_reservation(move.target, running.started_ns, running.dispatch_ns):
             context.view.used_bytes[move.target] += reply.length_bytes
         context.view.used_bytes[move.source] = max(0, context.view.used_bytes[move.source] - reply.length_bytes)
+        return [*effects, self._report_move(running, reply), context.drop(move.source, (move.chunk,))]
+
+    def _report_move(self, running: Running, reply: Cloned) -> Emit:
+        move = running.move
         moved = ReplicaMoved(
             chunk=move.chunk,
             source=self._name(move.source),
@@ -350,7 +403,7 @@ class Migration:
             size_bytes=reply.moved_bytes,
             started_ns=running.started_ns,
         )
-        return [*effects, Emit(moved), context.drop(move.source, (move.chunk,))]
+        return Emit(moved)
 
     def _substitutes_for(self, running: Running, reply: Cloned, copies: int, now_ns: int) -> list[Effect]:
         """Use a move's clone to replace a replica that was lost during the move; the source keeps its replica."""

@@ -21,6 +21,8 @@ repairs and moves of its stripe that are in progress. If no legal server is left
 A chunk for which no server has room, or that is on every live server already, is *blocked*. It leaves its queue, and
 returns when a server joins, comes back or gains space.
 
+Under a policy whose unit is the placement group, :mod:`.backfill_planner` takes the chunks first.
+
 The planner performs no I/O: the master calls :meth:`RepairPlanner.next_clone` until it gets None.
 """
 
@@ -73,11 +75,13 @@ class Clone:
     stripe: StripePlace | None = None
     reads: Ranges | None = None
     trees: tuple[Tree, ...] = ()
+    #: Of a step of a backfill: the disk within its target. Its ``source`` is then the primary.
+    disk: int = -1
 
     @property
     def sources(self) -> list[int]:
-        """The servers that are read from."""
-        if self.stripe is None:
+        """The servers whose slots it takes for reading."""
+        if self.stripe is None or self.disk >= 0:
             return [self.source]
         return list(dict.fromkeys(self.stripe.servers[piece] for piece in self.reads or ()))
 
@@ -338,6 +342,9 @@ class RepairPlanner:
             if chunk in self._waiting and self._still_waits(chunk, self._place(chunk)):
                 self._blocked[chunk] = None
                 break
+
+    def note_failed_disks(self, server: int, disks: tuple[int, ...]) -> None:
+        """Record which disks a server reports as failed. They matter only to a planner that chooses disks."""
 
     def is_running(self, chunk: int) -> bool:
         """Whether a clone of the chunk is in progress."""

@@ -68,7 +68,7 @@ class ReplicaTracker:
         view.alive[server] = True
         view.capacity_bytes[server] = report.capacity_bytes
         view.used_bytes[server] = report.used_bytes
-        context.note_disks(server, report.working_disks)
+        context.note_disks(server, report.working_disks, report.failed_disks)
         context.detector.record_contact(server, now_ns)
         good = self._good(report)
         stale = report.chunks[~good]

@@ -125,10 +125,10 @@ def _instead(context: MasterContext, command: CloneChunk, copies: int, target: i
     """Return a waiting chunk with fewer copies that could have used this source and target, or -1 if none.
 
     Chunks of random access files are ignored, because their version changes between planning a clone and sending its
-    command.
+    command. So are placement groups that backfill, since each has its own source and target.
     """
     table, source = context.state.chunks, command.source
-    if command.chunk in table.blocks:
+    if command.chunk in table.blocks or context.stripe_policy.backfills:
         return -1
     for chunk in context.repair.waiting:
         holders = context.locations.servers(chunk)

@@ -378,6 +378,7 @@ class Holdings:
     #: Number of replica changes that the report covers, including those reported before.
     changes: int
     working_disks: int = 1
+    failed_disks: tuple[int, ...] = ()
 
     @property
     def wire_bytes(self) -> int:
@@ -410,6 +411,7 @@ class Heartbeat:
     capacity_bytes: int
     working_disks: int = 1
     sent_ns: int = 0
+    failed_disks: tuple[int, ...] = ()
 
 
 @record
@@ -516,6 +518,8 @@ class CloneChunk:
     epoch: int = 0
     #: The chunks of its stripe, if pieces may share a machine: it must not share a disk with them.
     members: tuple[int, ...] = ()
+    #: The server's disk on which its placement group belongs; -1 if the server chooses.
+    disk: int = -1
 
     @property
     def purposes(self) -> tuple[str, ...]:

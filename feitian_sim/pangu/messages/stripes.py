@@ -98,6 +98,8 @@ class RebuildPiece:
     epoch: int
     #: Whether pieces may share a machine: the piece must then not share a disk with another.
     shares_machines: bool = False
+    #: The server's disk on which its placement group belongs; -1 if the server chooses.
+    disk: int = -1
 
     def count_bytes(self, helper: int) -> int:
         """Return the bytes that are read of one piece."""

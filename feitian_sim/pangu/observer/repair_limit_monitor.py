@@ -78,7 +78,10 @@ class RepairLimitMonitor:
         # Client machines are not in the view.
         if core is None or max(source, target) >= core.context.view.count:
             return
-        if not core.context.view.clones_in[target]:
+        view = core.context.view
+        # The primary of a backfill receives the pieces from which it rebuilds one.
+        is_gathering = self._is_coded and view.clones_out[target] and core.context.stripe_policy.backfills
+        if not view.clones_in[target] and not is_gathering:
             if (reason := core.moves.reason_between(source, target)) is None:
                 return
             self._moves[flow] = reason, core.moves.limits[reason].per_cluster

@@ -36,6 +36,13 @@ class GroupTable:
         return hashes[order], order
 
     @cached_property
+    def by_disk_hash(self) -> tuple[Words, Ints]:
+        """As :attr:`by_hash`, for the rows of disks."""
+        hashes = row_hashes(self.disks)
+        order = np.argsort(hashes, kind="stable")
+        return hashes[order], order
+
+    @cached_property
     def _by_server(self) -> tuple[Ints, Ints]:
         """The indexed groups, server by server, and where those of each server start; server -1 comes first."""
         servers = (self.rows if self._changed is None else self.rows[self._changed]).ravel() + 1
@@ -62,6 +69,8 @@ class ClusterMap:
     #: The disks that hashing gives each group, and the groups after any balancing, with every server usable.
     hashed: Servers
     home: GroupTable
+    #: Mask of the servers with disks that are there at the start.
+    present: Mask
 
     def __init__(self, view: ClusterView) -> None:
         self.view = view.copy()

@@ -23,6 +23,9 @@ class CrushPlacement(HashedGroupsPlacement):
     are as many sets of disks as groups, so failed disks lose data less often than with ``rack-spread``. All repair
     crosses racks.
 
+    The group is also the unit of repair, joins and drains (:mod:`feitian_sim.pangu.backfill`). So a repair takes at least
+    as long as one disk needs to copy one group, and added or replaced disks get their share without a rebalancer.
+
     If ``pangu.min_pieces`` is stated, a group with fewer live pieces blocks its reads and writes, as below ``min_size``.
     """
 
@@ -41,3 +44,8 @@ class CrushPlacement(HashedGroupsPlacement):
     def attempt_limit(self) -> int:
         """The option ``attempts``."""
         return self.attempts
+
+    @property
+    def backfills(self) -> bool:
+        """True, unless a subclass chooses its servers in another way."""
+        return not self.has_custom_rule

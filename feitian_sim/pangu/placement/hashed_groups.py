@@ -17,6 +17,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.bulk import fill_in_blocks
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, GroupTable
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.initial_fill import disk_targets, fit_groups
 from feitian_sim.pangu.placement.leveling import level
 from feitian_sim.pangu.placement.mixing import Floats, Rankings, mixed, row_hashes, straws
@@ -90,9 +91,26 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         """Seed the hash function, record the weights, and compute every placement group's disks."""
         self._seed = np.array([int(stream.uniform() * 2**53)])
         self._replicas = replicas
-        wanted = _GROUPS_PER_DISK * int(view.disks[view.capacity_bytes > 0].sum()) / max(1, replicas)
-        self._count = self.groups or 1 << round(float(np.log2(max(1.0, wanted))))
+        self._count = self.count_groups(int(view.disks[view.capacity_bytes > 0].sum()), replicas)
         self._own, self._other = self._mapped(view, None), None
+
+    def count_groups(self, disks: int, width: int) -> int:
+        """Return the option ``groups``, or its default for a cluster of so many disks."""
+        return self.groups or 1 << round(float(np.log2(max(1.0, _GROUPS_PER_DISK * disks / max(1, width)))))
+
+    def create_group_map(self) -> GroupMap | None:
+        """Return a new map of the groups as they are at the start, if the policy backfills."""
+        if not self.backfills:
+            return None
+        cluster = self._prepared()
+        return GroupMap(
+            cluster=cluster,
+            find_table=partial(self._table, cluster),
+            members=cluster.present if cluster.present.any() else cluster.with_disks,
+            rule=self._given or _DISTINCT_RACKS,
+            seed=self._seed,
+            may_break_rule=self._given is not None,
+        )
 
     def place(
         self,
@@ -235,6 +253,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
             is_legal = all_differ(kept) & (self._given or _DISTINCT_RACKS).holds(view, cluster.server_of[kept])
             disks = np.where(is_legal[:, np.newaxis], kept, disks)
         present = view.alive & cluster.with_disks
+        cluster.present = present
         is_whole = bool((present == cluster.with_disks).all())
         disks = self._remapped(cluster, disks, cluster.with_disks, view.disk_list.initial_bytes if is_whole else None)
         cluster.home = GroupTable(disks, cluster.server_of[disks])

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import takewhile
-from typing import Any, ClassVar, NamedTuple
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
@@ -23,6 +23,9 @@ import numpy.typing as npt
 from feitian_sim.kernel import ScenarioError, SimulatedError, Stream, StrictModel
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu.placement.group_map import GroupMap
 
 _RULES = ("place_many", "place", "next_server")
 #: Every message about a lack of space starts with this.
@@ -152,6 +155,19 @@ class PlacementPolicy(StrictModel):
     @property
     def rule(self) -> SpreadRule | None:
         """The spread rule in effect (:func:`.spread.with_spread`); None if the policy only has its own rule."""
+        return None
+
+    @property
+    def backfills(self) -> bool:
+        """Whether its :meth:`disk_groups` are the unit of repair, joins and drains (:mod:`..backfill`)."""
+        return False
+
+    def create_group_map(self) -> GroupMap | None:
+        """If the policy backfills, return a new map of its groups as they are at the start. Call ``prepare`` first."""
+        return None
+
+    def count_groups(self, disks: int, width: int) -> int | None:
+        """Return the number of its :meth:`disk_groups` on so many disks, or None. Optional, for a plan's estimates."""
         return None
 
     def given(self, rule: SpreadRule) -> PlacementPolicy:

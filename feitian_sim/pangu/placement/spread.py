@@ -17,6 +17,7 @@ from feitian_sim.kernel import ScenarioError, Stream
 from feitian_sim.pangu.placement.bulk import fill_in_blocks
 from feitian_sim.pangu.placement.by_rule import place_by_rule, repair_by_rule
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.policy import (
     Ints,
     Mask,
@@ -142,6 +143,13 @@ class _UnderRule(PlacementPolicy):
     @property
     def blocks_below_minimum(self) -> bool:  # type: ignore[override]
         return self._inner.blocks_below_minimum
+
+    @property
+    def backfills(self) -> bool:
+        return self._inner.backfills
+
+    def create_group_map(self) -> GroupMap | None:
+        return self._inner.create_group_map()
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         self._inner.prepare(view, replicas, stream)

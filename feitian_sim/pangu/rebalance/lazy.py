@@ -11,6 +11,7 @@ from pydantic import Field, PrivateAttr
 
 from feitian_sim.kernel import Ratio, Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementImpossible, PlacementPolicy, Servers, obeying
 from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.rebalance.rebalancer import Move, Rebalancer, Situation
@@ -73,6 +74,15 @@ class EmptierFirst(PlacementPolicy):
     def blocks_below_minimum(self) -> bool:  # type: ignore[override]
         """Whether the groups of the inner policy block."""
         return self._inner.blocks_below_minimum
+
+    @property
+    def backfills(self) -> bool:
+        """Whether the inner policy backfills."""
+        return self._inner.backfills
+
+    def create_group_map(self) -> GroupMap | None:
+        """Delegates to the inner policy."""
+        return self._inner.create_group_map()
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Delegates to the inner policy."""

@@ -57,6 +57,7 @@ SCENARIOS = {
     "reads": make_scenario({}),
     "writes": make_scenario({"placement": "two-choices"}, load=[READS, WRITES], faults=[CRASH, LOSS]),
     "drain": make_scenario({"placement": "crush"}, operations=[DRAIN]),
+    "coded-groups": make_scenario({"placement": "crush", "redundancy": "rs-4-2"}, faults=[CRASH, LOSS]),
     "code": make_scenario({"redundancy": "rs-4-2"}, load=[READS, WRITES], faults=[CRASH, LOSS]),
     "local-code": make_scenario({"redundancy": "lrc-6-2-2", "placement": "available-space"}, racks=12),
     "shared-servers": make_scenario({"redundancy": "rs-6-3"}),

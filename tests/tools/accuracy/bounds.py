@@ -9,6 +9,8 @@ import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, rows
 from feitian_sim.kernel.units import parse_duration
+from feitian_sim.pangu.backfill import count_disk_slots
+from feitian_sim.pangu.lint import chunk_count
 from tests.tools.accuracy.differential import models_of
 from tests.tools.accuracy.meter import rack_uplink_bps
 from tests.tools.accuracy.sections import balancer_of, loads_of, pangu_of
@@ -177,11 +179,16 @@ def _limits_s(run: Run, kind: str) -> tuple[dict[str, float], float, float]:
     count, size_bytes, reads = len(copies["target"]), float(copies["size_bytes"].mean()), 1.0
     by_server = Counter(copies["target"].tolist())
     rate_bps: float
-    if kind == "repair":
+    policy = run.loaded.create_policy("pangu.placement")
+    if kind == "repair" or policy.backfills:
         live = disks[[machine.up for machine in machines]]
         per_server, per_cluster = pangu.repair.server_slots(disks), pangu.repair.cluster_slots(live)
-        rate_bps, reads = pangu.repair.rate, max(1.0, tables.total("pangu.piece_rebuilt", "reads") / count)
-        by_server |= Counter(copies["source"].tolist() if reads == 1 else {"mean source": count * reads / len(live)})
+        rate_bps, reads = (
+            pangu.repair.rate,
+            max(1.0, tables.total("pangu.piece_rebuilt", "reads") / count * (kind == "repair")),
+        )
+        sources = copies["source" if kind == "repair" else "read_from"].tolist()
+        by_server |= Counter(sources if reads == 1 or policy.backfills else {"mean source": count * reads / len(live)})
     else:
         balancer = balancer_of(run.loaded.scenario)
         limits = (balancer.per_server, balancer.per_cluster, balancer.bandwidth)
@@ -192,8 +199,25 @@ def _limits_s(run: Run, kind: str) -> tuple[dict[str, float], float, float]:
     # A piece of a code is written after its sources have been read.
     dispatch_ns = pangu.repair.compute_dispatch_ns(round(size_bytes), pangu.scheme.data_count)
     copy_s = dispatch_ns / 1e9 + 8 * size_bytes * (reads / rate_bps + (reads > 1) / disk.write_bandwidth)
+    # The primary of a placement group sends the rebuilt piece on.
+    copy_s += 8 * size_bytes / rate_bps * (reads > 1 and policy.backfills)
     assert run.meter is not None
     limits_s = {" ".join(resource): sum(used_s.values()) for resource, used_s in run.meter.used_s.items()}
     limits_s["cluster slots"] = count * copy_s / per_cluster
     limits_s["server slots"] = max(by_server.values()) * copy_s / per_server
+    if policy.backfills:
+        limits_s["disk slots"] = _count_rounds(run, count, disks) * copy_s
     return limits_s, copy_s, count * size_bytes
+
+
+def _count_rounds(run: Run, copies: int, disks: np.ndarray) -> float:
+    """Return the copies that the busiest disk makes in turn, if whole placement groups go to random disks."""
+    scenario, pangu = run.loaded.scenario, pangu_of(run.loaded.scenario)
+    slots = count_disk_slots(pangu.repair, disks)
+    if any(fault.unit == "disk" and getattr(fault, "replace_after", None) for fault in scenario.faults):
+        # All groups return to the new disk.
+        return copies / slots
+    groups = run.loaded.create_policy("pangu.placement").count_groups(int(disks.sum()), pangu.scheme.width)
+    each = max(1.0, pangu.scheme.groups_for(chunk_count(pangu)) / groups)
+    mean = copies / each / disks.sum()
+    return each * ((mean + (2 * mean * np.log(disks.sum())) ** 0.5) / slots + 1)

@@ -167,7 +167,7 @@ def _storage(random: Random, coded_share: float) -> tuple[Node, int]:
     if write_path.random() < 0.3:
         pangu["log"] = {"nvram": False}
     if pangu.get("placement") == "crush" and write_path.random() < 0.5:
-        pangu["placement"] = {"kind": "crush", "balancer": True}
+        pangu["placement"] = {"kind": "crush", "balancer": True, "groups": _fork(random).choice((None, 32, 256))}
     if "coding" in pangu and write_path.random() < 0.5:
         pangu["coding"]["stripe_unit"] = write_path.choice(tuple(_UNITS))
     return pangu, redundancy_from(scheme).width

@@ -69,7 +69,11 @@ def test_drawn_experiments_vary_and_give_valid_scenarios(system: str):
 
 @pytest.mark.parametrize(
     ("fields", "message"),
-    [({"load": "scan"}, "load: expected none, read, write"), ({"servers": 3}, "needs 3 and a spare"), ({"disks": 0}, "disks")],
+    [
+        ({"load": "scan"}, "load: expected none, read, write"),
+        ({"servers": 3}, "needs 3 and a spare"),
+        ({"disks": 0}, "disks"),
+    ],
 )
 def test_an_impossible_experiment_is_rejected(fields: dict, message: str):
     with pytest.raises(ValueError, match=message):

@@ -5,6 +5,7 @@ In Python:
 - :mod:`.scheduler`: the queues, the batches, and when the loop runs.
 - :mod:`.targets`: the servers for a whole batch, chosen in one step.
 - :mod:`.moves`: drains, the rebalancer, and misplaced pieces.
+- :mod:`.backfills`: repairs and moves under a policy whose unit is the placement group.
 - :mod:`.allocation` and :mod:`.speeds`: the loop's arrays, and their updates from the hardware.
 
 In the loop:

@@ -9,6 +9,7 @@ import numpy as np
 from feitian_sim.hardware import DataCenter, Disk
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu import repair_limits
+from feitian_sim.pangu.backfill import BackfillPlan, count_server_slots
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.loop import MAX_CHECKS
 from feitian_sim.pangu.batched.copies.state import (
@@ -45,6 +46,8 @@ _SOURCE_RULES = {"least-busy": LEAST_BUSY, "random": ANY_SOURCE, "same-rack": SA
 #: From a source: two links of its disk, its NIC, its uplink and its zone link. To the target: also the core.
 _LEGS_PER_SOURCE = 5
 _LEGS_OF_TARGET = 6
+#: From the primary of a backfill to the target: two NICs, uplinks and zone links, and the core.
+_LEGS_OF_FORWARDING = 7
 
 
 def allocate_copies(
@@ -55,6 +58,7 @@ def allocate_copies(
     view: ClusterView,
     *,
     has_fixed_groups: bool,
+    has_backfills: bool,
     has_log: bool,
     merges_log: bool,
 ) -> Copies:
@@ -67,6 +71,9 @@ def allocate_copies(
     server_slots = np.array([view.by_disks(slots) for slots in per_server])
     # Every copy takes a slot of its target.
     max_running = int(server_slots.sum())
+    max_running += int(count_server_slots(repair, view).sum()) if has_backfills else 0
+    has_gatherers = has_backfills and table.scheme.is_code
+    no_plan = BackfillPlan.create_empty()
     max_planned = BATCH + MAX_CHECKS
     settings = CopySettings.allocate(
         1,
@@ -82,9 +89,10 @@ def allocate_copies(
         coding_bps=config.coding.core_rate if config.code else 0,
         core_link=topology.pairs.get("core", [NO_LINK])[0],
         uplink_limit=repair_limits.FABRIC if topology.has_choice else repair_limits.UPLINKS,
-        max_legs=_LEGS_PER_SOURCE * table.scheme.data_count + _LEGS_OF_TARGET,
+        max_legs=_LEGS_PER_SOURCE * table.scheme.data_count + _LEGS_OF_TARGET + _LEGS_OF_FORWARDING * has_gatherers,
         shares_servers=table.shares_servers,
         is_scattered=len(table.arrays.weights) > 0 and not has_fixed_groups,
+        has_gatherers=has_gatherers,
         merges_log=merges_log,
     )[0]
     cluster_slots = [1, *(limits.per_cluster for limits in moves)]
@@ -114,6 +122,9 @@ def allocate_copies(
         planned_groups=np.empty((len(LANES), max_planned), dtype=np.int64),
         planned_pieces=np.empty((len(LANES), max_planned), dtype=np.int64),
         planned_targets=np.empty((len(LANES), max_planned, CHOICES), dtype=np.int64),
+        steps=no_plan.steps,
+        backfills=no_plan.backfills,
+        slot_queues=no_plan.queues,
         running=Copy.allocate(max_running),
         source_disks=np.empty((max_running, table.scheme.width), dtype=np.int32),
         legs=Leg.allocate(max_running * settings.max_legs),
@@ -185,7 +196,7 @@ def _add_pools(links: Rows[Link], *devices: tuple[Numbers, Numbers]) -> Rows[Lin
 
 def is_network_ample(copies: Copies) -> bool:
     """Whether NICs, uplinks and zone links can carry all copy slots at full rate, and the network core is unlimited."""
-    if copies.settings.core_link != NO_LINK:
+    if copies.settings.core_link != NO_LINK or copies.settings.has_gatherers:
         return False
     capacity = copies.links["capacity"] * SECOND
     rates = copies.lanes["rate_bps"] / 8 * (copies.lanes["max_active"] > 0)

@@ -114,12 +114,16 @@ def _divide_slots(table: Table, copies: Copies) -> None:
         copies.lanes[number].rows_wait_for = limits.NONE
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
-        if copy.rounds > 1 and copies.lanes[copy.lane].sharing_rows < copies.lanes[copy.lane].total_slots:
+        if (
+            copy.rounds > 1
+            and copy.step < 0
+            and copies.lanes[copy.lane].sharing_rows < copies.lanes[copy.lane].total_slots
+        ):
             _choose_sources_again(table, copies, copy)
     for position in range(copies.progress.running_count):
         copy = get_copy_at(copies, position)
         lane = copies.lanes[copy.lane]
-        if copy.phase == FAILING:
+        if copy.phase == FAILING or copy.step >= 0:
             continue
         if copy.weight > 1:
             copy.slots = count_parallel_copies(table, copies, copy, lane.sharing_rows)

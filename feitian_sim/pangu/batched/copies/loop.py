@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from feitian_sim.kernel.compiled import compiled, inlined, prefetch
 from feitian_sim.pangu import repair_limits as limits
+from feitian_sim.pangu.backfill import NONE as NO_STEP
+from feitian_sim.pangu.backfill import end_step, find_awaited_slots, has_step, take_step
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.copies.changes import (
     SHARE_STEP,
@@ -18,12 +20,15 @@ from feitian_sim.pangu.batched.copies.heap import get_copy_at, pop, push
 from feitian_sim.pangu.batched.copies.slots import (
     SOURCES_BUSY,
     SOURCES_UNREADABLE,
+    can_move,
     choose_disk,
     choose_piece,
     choose_sources,
+    choose_step_sources,
     choose_target,
     count_parallel_copies,
     count_sharing_rows,
+    find_gatherer,
     take_slots,
 )
 from feitian_sim.pangu.batched.copies.state import (
@@ -65,6 +70,7 @@ from feitian_sim.pangu.batched.table.state import (
     IDLE,
     PAGE,
     PARKED,
+    PLANNED,
     READABLE,
     RETRIED,
     RUNNING,
@@ -189,36 +195,76 @@ def _start(table: Table, copies: Copies, lane: int, place: int, choices: int) ->
         return_group(table, copies, group, source_mask != SOURCES_UNREADABLE)
         return True
     copy = get_copy_at(copies, copies.progress.running_count)
-    copy.number = copies.heap_rows[copies.progress.running_count]
     copy.lane = lane
     copy.group = group
     copy.piece = piece
     copy.target_disk = disk
+    copy.step = NO_STEP
+    copy.gatherer = target
+    _prefetch_starts(table, copies, lane, place)
+    _launch(table, copies, copy, source_mask, missing, avoids_silent)
+    return True
+
+
+def _launch(table: Table, copies: Copies, copy: Copy, source_mask: int, missing: int, avoids_silent: bool) -> None:
+    """Start the copy behind the heap, whose lane, piece and route are set. ``missing``: what its group lacks."""
+    weight = row_weight(table, copy.group)
+    copy.number = copies.heap_rows[copies.progress.running_count]
     copy.pieces_left = group_width(table) - count_bits(missing)
     copy.started_ns = copies.progress.clock_ns
     copy.weight = weight
+    piece_bytes = piece_size(table, copy.group, copy.piece)
     copy.written_bytes = weight * piece_bytes
     copy.dispatch_ns = compute_dispatch_ns(copies, piece_bytes)
     copy.remaining = weight
     copy.parallel = 1.0
     copy.earlier_rounds = 0.0
     set_sources(table, copies, copy, source_mask)
-    sharing_rows = max(1, count_sharing_rows(copies.lanes[lane]))
+    sharing_rows = max(1, count_sharing_rows(copies.lanes[copy.lane]))
     take_slots(table, copies, copy)
     copy.is_reset = False
-    if lane == REPAIR and copies.progress.max_starts:
+    if copy.lane == REPAIR and copy.step < 0 and copies.progress.max_starts:
         copies.progress.start_count += weight
     timeout_ns = NO_TIMEOUT if avoids_silent else find_timeout_ns(table, copies, copy)
     if timeout_ns == NO_TIMEOUT:
-        copy.slots = count_parallel_copies(table, copies, copy, sharing_rows) if weight > 1 else 1.0
+        shares_slots = weight > 1 and copy.step == NO_STEP
+        copy.slots = count_parallel_copies(table, copies, copy, sharing_rows) if shares_slots else 1.0
         start_transfer(table, copies, copy)
     else:
         start_failing(copy, copy.started_ns + copy.dispatch_ns + timeout_ns)
     count_limits(copies, copy, 1)
-    set_place(table, group, RUNNING)
-    _prefetch_starts(table, copies, lane, place)
+    set_place(table, copy.group, RUNNING)
     push(copies, estimate_next_event_ns(copies, copy))
+
+
+def _start_step(table: Table, copies: Copies, number: int) -> bool:
+    """Start a step of a backfill, and return whether it has started. Otherwise its row leaves the backfill."""
+    step = copies.steps[number]
+    if not step.is_ready:
+        return False
+    step.is_ready = False
+    disk = step.target_disk
+    size_bytes = row_weight(table, step.row) * round_to_units(table, piece_size(table, step.row, step.piece))
+    source_mask = choose_step_sources(table, step)
+    has_sources = step.lane == REPAIR or can_move(table, copies, step, source_mask)
+    if not has_sources or copies.room_bytes[disk] - table.used_bytes[disk] - copies.reserved_bytes[disk] < size_bytes:
+        table.states[step.row] |= RETRIED
+        return_group(table, copies, step.row, has_sources)
+        return False
+    copy = get_copy_at(copies, copies.progress.running_count)
+    copy.lane = step.lane
+    copy.group = step.row
+    copy.piece = step.piece
+    copy.target_disk = disk
+    copy.step = number
+    copy.gatherer = find_gatherer(table, step, source_mask) if count_bits(source_mask) > 1 else table.server_of[disk]
+    _launch(table, copies, copy, source_mask, missing_mask(table, step.row, DEAD), step.lane != REPAIR)
     return True
+
+
+def _end_step(copies: Copies, number: int) -> None:
+    copies.lanes[copies.steps[number].lane].open_steps -= 1
+    end_step(copies.backfills, copies.slot_queues, copies.steps[number])
 
 
 @inlined
@@ -325,7 +371,7 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
         copies.move_limit_ns[copy.lane, find_move_limit(copies, copy)] += progress.clock_ns - copy.started_ns
     lane = copies.lanes[copy.lane]
     queued_ns = copies.ticket_ns[table.tickets[group]]
-    if copy.weight > 1:
+    if copy.weight > 1 and copy.step == NO_STEP:
         lane.weighted_rows += 1
         lane.latest_end_ns = max(lane.latest_end_ns, estimate_latest_end_ns(copies, copy, progress.clock_ns - queued_ns))
     end_copy(table, copies, copy)
@@ -334,6 +380,12 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     _add_totals(lane, copy, pieces, pieces * piece_bytes, queued_ns, progress.clock_ns)
     if len(copies.log):
         _log(copies, copy, queued_ns, pieces, pieces * piece_bytes)
+    if copy.step != NO_STEP:
+        _end_step(copies, copy.step)
+        if copies.steps[copy.step].later != NO_STEP:
+            copies.steps[copies.steps[copy.step].later].is_ready = True
+            set_place(table, group, PLANNED)
+            return
     if not missing_mask(table, group, DEAD):
         table.states[group] &= 255 - STARTED
         set_place(table, group, IDLE)
@@ -350,6 +402,8 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
 def _fail(table: Table, copies: Copies, copy: Copy) -> None:
     """End a failing repair. Its group waits until the scheduler queues it again."""
     end_copy(table, copies, copy)
+    if copy.step != NO_STEP:
+        _end_step(copies, copy.step)
     table.states[copy.group] |= RETRIED
     set_place(table, copy.group, PARKED)
     copies.progress.failed_group = copy.group
@@ -384,6 +438,8 @@ def _find_waited_limit(copies: Copies) -> int:
         return limits.STARTS
     if not lane.active:
         return copies.progress.idle_waits_for
+    if find_awaited_slots(copies.slot_queues) != limits.NONE:
+        return find_awaited_slots(copies.slot_queues)
     if lane.end == lane.next and not lane.wants_more and not copies.progress.returned_count:
         return lane.rows_wait_for
     return limits.CLUSTER_SLOTS if lane.active >= lane.max_active else limits.SERVER_SLOTS
@@ -392,6 +448,10 @@ def _find_waited_limit(copies: Copies) -> int:
 def _fill_lanes(table: Table, copies: Copies) -> int:
     """Start copies in all lanes. Return the first lane that needs another batch for its free slots, or -1."""
     _renew_starts(copies)
+    while has_step(copies.slot_queues):
+        step = take_step(copies.backfills, copies.slot_queues)
+        if not _start_step(table, copies, step):
+            _end_step(copies, step)
     for number in range(len(copies.lanes)):
         lane = copies.lanes[number]
         if lane.active < lane.max_active:
@@ -420,7 +480,7 @@ def _handle_due_copy(table: Table, copies: Copies) -> bool:
     due_ns = estimate_next_event_ns(copies, copy)
     if due_ns <= copies.progress.clock_ns and copy.phase == READING:
         count_limits(copies, copy, -1)
-        start_write(copies, copy)
+        start_write(table, copies, copy)
         count_limits(copies, copy, 1)
         due_ns = estimate_next_event_ns(copies, copy)
     if due_ns > copies.progress.clock_ns:
@@ -432,7 +492,7 @@ def _handle_due_copy(table: Table, copies: Copies) -> bool:
 
 def _estimate_advance_us(table: Table, copies: Copies, _until_ns: int, task: int) -> float:
     """A call starts at most the copies that are planned."""
-    planned = int((copies.lanes["end"] - copies.lanes["next"]).sum())
+    planned = int((copies.lanes["end"] - copies.lanes["next"] + copies.lanes["open_steps"]).sum())
     return (50 * planned if task == RUN else 15 * copies.progress.running_count) * group_width(table)
 
 

@@ -53,7 +53,7 @@ class _Lane:
     def is_idle(self) -> bool:
         """Whether no move waits or runs."""
         lane = self._scheduler.lanes[self._lane]
-        return not (len(self._waiting) or lane.active or lane.end > lane.next)
+        return not (len(self._waiting) or lane.active or lane.end > lane.next or lane.open_steps)
 
     def _wait(self, moves: Ints) -> None:
         self._waiting = moves
@@ -266,7 +266,8 @@ class Balancing(_Lane):
     def conclude(self) -> None:
         """Emit the state of the rebalancer at the end of the run."""
         if self._rebalancer.active:
-            self._sim.emit(self._planner.conclude(self._situation(), self._scheduler.lanes[BALANCE].active))
+            lane = self._scheduler.lanes[BALANCE]
+            self._sim.emit(self._planner.conclude(self._situation(), lane.active + lane.open_steps))
 
     def _count_waiting(self) -> int:
         return len(self._waiting) + self._scheduler.lanes[BALANCE].end - self._scheduler.lanes[BALANCE].next
@@ -283,6 +284,10 @@ class Balancing(_Lane):
     def _check(self) -> None:
         """Plan if that is due. Otherwise sleep until enough copies have ended to change the answer."""
         copies = self._scheduler.copies
+        if copies.lanes[BALANCE].open_steps:
+            # Remapped groups are about to change the fill of the servers.
+            self.wake()
+            return
         planner = self._planner
         waiting = self._count_waiting()
         self._scheduler.refresh_view()

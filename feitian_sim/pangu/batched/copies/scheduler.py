@@ -19,6 +19,7 @@ from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.copies import loop
 from feitian_sim.pangu.batched.copies.allocation import BATCH, is_network_ample
+from feitian_sim.pangu.batched.copies.backfills import Backfills
 from feitian_sim.pangu.batched.copies.changes import measure_running
 from feitian_sim.pangu.batched.copies.speeds import LinkSpeeds
 from feitian_sim.pangu.batched.copies.state import CHOICES, DRAIN, LANES, REPAIR, Copies, Copy, Lane, LogRow
@@ -36,7 +37,8 @@ _BYTE_TOTALS = ("written_bytes", "read_bytes", "sent_bytes", "cross_rack_bytes",
 class Scheduler:
     """Schedules the repairs and moves of one cluster on the arrays ``copies``.
 
-    ``on_log(rows)`` receives the finished copies before the simulation reaches their end times.
+    ``on_log(rows)`` receives the finished copies before the simulation reaches their end times. With ``backfills``, all
+    rows that their placement groups can take are copied by these.
     """
 
     def __init__(
@@ -48,6 +50,7 @@ class Scheduler:
         view: ClusterView,
         targets: Targets,
         on_log: Callable[[Rows[LogRow]], object] | None,
+        backfills: Backfills | None = None,
     ) -> None:
         self._sim = datacenter.sim
         self._config = config
@@ -55,6 +58,7 @@ class Scheduler:
         self._view = view
         self._targets = targets
         self._on_log = on_log
+        self._backfills = backfills
         self.copies = copies
         #: The limits, batch and totals of each lane.
         self.lanes = [copies.lanes[number] for number in LANES]
@@ -126,6 +130,8 @@ class Scheduler:
         """Return the number of real chunks or stripes with a planned or running move."""
         running = self.list_running()
         parts = [self.get_planned(lane)[0] for lane in LANES if lane != REPAIR]
+        steps = self.copies.steps
+        parts.append(steps["row"][steps["is_ready"] & (steps["lane"] != REPAIR)])
         parts.append(running["group"][running["lane"] != REPAIR])
         return sum(map(self._table.weigh, parts))
 
@@ -174,6 +180,14 @@ class Scheduler:
             lane.end = 0
             table_loops.shift(self._table.arrays, groups, PLANNED, PARKED)
             self._queue(groups, BACK, at_front=True)
+        if self._backfills is not None and len(groups := self._backfills.release(self.copies)):
+            table_loops.shift(self._table.arrays, groups, PLANNED, PARKED)
+            self._queue(groups, BACK, at_front=True)
+
+    def identify(self, groups: Numbers) -> None:
+        """Look up the placement groups of these rows, if any. Call this before their pieces move or are destroyed."""
+        if self._backfills is not None:
+            self._backfills.identify(groups)
 
     def add(self, groups: Numbers) -> None:
         """Queue chunks or stripes for repair, unless they are being copied. Call :meth:`interrupt` first."""
@@ -194,7 +208,11 @@ class Scheduler:
             self._parked += self._blocked
             self._blocked = []
             self._unpark()
-        if not self.open_count and not any(self._queues) and not self.copies.lanes["wants_more"].any():
+        has_backfills = len(self.copies.steps) > 0
+        if self._backfills is not None:
+            self._backfills.remap(self.copies, self.accepting, is_needed=has_backfills or any(self._queues))
+            has_backfills |= self._backfills.has_moves
+        if not (self.open_count or has_backfills or any(self._queues) or self.copies.lanes["wants_more"].any()):
             self._end_run()
             return
         self._count_repair_slots()
@@ -203,7 +221,30 @@ class Scheduler:
         if self._speeds.has_changes or self._speeds.update_pools():
             self.update_speeds()
         self._take_returned(at_front=True)
+        if self._backfills is not None and (has_backfills or any(self._queues)):
+            self._plan_backfills(self._backfills)
         self._run()
+
+    def _plan_backfills(self, backfills: Backfills) -> None:
+        """Plan all backfills again. The rows that they do not take stay in their queues."""
+        table = self._table.arrays
+        queued = []
+        for place, queue in enumerate(self._queues, start=1):
+            groups = np.concatenate([np.zeros(0, dtype=np.int32), *queue])
+            queued.append(groups[: table_loops.shift(table, groups, place, PLANNED)] if queue else groups)
+            queue.clear()
+        ticket = self.ticket() if backfills.has_moves else 0
+        self.copies, planned = backfills.plan(self.copies, np.concatenate(queued), self.accepting, ticket)
+        self.on_change(planned)
+        backfills.publish(self.copies, self.clock_ns)
+        for place, groups in enumerate(queued, start=1):
+            if len(groups) and len(left := groups[~np.isin(groups, planned)]):
+                table_loops.shift(table, left, PLANNED, place)
+                self._queues[place - 1].append(left)
+
+    def _plan_again(self) -> None:
+        self.interrupt()
+        self.resume()
 
     def _count_repair_slots(self) -> None:
         """Set the slots that the live servers have for repairs."""
@@ -279,8 +320,7 @@ class Scheduler:
         if self.running_count:
             self._advance(loop.ABORT)
         if self._progress.returned_count:
-            self.interrupt()
-            self.resume()
+            self._plan_again()
         else:
             self._set_wake()
 
@@ -361,6 +401,8 @@ class Scheduler:
     def _retry_failed(self, group: int) -> None:
         """Queue a group again after a failed copy, unless a further loss has done so."""
         self._failed_count -= 1
+        if self._backfills is not None:
+            self._backfills.has_deferred |= self._backfills.has_moves
         self._queue(np.array([group], dtype=np.int32), BACK)
         self._run()
 
@@ -465,6 +507,7 @@ class Scheduler:
         ``targets``: candidate servers, [n, CHOICES], or [n, 1] where there is no choice.
         """
         self.on_change(groups)
+        self.identify(groups)
         copies = self.copies
         state = self.lanes[lane]
         kept = state.end - state.next
@@ -537,6 +580,11 @@ class Scheduler:
             self._backoff_ns = self._config.retry_after
         elif self._retry is None or not self._retry.active:
             self._retry = sim.timer(self.clock_ns + self._backoff_ns - sim.now, self._try_again)
+        if self._backfills is not None:
+            self._backfills.publish(self.copies, self.clock_ns)
+            if self._backfills.has_deferred and not self.running_count:
+                self._backfills.has_deferred = False
+                sim.call_at(self.clock_ns, self._plan_again)
         for callback in self.after_run:
             callback()
 

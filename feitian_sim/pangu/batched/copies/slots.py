@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel.compiled import inlined
+from feitian_sim.pangu.backfill import Step
 from feitian_sim.pangu.batched.copies.state import (
     ANY_SOURCE,
     BALANCE,
@@ -24,6 +25,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     holds_piece,
     is_local,
     loss_margin,
+    missing_mask,
 )
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, READABLE, Table
 
@@ -137,6 +139,28 @@ def choose_sources(
     if count_bits(free_mask) < data_count(table):
         return SOURCES_BUSY
     return _choose_least_busy(table, copies, lane, group, target, free_mask)
+
+
+def choose_step_sources(table: Table, step: Step) -> int:
+    """Return the mask of the pieces that a step of a backfill reads: the primary's, or as few as a code needs."""
+    if data_count(table) == 1:
+        return 1 << step.primary_piece
+    if step.lane != REPAIR:
+        return 1 << step.piece
+    return fixed_sources(table, step.piece, missing_mask(table, step.row, DEAD))
+
+
+def find_gatherer(table: Table, step: Step, source_mask: int) -> int:
+    """Return the server that rebuilds the piece of a step: the primary, or the first source if that is not one."""
+    piece = step.primary_piece if source_mask >> step.primary_piece & 1 else count_bits((source_mask - 1) & ~source_mask)
+    return int(table.server_of[table.disks[step.row, piece]])
+
+
+def can_move(table: Table, copies: Copies, step: Step, source_mask: int) -> bool:
+    """Return whether the source and the target of a step that reads one piece answer."""
+    source = int(table.disks[step.row, count_bits(source_mask - 1)])
+    is_readable = table.disk_states[source] == READABLE and table.disk_states[step.target_disk] == READABLE
+    return bool(is_readable and _works(copies, source) and _works(copies, step.target_disk))
 
 
 def choose_piece(table: Table, group: int, missing_mask: int, unreadable_mask: int) -> int:

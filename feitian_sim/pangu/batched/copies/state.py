@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from feitian_sim.pangu.backfill import Backfill, SlotQueue, Step
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.record import Record, Rows
 
@@ -57,6 +58,8 @@ class CopySettings(Record):
     shares_servers: bool
     #: Whether the real groups of a weighted row lie all over the cluster, and not on the row's own disks.
     is_scattered: bool
+    #: Whether the primaries of backfills rebuild the pieces of a code.
+    has_gatherers: bool
     #: Whether similar copies share a row of the log.
     merges_log: bool
 
@@ -104,6 +107,8 @@ class Lane(Record):
     next: int
     end: int
     wants_more: bool
+    #: The steps of backfills that count as its copies and have not ended.
+    open_steps: int
     #: The rows among which the slots were last divided; 0 to divide them again.
     sharing_rows: int
     #: The slots for which real copies of the running rows wait, as a limit.
@@ -136,6 +141,10 @@ class Copy(Record):
     group: int
     piece: int
     target_disk: int
+    #: Its row in ``Copies.steps``; -1 if it is not part of a backfill.
+    step: int
+    #: The server to which its sources send. If that is not the target's, it decodes the piece and forwards it.
+    gatherer: int
     #: The pieces that it reads, as bits.
     source_mask: int
     needs_decoding: bool
@@ -168,7 +177,7 @@ class Copy(Record):
     transfer_end_ns: int
     #: The shortest time of all transfers, from the rate limit and the stalls by clients.
     min_ns: int
-    #: The time in which all rounds decode their pieces, and then write them on an idle disk; 0 without decoding.
+    #: The time in which all rounds decode and forward their pieces, and write them on an idle disk; 0 without decoding.
     decode_ns: int
     write_ns: int
     #: The mean dispatch cost of one real copy.
@@ -308,6 +317,10 @@ class Copies(NamedTuple):
     planned_groups: Ints
     planned_pieces: Ints
     planned_targets: Ints
+    #: The plan of a policy that backfills (:mod:`feitian_sim.pangu.backfill`).
+    steps: Rows[Step]
+    backfills: Rows[Backfill]
+    slot_queues: Rows[SlotQueue]
     running: Rows[Copy]
     #: The disks of the pieces of each running copy's group at its start, [rows, width].
     source_disks: Numbers

@@ -48,6 +48,8 @@ from feitian_sim.pangu.batched.table.weights import ROWS_PER_GROUP
 _STRAGGLER_RATIO = 0.5
 #: Parallel copies are counted in these steps, so that their sums have no rounding errors.
 _PARALLEL_STEPS = 64
+#: Two NICs, two uplinks, the core and two zone links.
+_FORWARD_HOPS = 7
 _HASH_MASK = (1 << 31) - 1
 
 
@@ -162,25 +164,30 @@ def release_legs(copies: Copies, copy: Copy) -> None:
 # Routes
 
 
+@inlined
+def _add_hop(copies: Copies, copy: Copy, sender: int, receiver: int, size_bytes: int) -> None:
+    copy.sent_bytes += size_bytes if sender != receiver else 0
+    copy.cross_rack_bytes += size_bytes if copies.rack[sender] != copies.rack[receiver] else 0
+    copy.cross_zone_bytes += size_bytes if copies.zone[sender] != copies.zone[receiver] else 0
+
+
 def set_sources(table: Table, copies: Copies, copy: Copy, source_mask: int) -> None:
     """Set the pieces that a copy reads, their bytes, and those that it sends between servers, racks and zones."""
     copy.source_mask = source_mask
     copy.needs_decoding = count_bits(source_mask) > 1
     for piece in range(group_width(table)):
         copies.source_disks[copy.number, piece] = table.disks[copy.group, piece]
-    target = table.server_of[copy.target_disk]
     copy.read_bytes = 0
     copy.sent_bytes = 0
     copy.cross_rack_bytes = 0
     copy.cross_zone_bytes = 0
+    _add_hop(copies, copy, copy.gatherer, int(table.server_of[copy.target_disk]), copy.written_bytes)
     for piece in range(group_width(table)):
         if copy.source_mask >> piece & 1:
             size_bytes = copy.weight * piece_size(table, copy.group, piece)
-            server = table.server_of[copies.source_disks[copy.number, piece]]
+            server = int(table.server_of[copies.source_disks[copy.number, piece]])
             copy.read_bytes += size_bytes
-            copy.sent_bytes += size_bytes if server != target else 0
-            copy.cross_rack_bytes += size_bytes if copies.rack[server] != copies.rack[target] else 0
-            copy.cross_zone_bytes += size_bytes if copies.zone[server] != copies.zone[target] else 0
+            _add_hop(copies, copy, server, copy.gatherer, size_bytes)
 
 
 def _choose_uplink(copies: Copies, copy: Copy, server: int, direction: int) -> int:
@@ -198,7 +205,7 @@ def _cross_from_source(table: Table, copies: Copies, copy: Copy, piece: int) -> 
     """Add the links on which one piece leaves its disk, server, rack and zone."""
     disk = copies.source_disks[copy.number, piece]
     server = int(table.server_of[disk])
-    target = table.server_of[copy.target_disk]
+    target = copy.gatherer
     size_bytes = piece_size(table, copy.group, piece)
     _cross(copies, copy, int(copies.disk_links[disk, READ]), size_bytes, limits.DISKS)
     _cross(copies, copy, int(copies.disk_links[disk, HEAD]), size_bytes, limits.DISKS)
@@ -212,15 +219,64 @@ def _cross_from_source(table: Table, copies: Copies, copy: Copy, piece: int) -> 
 
 
 def _cross_to_target(table: Table, copies: Copies, copy: Copy) -> None:
-    """Add the links of the network on which all pieces reach the target's server."""
-    target = int(table.server_of[copy.target_disk])
+    """Add the links of the network on which all pieces reach the server that gathers them."""
+    target = copy.gatherer
+    last = int(table.server_of[copy.target_disk])
+    # The piece that it forwards has legs of its own.
+    _add_hop(copies, copy, target, last, -copy.written_bytes)
+    sent_bytes = copy.sent_bytes // copy.weight
     cross_rack_bytes = copy.cross_rack_bytes // copy.weight
     cross_zone_bytes = copy.cross_zone_bytes // copy.weight
+    _add_hop(copies, copy, target, last, copy.written_bytes)
     # The NIC comes first and so wins a tie: by default, the uplink of a rack of one machine follows it.
-    _cross(copies, copy, int(copies.nic_links[target, DOWN]), copy.sent_bytes // copy.weight, limits.NICS)
+    _cross(copies, copy, int(copies.nic_links[target, DOWN]), sent_bytes, limits.NICS)
     _cross(copies, copy, copies.settings.core_link, cross_rack_bytes, limits.CORE)
     _cross(copies, copy, _choose_uplink(copies, copy, target, DOWN), cross_rack_bytes, copies.settings.uplink_limit)
     _cross(copies, copy, int(copies.zone_links[copies.zone[target], DOWN]), cross_zone_bytes, limits.ZONE_LINKS)
+
+
+def _get_forward_link(copies: Copies, copy: Copy, target: int, hop: int) -> int:
+    """Return one of the ``_FORWARD_HOPS`` links from a copy's gatherer to the server ``target``, or ``NO_LINK``."""
+    direction = UP if hop % 2 == 0 else DOWN
+    server = copy.gatherer if hop % 2 == 0 else target
+    if hop < 2:
+        return NO_LINK if copy.gatherer == target else int(copies.nic_links[server, direction])
+    if copies.rack[copy.gatherer] == copies.rack[target]:
+        return NO_LINK
+    if hop < 4:
+        return _choose_uplink(copies, copy, server, direction)
+    if hop == 4:
+        return copies.settings.core_link
+    is_remote = copies.zone[copy.gatherer] != copies.zone[target]
+    return int(copies.zone_links[copies.zone[server], direction]) if is_remote else NO_LINK
+
+
+@inlined
+def _get_forward_limit(copies: Copies, hop: int) -> int:
+    if hop < 4:
+        return limits.NICS if hop < 2 else copies.settings.uplink_limit
+    return limits.CORE if hop == 4 else limits.ZONE_LINKS
+
+
+def _add_forwarding(table: Table, copies: Copies, copy: Copy) -> None:
+    """Add the time in which the gatherer sends the rebuilt piece on, between its decoding and its write.
+
+    A single piece gets these legs with those of its write (:func:`start_write`), so the longer of the two is left out.
+    """
+    target = int(table.server_of[copy.target_disk])
+    size_bytes = copy.written_bytes // copy.weight
+    rounds = 1.0 if copy.phase == READING else copy.rounds
+    links_ns = 0
+    for hop in range(_FORWARD_HOPS):
+        link = _get_forward_link(copies, copy, target, hop)
+        if link != NO_LINK and copies.links[link].capacity > 0:
+            links_ns = max(links_ns, compute_duration_ns(rounds * size_bytes, copies.links[link].capacity))
+            if copy.phase == STREAMING:
+                _cross(copies, copy, link, size_bytes, _get_forward_limit(copies, hop))
+    copy.decode_ns += max(links_ns, int(rounds * size_bytes * 8e9 / copies.lanes[REPAIR].rate_bps))
+    if copy.phase == READING:
+        copy.decode_ns -= max(0, links_ns - copy.write_ns)
+        copy.write_ns = max(copy.write_ns, links_ns)
 
 
 def _compute_write_ns(copies: Copies, copy: Copy, rounds: float) -> int:
@@ -270,11 +326,12 @@ def _name_bottleneck(copies: Copies, copy: Copy) -> None:
     """Set the limits that bind a copy."""
     serial_ns = copy.decode_ns + copy.write_ns
     slowest_limit = limits.DISKS if copy.write_ns > copy.alone_ns else copy.slowest_limit
+    forwarded_bytes = copy.written_bytes if copy.needs_decoding and copy.step >= 0 else 0
     copy.limit, copy.queued_limit = limits.copy_limits(
         copy.rounds * copy.dispatch_ns,
         float(copy.shared_ns + serial_ns),
         float(copy.alone_ns + serial_ns),
-        copy.rounds * (copy.read_bytes // copy.weight),
+        copy.rounds * ((copy.read_bytes + forwarded_bytes) // copy.weight),
         slowest_limit,
         copy.busiest_limit,
     )
@@ -301,7 +358,8 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     copy.phase = READING if copy.needs_decoding and copy.weight == 1 else STREAMING
     copy.transfer_start_ns = get_link_time_ns(copies)
     read_bytes = copy.read_bytes // copy.weight
-    round_ns = copies.seek_ns[copy.target_disk] + read_bytes * 8e9 / copies.lanes[copy.lane].rate_bps
+    rate_bps = copies.lanes[copy.lane if copy.step < 0 else REPAIR].rate_bps
+    round_ns = copies.seek_ns[copy.target_disk] + read_bytes * 8e9 / rate_bps
     copy.min_ns = max(1, int(copy.rounds * round_ns))
     copy.alone_ns = copy.min_ns
     copy.shared_ns = copy.min_ns
@@ -324,6 +382,8 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     if copy.needs_decoding:
         # The write follows the reads, so its stalls are not theirs.
         _apply_stalls(copies, copy)
+        if copy.gatherer != table.server_of[copy.target_disk]:
+            _add_forwarding(table, copies, copy)
     for kind in range(WRITE, HEAD + 1 if copy.phase == STREAMING else WRITE):
         link = int(copies.disk_links[copy.target_disk, kind])
         _cross(copies, copy, link, copy.written_bytes // copy.weight, limits.DISKS)
@@ -332,7 +392,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     _name_bottleneck(copies, copy)
 
 
-def start_write(copies: Copies, copy: Copy) -> None:
+def start_write(table: Table, copies: Copies, copy: Copy) -> None:
     """Start writing a piece that has been read and decoded, and name the bottleneck again."""
     copy.phase = WRITING
     copy.transfer_start_ns = get_link_time_ns(copies)
@@ -347,6 +407,11 @@ def start_write(copies: Copies, copy: Copy) -> None:
             write_wait_ns = max(write_wait_ns, _estimate_leg_ns(copies, copy, number) - copy.write_ns)
             if write_wait_ns > read_wait_ns:
                 copy.busiest_limit = _name_contention(copies.links[link], limits.DISKS)
+    for hop in range(_FORWARD_HOPS if copies.settings.has_gatherers else 0):
+        link = _get_forward_link(copies, copy, int(table.server_of[copy.target_disk]), hop)
+        if link != NO_LINK:
+            number = _start_leg(copies, copy, link, copy.written_bytes, _get_forward_limit(copies, hop))
+            write_wait_ns = max(write_wait_ns, _estimate_leg_ns(copies, copy, number) - copy.write_ns)
     copy.shared_ns += write_wait_ns
     _name_bottleneck(copies, copy)
 

@@ -1,16 +1,19 @@
-# Pangu with the defaults of Ceph 18 on hard disks. Select it with `extends: ceph`.
+# Pangu with the defaults of Ceph on hard disks. Select it with `extends: ceph`. It was
+# compared with Ceph 16.2 and its WPQ scheduler on the testbed, with disks in memory.
+# From version 17 on, mClock replaces the pause after each object.
 #
 # Not reproduced: Ceph's protocols and CPU costs, a seek for each 4 MiB, mClock, scrubbing
 # and the full ratios. A client codes its writes itself and reads only the pieces that
 # it needs; in Ceph the primary OSD codes, and reads all pieces even for less than
-# k stripe units.
-# Added machines get data only with `pangu.rebalance`.
-# Each client detects a silent server by itself before it asks for the others, and also
-# gives up on one that is only slow; in Ceph the monitors tell all.
+# k stripe units. A group with several new disks fills one after the other, and a
+# returning OSD is backfilled, not replayed from a log. Each client detects a silent
+# server by itself before it asks for the others, and also gives up on one that is only
+# slow; in Ceph the monitors tell all.
 # BlueStore acknowledges small writes to hard disks from its log, so below saturation
 # they are faster than here if the log is on an SSD. Metadata costs no disk access.
 pangu:
-  # The mgr balancer, on by default since Ceph 15.
+  # The mgr balancer, on by default since Ceph 15. Repairs, added machines and drains
+  # backfill whole groups, under the limits of `repair`.
   placement: {kind: crush, balancer: true}
   # osd_crush_chooseleaf_type: the failure domain is the host.
   spread: {machine: 1}

@@ -21,13 +21,13 @@ pangu:
   # The standard storage class, EC:4. For sets of 4 or 5 drives the parity is 2, and
   # for 6 or 7 it is 3.
   redundancy: rs-12-4
-  # Objects are hashed to sets, which fill evenly.
-  placement: {kind: crush, balancer: true}
+  # Objects are hashed to sets, which fill evenly. Unlike `crush`, this policy heals
+  # object by object, and moves nothing to added drives.
+  placement: {kind: rendezvous, balancer: true}
   # Blocks of 1 MiB (blockSizeV2 in cmd/object-api-common.go) are split over the k data
   # drives (ShardSize in cmd/erasure-coding.go). With another k, set 1 MiB / k.
   coding: {on_write: true, stripe_unit: 87382B}
-  # The write quorum. Set k+1 if half of the pieces are parities; here reads then need
-  # that many too.
+  # The write quorum. Set k+1 if half of the pieces are parities.
   min_pieces: k
   # The block size of XFS.
   allocation_unit: 4KiB

@@ -1,0 +1,461 @@
+"""The repair planner of a policy whose unit is the placement group (:mod:`feitian_sim.pangu.backfill`).
+
+The master knows only the servers of a replica. It takes the replica to be on the disk of its group there. The group of a
+preloaded chunk is given; that of a written one is chosen among the groups on its servers, when the cluster next changes.
+
+A chunk that has no group, whose clone has failed, that is being written, or whose group has no legal disk with room, is
+repaired as under any other policy. A move that cannot start is tried again later, and a drain may make it meanwhile.
+
+A *row* is a replicated chunk, or a stripe. In a cell with a code, only stripes have groups.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Callable
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from feitian_sim.kernel import DAY, SECOND
+from feitian_sim.pangu import backfill, repair_limits
+from feitian_sim.pangu.backfill import BackfillPlan, Step, Wanted
+from feitian_sim.pangu.columns import Column
+from feitian_sim.pangu.master.legal_targets import without
+from feitian_sim.pangu.master.moves import Reason
+from feitian_sim.pangu.master.repair import Clone, RepairPlanner
+from feitian_sim.pangu.messages.stripes import NONE
+from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
+from feitian_sim.pangu.placement.mixing import mixed
+from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
+from feitian_sim.pangu.rebalance import Move, keeps_rule
+from feitian_sim.pangu.repair_plan import TARGET, DirectRepair, PieceRepair, Tree, checked_trees
+
+#: While backfills run, chunks that join the queue are planned at most this often, since a plan covers all of them.
+_PLAN_EVERY_NS = SECOND
+#: Values of ``Step.lane``.
+_REPAIR, _DRAIN, _BALANCE = range(3)
+
+
+class GroupMove(NamedTuple):
+    """A step that moves a replica, read from the server ``reader``, to this disk of its target."""
+
+    move: Move
+    reason: Reason
+    reader: int
+    disk: int
+
+
+class BackfillPlanner(RepairPlanner):
+    """Plans repairs and moves by placement groups. ``dataset_groups``: the group of each preloaded row, or -1."""
+
+    def __init__(self, group_map: GroupMap, dataset_groups: Column | None, **arguments: Any) -> None:
+        super().__init__(**arguments)
+        view = self._view
+        self._map = group_map
+        self._first_disk = np.searchsorted(group_map.server_of[:-1], np.arange(view.count))
+        self._server_of: list[int] = group_map.server_of.tolist()
+        self._disk_slots = backfill.count_disk_slots(self._config, view.disks)
+        self._server_slots = backfill.count_server_slots(self._config, view)
+        self.max_clones = np.maximum(self.max_clones, self._server_slots)
+        self._dataset_groups = np.zeros(0, dtype=np.int32) if dataset_groups is None else dataset_groups
+        # By written row: its group, and the disks that this had then. Rows below the count have been examined.
+        self._written: dict[int, tuple[int, list[int]]] = {}
+        self._examined_count = len(self._dataset_groups)
+        # By chunk and server: the disk to which a backfill has copied it.
+        self._copied_to: dict[tuple[int, int], int] = {}
+        self._failed_disks: dict[int, tuple[int, ...]] = {}
+        # The mask of open servers, as bytes, when the groups were last mapped; None after a change of a disk.
+        self._mapped_for: bytes | None = None
+        # Waiting chunks whose delay is over, and rows that may have a piece on a disk that their group has left.
+        self._due: dict[int, None] = {}
+        self._misplaced: dict[int, None] = {}
+        self._backfills = BackfillPlan.create_empty()
+        # The steps that have not ended, counted by chunk; those that run; and those that wait for a slot that a clone
+        # without a group has taken.
+        self._repair_steps: Counter[int] = Counter()
+        self._move_steps: Counter[int] = Counter()
+        self._running_steps: dict[int, int] = {}
+        self._stalled: list[int] = []
+        # When the backfills were last planned, and when they are next; and the pause after a move that was not made.
+        self._planned_ns = -_PLAN_EVERY_NS
+        self._plan_ns: int | None = None
+        self._retry_ns = self._config.retry_after
+        #: The moves that hold their slots. The caller starts them, and calls :meth:`end_move` for each.
+        self.due_moves: deque[GroupMove] = deque()
+        #: The planned and running moves that are not part of a drain.
+        self.balancing_count = 0
+        #: Groups that have left working disks. The caller resets it.
+        self.remapped_count = 0
+
+    @property
+    def has_queued(self) -> bool:
+        """Always true: any change of the servers may remap groups."""
+        return True
+
+    @property
+    def waits_for(self) -> int:
+        """See :attr:`.RepairPlanner.waits_for`."""
+        awaited = backfill.find_awaited_slots(self._backfills.queues)
+        return awaited if self._running and awaited != repair_limits.NONE else super().waits_for
+
+    @property
+    def next_due_ns(self) -> int | None:
+        """Next time at which a delayed repair or a new plan is due, or None."""
+        return min((time_ns for time_ns in (super().next_due_ns, self._plan_ns) if time_ns is not None), default=None)
+
+    def note_failed_disks(self, server: int, disks: tuple[int, ...]) -> None:
+        """Record which disks a server reports as failed."""
+        if self._failed_disks.get(server, ()) != disks:
+            self._failed_disks[server] = disks
+            self._mapped_for = None
+
+    def will_move(self, chunk: int) -> bool:
+        """Return whether a backfill is yet to move a replica of the chunk."""
+        return self._move_steps[chunk] > 0
+
+    def next_clone(self, now_ns: int, may_repair: Callable[[int], bool]) -> Clone | None:
+        """Return the next repair to start, or None. Moves that can start are added to ``due_moves``."""
+        self._ripen(now_ns)
+        if self._remap() or (self._plan_ns is not None and self._plan_ns <= now_ns):
+            self._plan_backfills(now_ns)
+        plan = self._backfills
+        for number in self._stalled:
+            if self._has_free_slots(plan.steps[number]):
+                self._stalled.remove(number)
+                return self._start_step(number, now_ns, may_repair) or self.next_clone(now_ns, may_repair)
+        while backfill.has_step(plan.queues):
+            number = backfill.take_step(plan.backfills, plan.queues)
+            if not self._has_free_slots(plan.steps[number]):
+                self._stalled.append(number)
+            elif (clone := self._start_step(number, now_ns, may_repair)) is not None:
+                return clone
+        return super().next_clone(now_ns, may_repair)
+
+    def done(self, chunk: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
+        """See :meth:`.RepairPlanner.done`."""
+        clone = super().done(chunk, failed=failed, at_fault=at_fault)
+        if clone is not None and clone.disk >= 0:
+            self._end_step(self._running_steps.pop(chunk), has_copied=not failed)
+        return clone
+
+    def end_move(self, chunk: int, now_ns: int, *, has_moved: bool) -> None:
+        """Record that a move of the chunk has ended; it need not be one of ``due_moves``."""
+        if (number := self._running_steps.pop(chunk, None)) is not None:
+            self._end_step(number, has_copied=has_moved)
+            if has_moved:
+                self._retry_ns = self._config.retry_after
+            else:
+                self._plan_by(now_ns + self._retry_ns)
+
+    def _enqueue(self, chunk: int, *, at_front: bool = False) -> None:
+        if chunk in self._tried or self._get_row(chunk) is None:
+            super()._enqueue(chunk, at_front=at_front)
+            return
+        self._due[chunk] = None
+        if not self._repair_steps[chunk]:
+            self._plan_by(self._planned_ns + _PLAN_EVERY_NS if self._running_steps else 0)
+
+    def _plan_by(self, time_ns: int) -> None:
+        self._plan_ns = time_ns if self._plan_ns is None else min(self._plan_ns, time_ns)
+
+    # Rows and their groups
+
+    def _get_row(self, chunk: int) -> int | None:
+        """Return the row of a chunk; None if the placement groups do not apply to it."""
+        if not self._chunks.knows(chunk) or self.policy_of(chunk) is not self._stripe_policy:
+            return None
+        if self._stripes is None:
+            return chunk
+        return self._stripes.table.place_of(chunk)[0] if self._chunks.is_coded(chunk) else None
+
+    def _get_chunk(self, row: int, piece: int) -> int:
+        return row if self._stripes is None else self._stripes.table.members(row)[piece]
+
+    def _list_pieces(self, row: int) -> list[tuple[int, int]]:
+        """Return the chunk and the server of each known piece of a row, in its order."""
+        if self._stripes is None:
+            return [(row, server) for server in self._locations.servers(row)[: self._replicas]]
+        members = [chunk for chunk in self._stripes.table.members(row) if chunk != NONE]
+        return [(chunk, server) for chunk in members for server in self._locations.servers(chunk)[:1]]
+
+    def _get_group(self, row: int) -> int:
+        if row < len(self._dataset_groups):
+            return int(self._dataset_groups[row])
+        return self._written[row][0] if row in self._written else NO_GROUP
+
+    def _identify(self, rows: list[int], disks: Servers, has_lost: Mask) -> None:
+        """Choose a group for written rows among those whose ``disks`` are on all their servers.
+
+        A row that lacks a piece gets one of the groups ``has_lost`` if it can, and another row does not.
+        """
+        servers = self._map.server_of[disks] if rows else disks
+        groups_on: dict[int, Mask] = {}
+        for row, draw in zip(rows, mixed(np.array(rows, dtype=np.int64), np.zeros(1, np.int64)).tolist(), strict=True):
+            pieces = self._list_pieces(row)
+            if not pieces or self._get_row(pieces[0][0]) is None:
+                continue
+            for _, server in pieces:
+                if server not in groups_on:
+                    groups_on[server] = (servers == server).any(axis=1)
+            groups = np.flatnonzero(np.logical_and.reduce([groups_on[server] for _, server in pieces]))
+            alike = groups[has_lost[groups] == (len(pieces) < disks.shape[1])]
+            if len(groups := alike if len(alike) else groups):
+                group = int(groups[draw % len(groups)])
+                self._written[row] = group, disks[group].tolist()
+
+    def _find_disks(self, row: int, group: int) -> list[int]:
+        """Return the disk of each piece of a row, or -1. Replicas keep the positions that they have in their group."""
+        first: list[int] = self._written[row][1] if row in self._written else self._map.start_disks[group].tolist()
+        disks = [-1] * len(first)
+        others = []
+        for chunk, server in self._list_pieces(row):
+            piece = -1 if self._stripes is None else self._stripes.table.place_of(chunk)[1]
+            tried = (first[piece], *first, *self._map.disks[group].tolist())
+            on_server = (disk for disk in tried if self._server_of[disk] == server and disk not in disks)
+            disk = self._copied_to.get((chunk, server))
+            disk = next(on_server, int(self._first_disk[server])) if disk is None else disk
+            if piece >= 0 or disk in first:
+                disks[piece if piece >= 0 else first.index(disk)] = disk
+            else:
+                others.append(disk)
+        for disk in others:
+            disks[disks.index(-1)] = disk
+        return disks
+
+    # Planning
+
+    def _remap(self) -> bool:
+        """Remap the groups if the usable disks have changed, and return whether they have."""
+        view = self._view
+        is_open = view.alive & view.accepting
+        if is_open.tobytes() == self._mapped_for:
+            return False
+        self._mapped_for = is_open.tobytes()
+        has_data = np.r_[view.alive[self._map.server_of[:-1]], False]
+        for server, disks in self._failed_disks.items():
+            has_data[self._first_disk[server] + np.array(disks, dtype=np.int64)] = False
+        usable = has_data[:-1] & is_open[self._map.server_of[:-1]]
+        if np.array_equal(usable, self._map.usable):
+            return False
+        former = self._map.disks.copy()
+        groups, before = self._map.remap(usable)
+        count = self._chunks.count if self._stripes is None else self._stripes.table.count
+        has_lost = ((former >= 0) & ~has_data[former]).any(axis=1)
+        self._identify([row for row in range(self._examined_count, count) if row not in self._written], former, has_lost)
+        self._examined_count = count
+        is_moving = np.zeros(len(former) + 1, dtype=np.bool_)
+        is_moving[groups] = has_data[self._map.find_left_disks(groups, before)].any(axis=1)
+        rows = np.flatnonzero(is_moving[self._dataset_groups]).tolist()
+        rows += [row for row, (group, _) in self._written.items() if is_moving[group]]
+        self._misplaced.update(dict.fromkeys(rows))
+        self.remapped_count += int(is_moving.sum()) if rows else 0
+        self._retry_ns = self._config.retry_after
+        return True
+
+    def _plan_backfills(self, now_ns: int) -> None:
+        """Plan all backfills again, and pass the waiting chunks that they do not take to the ordinary queues."""
+        self._planned_ns = now_ns
+        self._plan_ns = None
+        self._stalled = []
+        self._due = {chunk: None for chunk in self._due if self._still_waits(chunk, self._place(chunk))}
+        self._backfills = plan = backfill.plan_backfills(
+            self._map,
+            wanted := self._describe(),
+            disk_slots=self._disk_slots,
+            server_slots=self._server_slots,
+            cluster_slots=self.limit,
+        )
+        self._running_steps = dict(zip(self._running_steps, plan.running.tolist(), strict=False))
+        steps = plan.steps
+        is_leaving = ~self._view.accepting[self._map.server_of[steps["old_disk"]]]
+        steps["lane"] = np.where(steps["old_disk"] < 0, _REPAIR, np.where(is_leaving, _DRAIN, _BALANCE))
+        chunks = np.array(list(map(self._get_chunk, steps["row"].tolist(), steps["piece"].tolist())), dtype=np.int64)
+        self._repair_steps = Counter(chunks[steps["lane"] == _REPAIR].tolist())
+        self._move_steps = Counter(chunks[steps["lane"] != _REPAIR].tolist())
+        self.balancing_count = int(np.count_nonzero(steps["lane"] == _BALANCE))
+        is_short = (wanted.disks < 0).any(axis=1)
+        is_open = wanted.may_move & np.isin(wanted.rows, steps["row"])
+        self._misplaced = {row: None for row in wanted.rows[is_short | is_open].tolist() if row in self._misplaced}
+        if self._misplaced:
+            self._retry_ns = min(2 * self._retry_ns, max(DAY, self._config.retry_after))
+        for chunk in [chunk for chunk in self._due if not self._repair_steps[chunk]]:
+            self._set_aside(chunk)
+
+    def _describe(self) -> Wanted:
+        """Describe the rows that may need copies, beginning with those of the running steps."""
+        running = [self._backfills.steps[number] for number in self._running_steps.values()]
+        urgencies = {step.row: self._get_urgency(chunk) for chunk, step in zip(self._running_steps, running, strict=True)}
+        may_repair = {step.row: None for step in running if step.lane == _REPAIR}
+        for chunk in self._due:
+            if (row := self._get_row(chunk)) is not None:
+                urgencies[row] = self._get_urgency(chunk)
+                may_repair[row] = None
+        unknown = [row for row in urgencies if row >= len(self._dataset_groups) and row not in self._written]
+        self._identify(unknown, self._map.disks, np.zeros(len(self._map.disks), dtype=np.bool_))
+        found = {}
+        for place, row in enumerate(urgencies | self._misplaced):
+            if (group := self._get_group(row)) != NO_GROUP:
+                disks = self._find_disks(row, group)
+                if max(disks) >= 0 or place < len(running):
+                    found[row] = disks
+        pieces, targets = np.full((2, len(found)), -1)
+        for place, step in enumerate(running):
+            disks = found[step.row]
+            is_replica = self._stripes is None and (step.old_disk in disks or -1 in disks)
+            pieces[place] = disks.index(step.old_disk if step.old_disk in disks else -1) if is_replica else step.piece
+            targets[place] = step.target_disk
+        rows: Ints = np.array(list(found), dtype=np.int64)
+        table = np.array(list(found.values()), dtype=np.int32).reshape(len(rows), self._map.disks.shape[1])
+        is_due = np.isin(rows, list(may_repair))
+        return Wanted(
+            rows=rows,
+            groups=np.array(list(map(self._get_group, found)), dtype=np.int64),
+            disks=table,
+            may_repair=is_due,
+            may_move=np.isin(rows, list(self._misplaced)),
+            urgencies=np.array([urgencies.get(row, 0) for row in found], dtype=np.int64),
+            running_pieces=pieces,
+            running_targets=targets,
+        )
+
+    def _get_urgency(self, chunk: int) -> int:
+        if self._config.order == "priority":
+            return self._left(chunk) if self._chunks.knows(chunk) else 0
+        return self._running[chunk].queued_ns if chunk in self._running else self._waiting.get(chunk, 0)
+
+    def _set_aside(self, chunk: int) -> None:
+        del self._due[chunk]
+        super()._enqueue(chunk)
+
+    # Steps
+
+    def _has_free_slots(self, step: Step) -> bool:
+        """Return whether the clones without a group have left the slots of servers that a step needs."""
+        if step.lane != _REPAIR:
+            return True
+        view = self._view
+        source = self._server_of[step.primary_disk]
+        target = self._server_of[step.target_disk]
+        is_free = view.clones_out[source] < self.max_clones[source] and view.clones_in[target] < self.max_clones[target]
+        return bool(is_free) and len(self._running) < self.limit
+
+    def _start_step(self, number: int, now_ns: int, may_copy: Callable[[int], bool]) -> Clone | None:
+        """Start a step if its chunk still needs it and allows it, and return its clone if it is a repair."""
+        step = self._backfills.steps[number]
+        chunk = self._get_chunk(step.row, step.piece)
+        clone = None
+        move = None
+        if step.lane != _REPAIR:
+            move = self._create_move(chunk, step) if self._chunks.knows(chunk) and may_copy(chunk) else None
+            if move is None:
+                self._plan_by(now_ns + self._retry_ns)
+            else:
+                self.due_moves.append(move)
+        elif chunk in self._due:
+            if self._still_waits(chunk, self._place(chunk)) and may_copy(chunk):
+                clone = self._create_clone(chunk, step, now_ns)
+            if clone is None:
+                self._set_aside(chunk)
+            else:
+                del self._due[chunk]
+                self._take_slots(clone)
+        if clone is None and move is None:
+            self._end_step(number, has_copied=False)
+        else:
+            self._running_steps[chunk] = number
+        return clone
+
+    def _end_step(self, number: int, *, has_copied: bool) -> None:
+        plan = self._backfills
+        step = plan.steps[number]
+        chunk = self._get_chunk(step.row, step.piece)
+        (self._repair_steps if step.lane == _REPAIR else self._move_steps)[chunk] -= 1
+        self.balancing_count -= step.lane == _BALANCE
+        if has_copied:
+            self._copied_to[chunk, self._server_of[step.target_disk]] = step.target_disk
+        backfill.end_step(plan.backfills, plan.queues, step)
+
+    def _list_holders(self, chunk: int) -> tuple[int, ...]:
+        """Return the servers of the pieces of the chunk's row."""
+        return (self._locations if self._stripes is None else self._stripes).servers(chunk)
+
+    def _can_store(self, chunk: int, target: int) -> bool:
+        """Return whether the target has room, and no piece of the chunk's row is being copied."""
+        view = self._view
+        members = [chunk] if self._stripes is None else self._stripes.members(chunk)
+        is_copied = any(member in self._running or self.move_of(member) is not None for member in members)
+        return not is_copied and view.capacity_bytes[target] - view.used_bytes[target] >= self._chunks.lengths[chunk]
+
+    def _create_clone(self, chunk: int, step: Step, now_ns: int) -> Clone | None:
+        policy = self._stripe_policy
+        holders = self._list_holders(chunk)
+        primary = self._server_of[step.primary_disk]
+        target = self._server_of[step.target_disk]
+        length_bytes = int(self._chunks.lengths[chunk])
+        is_legal = policy.satisfied(self._view, (*holders, target)) or (
+            policy.rule is not None and not self._worse_targets(policy, chunk, holders, length_bytes)[target]
+        )
+        if not is_legal or primary not in holders or not self._can_store(chunk, target):
+            return None
+        data_count = 1 if self._stripes is None else self._stripes.code.data_count
+        stripe = None
+        ranges = None
+        trees: tuple[Tree, ...] = ()
+        if (stripes := self._stripes) is not None:
+            stripe = stripes.place(step.row)
+            reads = stripe.repair_reads(stripes.code, step.piece, stripe.missing, range(stripes.code.width))
+            if not reads:
+                return None
+            ranges = stripe.to_ranges(stripes.code, reads)
+            helpers = {piece: stripe.servers[piece] for piece in reads}
+            trees = self._route(PieceRepair(length_bytes, helpers, target, self._view), step.primary_piece)
+            self.slices = len(trees)
+        return Clone(
+            chunk=chunk,
+            version=int(self._chunks.versions[chunk]),
+            length_bytes=length_bytes,
+            copies_left=self._left(chunk),
+            source=primary,
+            target=target,
+            queued_ns=self._waiting.pop(chunk),
+            started_ns=now_ns,
+            dispatch_ns=self._config.draw_dispatch_ns(self._dispatch_stream, length_bytes, data_count),
+            stripe=stripe,
+            reads=ranges,
+            trees=trees,
+            disk=step.target_disk - int(self._first_disk[target]),
+        )
+
+    def _route(self, repair: PieceRepair, primary: int) -> tuple[Tree, ...]:
+        """Return the trees of a rebuild. By default the primary gathers the pieces, or else the first helper."""
+        if not isinstance(self.plan, DirectRepair):
+            return checked_trees(self.plan, repair)
+        gatherer = primary if primary in repair.helpers else min(repair.helpers)
+        return ({piece: TARGET if piece == gatherer else gatherer for piece in repair.helpers},)
+
+    def _create_move(self, chunk: int, step: Step) -> GroupMove | None:
+        policy = self._stripe_policy
+        copies = self._locations.servers(chunk)
+        holders = self._list_holders(chunk)
+        source = self._server_of[step.old_disk]
+        target = self._server_of[step.target_disk]
+        is_whole = len(holders) == (self._replicas if self._stripes is None else len(self._stripes.members(chunk)))
+        if not is_whole or source not in copies or not self._can_store(chunk, target):
+            return None
+        if source == target:
+            # The copy overwrites the replica, so that must not change meanwhile.
+            is_legal = bool(self._chunks.sealed[chunk]) and chunk not in self._chunks.blocks
+        else:
+            is_legal = target not in (holders if policy.rule is None else copies) and keeps_rule(
+                policy, self._view, holders, (*without(holders, source), target)
+            )
+        if not is_legal:
+            return None
+        primary = self._server_of[step.primary_disk]
+        return GroupMove(
+            move=Move(chunk, source, target, int(self._chunks.lengths[chunk])),
+            reason="drain" if step.lane == _DRAIN else "balance",
+            reader=primary if primary in copies else source,
+            disk=step.target_disk - int(self._first_disk[target]),
+        )
