@@ -39,6 +39,8 @@ pangu:
     dispatch_cost: 100ms
     object_size: 4MiB
     rate: 10GB/s
+    # A copy is one more TCP connection, and shares a link equally with a client's.
+    weight: 4
   # A client has no timeout (rados_osd_op_timeout is 0). It waits until a silent OSD is
   # marked down: osd_heartbeat_grace and up to one osd_heartbeat_interval, 20 to 26 s.
   # The waits below are the middle of that range. data_deadline is its end, since it
