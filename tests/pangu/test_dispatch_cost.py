@@ -105,7 +105,7 @@ extends: ceph
 name: small-objects-in-ceph
 duration: 3m
 cluster: {racks: 6, machines_per_rack: 1, machine: {disks: 1}}
-pangu: {dataset: {bytes: 15MiB, file_size: 64KiB}, repair: {delay: 30s, per_server: 1}}
+pangu: {dataset: {bytes: 15MiB, file_size: 64KiB}, repair: {delay: 30s}}
 faults:
   - {kind: machine-loss, at: 30s, target: {machine: r5/m0}}
 """

@@ -24,9 +24,10 @@ pangu:
   min_pieces: k+1
   # bluestore_min_alloc_size_hdd, since Ceph 16.
   allocation_unit: 4KiB
-  # osd_heartbeat_interval; osd_heartbeat_grace counts from the first ping without an
-  # answer, one interval after the last; osd_fast_fail_on_connection_refused.
-  heartbeat: {every: 6s, timeout: 26s, detects_exit: true}
+  # An OSD pings after 0.5 s and a random part of osd_heartbeat_interval, 3.2 s on
+  # average. osd_heartbeat_grace of 20 s counts from the first ping without an answer.
+  # osd_fast_fail_on_connection_refused.
+  heartbeat: {every: 3200ms, timeout: 23200ms, detects_exit: true}
   repair:
     # mon_osd_down_out_interval.
     delay: 10m
@@ -42,17 +43,16 @@ pangu:
     # A copy is one more TCP connection, and shares a link equally with a client's.
     weight: 4
   # A client has no timeout (rados_osd_op_timeout is 0). It waits until a silent OSD is
-  # marked down: osd_heartbeat_grace and up to one osd_heartbeat_interval, 20 to 26 s.
-  # The waits below are the middle of that range. data_deadline is its end, since it
-  # covers a primary that is itself waiting for a replica.
-  client: {call_deadline: 23s, data_deadline: 26s}
-  log_file: {slow_after: 23s}
+  # marked down, which here takes 20 to 25 s. The waits below are the end of that range.
+  # data_deadline is longer, since it covers a primary that is waiting for a replica.
+  client: {call_deadline: 25s, data_deadline: 26s}
+  log_file: {slow_after: 25s}
   block_file:
-    slow_after: 23s
+    slow_after: 25s
     # An OSD replies when a write is durable, and each write costs it a disk access.
     write_through: true
     # The primary OSD forwards each write. Reads here still take the nearest replica.
     via_primary: true
-kuafu: {keepalive: 23s}
+kuafu: {keepalive: 25s}
 # With another kind of network, repeat stall_timeout.
-cluster: {network: {kind: tree, stall_timeout: 23s}}
+cluster: {network: {kind: tree, stall_timeout: 25s}}
