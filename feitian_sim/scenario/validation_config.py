@@ -280,7 +280,7 @@ class Published(StrictModel):
             )
         if (self.class_ == "recorded") != (self.recording is not None):
             raise ValueError("class: recorded and the key recording go together")
-        if self.recording is not None and "published" in self.model_fields_set:
+        if self.recording is not None and self.published != "0":
             raise ValueError("the recording gives the published value: remove the key published")
         if self.tolerance.standard_errors is not None and self.estimate is None:
             raise ValueError("standard_errors goes with an estimate; for a metric write {confidence: 95%}")

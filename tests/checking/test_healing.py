@@ -213,7 +213,7 @@ def test_lost_chunks_are_not_reported_as_waiting_for_repair(model):
     ("fault", "expected"),
     [
         ("kind: disk-hang, target: {machine: r2/m0, mode: all}", "nuwa.server on r2/m0 cannot write to its disk"),
-        ("kind: process-pause, target: {role: pangu.chunkserver, machine: r3/m0}", "chunks below full redundancy"),
+        ("kind: process-pause, target: {role: pangu.chunkserver, machine: r3/m0}", "12 chunks below full redundancy"),
     ],
 )
 def test_a_run_reports_redundancy_that_exists_but_is_unusable(fault, expected):

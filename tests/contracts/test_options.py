@@ -253,10 +253,10 @@ def test_an_option_without_a_warning_changes_the_run(settings, options):
 
 def test_the_batched_model_names_the_changed_keys_that_it_ignores():
     loaded = _loaded(
-        "pangu.client.hedge=95%", "pangu.repair.weight=0.1", "pangu.repair.rate=1MB/s", "pangu.lease=60s",
-        "cluster.sharing.background=4", "pangu.rebalance={kind: none, disks: {}}", "nuwa={servers: 7}",
+        "pangu.client.hedge=95%", "pangu.report_every=1m", "pangu.repair.rate=1MB/s", "pangu.lease=60s",
+        "cluster.sharing.online=4", "pangu.rebalance={kind: none, disks: {}}", "nuwa={servers: 7}",
     )  # fmt: skip
-    keys = "pangu.repair.weight, pangu.client.hedge, cluster.sharing.background, nuwa.servers, pangu.rebalance.disks"
+    keys = "pangu.report_every, pangu.client.hedge, cluster.sharing.online, nuwa.servers, pangu.rebalance.disks"
     assert left_out(loaded.scenario) == (f"the batched model leaves out these keys: {keys}",)
     assert left_out(load_text(loaded.resolved_yaml()).scenario) == left_out(loaded.scenario)
     assert left_out(_loaded().scenario) == ()

@@ -10,8 +10,8 @@ import feitian_sim
 
 #: Fields of a few entries: the replicas of a chunk, the disks of an instance, one key, the roles of a release.
 SHORT = {
-    "at_fault", "disks", "epochs", "exclude", "existing", "failed", "key", "known", "members", "rejected", "secondaries",
-    "servers", "versions",
+    "at_fault", "disks", "epochs", "exclude", "existing", "failed", "failed_disks", "key", "known", "members", "rejected",
+    "secondaries", "servers", "versions",
 }  # fmt: skip
 #: Fields for measurement, which are not sent.
 UNSENT = {"flows", "purposes"}

@@ -275,6 +275,7 @@ def test_rows_of_a_file_are_counted_by_class_and_verdict(queue: Path, capsys: py
     assert invoke(["validate", "-q", "--json", path]) == ExitCode.FAILED
     none = {"ok": 0, "gap": 0, "FAILED": 0, "left out": 0}
     assert json.loads(capsys.readouterr().out)["counts"] == {
+        "recorded": none,
         "prediction": {**none, "ok": 1, "gap": 1},
         "calibrated": {**none, "FAILED": 1},
         "bound": none,
