@@ -220,4 +220,4 @@ def _count_rounds(run: Run, copies: int, disks: np.ndarray) -> float:
     groups = run.loaded.create_policy("pangu.placement").count_groups(int(disks.sum()), pangu.scheme.width)
     each = max(1.0, pangu.scheme.groups_for(chunk_count(pangu)) / groups)
     mean = copies / each / disks.sum()
-    return each * ((mean + (2 * mean * np.log(disks.sum())) ** 0.5) / slots + 1)
+    return float(each * ((mean + (2 * mean * np.log(disks.sum())) ** 0.5) / slots + 1))
