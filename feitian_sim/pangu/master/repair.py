@@ -12,7 +12,8 @@ compares how many clones each server has received since the last time there was 
 
 A missing erasure-coded fragment waits in the same queues, ranked by the fewest further losses that destroy data of its
 stripe. Its repair takes a slot on every server that it reads from, and ``source`` does not apply. While it waits for
-these slots, they are withheld from less urgent repairs, which would starve it. Each fragment is rebuilt separately.
+these slots, they are withheld from less urgent repairs, which would starve it. Each fragment is rebuilt separately,
+destroyed ones first.
 
 A repair waits for a busy legal target rather than take an illegal one. Under a spread rule, it counts the targets of the
 repairs and moves of its stripe that are in progress. If no legal server is left it takes the most even place
@@ -368,11 +369,13 @@ class RepairPlanner:
                     continue
                 self._blocked.pop(chunk, None)
                 if may_repair(chunk):
-                    clone = self._plan(chunk, now_ns)
+                    clone = self._plan(self._choose_piece(chunk), now_ns)
                 else:
                     self._defer(_BEING_WRITTEN)
                 if clone is None and chunk not in self._blocked:
                     checked += 1
+                    skipped.append(chunk)
+                elif clone is not None and clone.chunk != chunk:
                     skipped.append(chunk)
             queue.extendleft(reversed(skipped))
             if self._config.order == "fifo":
@@ -380,6 +383,15 @@ class RepairPlanner:
             if clone is not None:
                 return clone
         return None
+
+    def _choose_piece(self, chunk: int) -> int:
+        """Return the chunk, or in place of a piece on a dead server, which may return, a destroyed one of its stripe."""
+        absent = self._locations.absent(self._chunks.count)
+        if self._stripes is None or not absent[chunk] or not self._chunks.is_coded(chunk):
+            return chunk
+        members = (member for member in self._stripes.members(chunk) if member in self._waiting)
+        missing = (member for member in members if member not in self._blocked and not self._locations.copies(member))
+        return next((member for member in missing if not absent[member]), chunk)
 
     def _may_start(self, now_ns: int) -> bool:
         per_server = self._config.starts_per_server

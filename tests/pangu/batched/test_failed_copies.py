@@ -78,3 +78,16 @@ def test_lost_chunks_do_not_dilute_the_repair_throughput(model: str):
     assert metrics["pangu.chunks_lost"]
     last_s = metrics["pangu.chunk_repair_after_detection_s.max"]
     assert metrics["pangu.repair_bytes_per_s"] == pytest.approx(metrics["pangu.repaired_bytes"] / last_s, rel=0.02)
+
+
+@pytest.mark.parametrize("model", MODELS)
+def test_the_only_spare_place_goes_to_the_destroyed_piece_and_not_to_one_that_may_return(model: str):
+    """Each of 20 stripes of five pieces loses one for good, and another for two minutes."""
+    settings = (
+        "cluster={racks: 5, machines_per_rack: 1, machine: {disks: 1, disk: ssd-1tb}}",
+        "pangu={redundancy: rs-3-2, heartbeat: {timeout: 5s}, repair: {per_cluster: 1}, dataset: {bytes: 3840MiB}}",
+        f"pangu.model={model}",
+    )
+    loss = "{kind: disk-fail, at: 20s, replace_after: 1s, target: {disk: r4/m0/d0}}"
+    crash = "{kind: machine-crash, at: 22s, duration: 2m, target: {machine: r3/m0}}"
+    assert run(model, loss, crash, settings=settings).metrics["pangu.repaired_bytes"] == 20 * 64 * 2**20
