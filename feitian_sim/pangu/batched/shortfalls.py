@@ -52,8 +52,8 @@ def find_row_shortfalls(lanes: Sequence[Lane]) -> Iterator[Shortfall]:
         lane = lanes[number]
         if 0 < lane.weighted_rows < _MIN_ROWS:
             reason = f"the {name} copied only {lane.weighted_rows} weighted rows of the table, and needs {_MIN_ROWS}"
-        elif lane.sampling_error_ns > _MAX_DURATION_ERROR_RATIO * lane.longest_ns:
-            percent = 100 * lane.sampling_error_ns / lane.longest_ns
+        elif lane.sampling_error_ns > _MAX_DURATION_ERROR_RATIO * lane.sampled_ns:
+            percent = 100 * lane.sampling_error_ns / lane.sampled_ns
             reason = f"a disk or link carries so few weighted rows that chance can change the {name} by {percent:.0f} %"
         else:
             continue

@@ -350,14 +350,27 @@ def _add_totals(lane: Lane, copy: Copy, pieces: int, size_bytes: int, queued_ns:
     lane.sent_bytes += copy.sent_bytes
     lane.cross_rack_bytes += copy.cross_rack_bytes
     lane.cross_zone_bytes += copy.cross_zone_bytes
-    if now_ns - queued_ns >= lane.longest_ns:
-        lane.longest_ns = now_ns - queued_ns
-        lane.sampling_error_ns = max(0, lane.latest_end_ns - now_ns)
+    lane.longest_ns = max(lane.longest_ns, now_ns - queued_ns)
     lane.last_ns = now_ns
     # The rounds of a row end at equal intervals.
     rounds = max(1.0, copy.earlier_rounds + copy.rounds) if copy.weight > 1 else 1.0
     earlier_ns = (now_ns - copy.started_ns) * (rounds - 1) / (2 * rounds)
     lane.waited_s += pieces * ((now_ns - queued_ns - earlier_ns) / 1e9)
+
+
+@inlined
+def _estimate_sampling_error(copies: Copies, copy: Copy, queued_ns: int) -> None:
+    """Update by how much another sample of rows could delay the lane of a weighted row that ends now."""
+    now_ns = copies.progress.clock_ns
+    lane = copies.lanes[copy.lane]
+    # Moves are queued in many rounds, and the sample is all of them. It begins with the first ticket.
+    began_ns = queued_ns if copy.lane == REPAIR else copies.ticket_ns[1]
+    open_ns = now_ns - began_ns
+    lane.weighted_rows += 1
+    lane.latest_end_ns = max(lane.latest_end_ns, estimate_latest_end_ns(copies, copy, open_ns))
+    if open_ns >= lane.sampled_ns:
+        lane.sampled_ns = open_ns
+        lane.sampling_error_ns = max(0, lane.latest_end_ns - now_ns)
 
 
 def _finish(table: Table, copies: Copies, copy: Copy) -> None:
@@ -372,8 +385,7 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     lane = copies.lanes[copy.lane]
     queued_ns = copies.ticket_ns[table.tickets[group]]
     if copy.weight > 1 and copy.step == NO_STEP:
-        lane.weighted_rows += 1
-        lane.latest_end_ns = max(lane.latest_end_ns, estimate_latest_end_ns(copies, copy, progress.clock_ns - queued_ns))
+        _estimate_sampling_error(copies, copy, queued_ns)
     end_copy(table, copies, copy)
     _replace_piece(table, copies, copy, piece_bytes)
     table.states[group] &= 255 - RETRIED

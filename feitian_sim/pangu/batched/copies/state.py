@@ -128,7 +128,8 @@ class Lane(Record):
     weighted_rows: int
     #: The latest time at which a link would have finished with another sample of such rows.
     latest_end_ns: int
-    #: By how much that time exceeded the end of the copy that took ``longest_ns``.
+    #: The longest time that such rows were copied for, and by how much ``latest_end_ns`` exceeded the end of that time.
+    sampled_ns: int
     sampling_error_ns: int
 
 
