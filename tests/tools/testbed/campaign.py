@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import argparse
 import json
+import math
 import os
 import shutil
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from pathlib import Path
 
 import numpy as np
@@ -30,6 +31,8 @@ from tests.tools.testbed.hdfs import JARS_VARIABLE, JDK_VARIABLE
 
 #: A prediction is the mean of so many runs.
 RUNS = 3
+#: A published scenario runs so many times as long as its repair has taken.
+_DURATION_MARGIN = 1.25
 #: The programs that each system needs, with their Debian packages.
 _COMMON_PROGRAMS = {"ip": "iproute2", "tc": "iproute2", "nsenter": "util-linux", "python3": "python3"}
 _CEPH_PROGRAMS = {"ceph-mon": "ceph-mon", "ceph-osd": "ceph-osd", "ceph-mgr": "ceph-mgr", "monmaptool": "ceph-base"}
@@ -98,17 +101,26 @@ def _measure(folder: Path) -> str:
     return done.stderr.strip() or f"exit code {done.returncode}" if done.returncode else ""
 
 
-def _publish(folder: Path, experiment: Experiment) -> None:
+def _choose_duration_s(timelines: list[Timeline]) -> int:
+    """Return a duration with room for the longest of these repairs."""
+    end_s = max(timeline.times_s[np.argmax(timeline.restored_bytes)] for timeline in timelines)
+    return 10 * math.ceil(_DURATION_MARGIN * end_s / 10)
+
+
+def _publish(folder: Path, experiment: Experiment, predictions: list[Timeline]) -> None:
     """Copy a recording to the validations, with a scenario whose known gaps are those of the present code."""
     name = f"testbed-{folder.name}"
     recording = SCENARIOS / "validation" / f"{name}.csv"
     shutil.copyfile(folder / "recording.csv", recording)
     version = recording.read_text().partition("\n")[0].removeprefix("# version: ")
-    comparisons = results.compare(read_recording(recording), simulate(folder / "scenario.yaml"))
+    measured = read_recording(recording)
+    experiment = replace(experiment, duration_s=_choose_duration_s([measured, *predictions]))
+    path = recording.with_suffix(".yaml")
+    _write_yaml(path, experiment.build_scenario(name))
+    comparisons = results.compare(measured, simulate(path))
     question = f"How do {experiment.servers} servers of {version} on slow links recover from a {experiment.event}?"
     validation = results.build_validation(comparisons, file=recording.name, version=version)
     scenario = experiment.build_scenario(name) | {"question": question, "runs": RUNS, "validation": validation}
-    path = recording.with_suffix(".yaml")
     _write_yaml(path, scenario)
     path.write_text("# yaml-language-server: $schema=../feitian.schema.json\n" + path.read_text())
 
@@ -127,7 +139,7 @@ def _parse(arguments: list[str] | None) -> tuple[argparse.ArgumentParser, argpar
     add("--ceph", type=int, default=0, metavar="N", help="draw so many experiments on Ceph")
     add("--hdfs", type=int, default=0, metavar="N", help="draw so many experiments on HDFS")
     add("--seed", type=int, default=1, help="another seed gives other experiments; default 1")
-    add("-j", "--jobs", type=int, default=3, help="experiments at once, each with up to 3 GB of memory; default 3")
+    add("-j", "--jobs", type=int, default=3, help="experiments at once, each with up to 6 GB of memory; default 3")
     add("-o", "--output", type=Path, default=Path("results/testbed"), help="default results/testbed")
     add("--predict-only", action="store_true", help="store the predictions, and run no server")
     add("--publish", action="store_true", help="also write the recordings to scenarios/validation")
@@ -169,6 +181,6 @@ def main(arguments: list[str] | None = None) -> int:
             (folder / "overlay.png").write_bytes(image(figure, "png"))
             print(f"{folder.name}: {experiments[folder]}", *own, sep="\n  ", flush=True)
             if options.publish:
-                _publish(folder, experiments[folder])
+                _publish(folder, experiments[folder], predictions[folder])
     print(*results.summarize(comparisons), sep="\n")
     return int(has_failed)

@@ -1,0 +1,58 @@
+# yaml-language-server: $schema=../feitian.schema.json
+extends: ceph
+name: testbed-ceph-1-3
+duration: 680s
+cluster:
+  racks: 6
+  machines_per_rack: 1
+  machine:
+    disks: 1
+    nic: 5Mbit/s
+    disk: {capacity: 4GB, read_bandwidth: 2GB/s, write_bandwidth: 2GB/s, seek: 20us, sync_latency: 0s, half_duplex: false}
+  clients: {machines: 1, nic: 10Gbit/s}
+pangu:
+  redundancy: rs-3-2
+  dataset: {bytes: 192384KiB, file_size: 192KiB}
+  repair: {per_server: 1, delay: 30s}
+  placement: {kind: crush, groups: 64, balancer: false}
+load:
+- {kind: read, clients: 8}
+faults:
+- kind: process-kill
+  at: 40s
+  target: {machine: r5/m0, role: pangu.chunkserver}
+question: How do 6 servers of ceph version 16.2.15 on slow links recover from a kill?
+runs: 3
+validation:
+  source: ceph version 16.2.15 on this project's testbed, recorded in testbed-ceph-1-3.csv
+  quick: false
+  quantities:
+  - quantity: time to the start of repair
+    class: recorded
+    recording: {file: testbed-ceph-1-3.csv, quantity: repair-start}
+    tolerance: 25%
+    source: ceph version 16.2.15
+  - quantity: repair rate
+    class: recorded
+    recording: {file: testbed-ceph-1-3.csv, quantity: repair-rate}
+    tolerance: 25%
+    source: ceph version 16.2.15
+    known_gap:
+      simulated: 128kB/s
+      reason: "probably because the real clients are slower, and leave more of the links to repair"
+  - quantity: client throughput before the event
+    class: recorded
+    recording: {file: testbed-ceph-1-3.csv, quantity: clients-before}
+    tolerance: 25%
+    source: ceph version 16.2.15
+    known_gap:
+      simulated: 2696kB/s
+      reason: "Ceph's primary gathers two of the three pieces and sends the whole object, which loads the links 1.67 times as much"
+  - quantity: client throughput during repair
+    class: recorded
+    recording: {file: testbed-ceph-1-3.csv, quantity: clients-during}
+    tolerance: 25%
+    source: ceph version 16.2.15
+    known_gap:
+      simulated: 2090kB/s
+      reason: "Ceph's primary gathers two of the three pieces and sends the whole object, which loads the links 1.67 times as much"

@@ -1,0 +1,59 @@
+# yaml-language-server: $schema=../feitian.schema.json
+extends: ceph
+name: testbed-ceph-1-7
+duration: 630s
+cluster:
+  racks: 7
+  machines_per_rack: 1
+  machine:
+    disks: 1
+    nic: 8Mbit/s
+    disk: {capacity: 4GB, read_bandwidth: 2GB/s, write_bandwidth: 2GB/s, seek: 20us, sync_latency: 0s, half_duplex: false}
+  clients: {machines: 1, nic: 10Gbit/s}
+pangu:
+  redundancy: rs-2-2
+  dataset: {bytes: 845952KiB, file_size: 192KiB}
+  repair: {per_server: 4, delay: 30s}
+  placement: {kind: crush, groups: 32, balancer: false}
+load:
+- {kind: write, clients: 8, file_size: 192KiB, overwrite_after: 32}
+faults:
+- kind: machine-crash
+  at: 40s
+  duration: 1d
+  target: {machine: r6/m0}
+question: How do 7 servers of ceph version 16.2.15 on slow links recover from a crash?
+runs: 3
+validation:
+  source: ceph version 16.2.15 on this project's testbed, recorded in testbed-ceph-1-7.csv
+  quick: false
+  quantities:
+  - quantity: time to the start of repair
+    class: recorded
+    recording: {file: testbed-ceph-1-7.csv, quantity: repair-start}
+    tolerance: 25%
+    source: ceph version 16.2.15
+  - quantity: repair rate
+    class: recorded
+    recording: {file: testbed-ceph-1-7.csv, quantity: repair-rate}
+    tolerance: 25%
+    source: ceph version 16.2.15
+    known_gap:
+      simulated: 660kB/s
+      reason: "probably because the real clients are slower, and leave more of the links to repair"
+  - quantity: client throughput before the event
+    class: recorded
+    recording: {file: testbed-ceph-1-7.csv, quantity: clients-before}
+    tolerance: 25%
+    source: ceph version 16.2.15
+    known_gap:
+      simulated: 2674kB/s
+      reason: "Ceph sends each write to its primary, which then codes it and sends the other pieces over its own link"
+  - quantity: client throughput during repair
+    class: recorded
+    recording: {file: testbed-ceph-1-7.csv, quantity: clients-during}
+    tolerance: 25%
+    source: ceph version 16.2.15
+    known_gap:
+      simulated: 1827kB/s
+      reason: "Ceph sends each write to its primary, which then codes it and sends the other pieces over its own link"
