@@ -55,7 +55,7 @@ NOT_REACHED = {
     "fuxi.config.services:ServiceConfig": "attempts",
     "fuxi.scheduler.config:ScheduleConfig": "reclaim_every",
     "hardware.disk.models:DiskConfig": "reordering seek_percentiles",
-    "pangu.config:CodingConfig": "repair_plan",
+    "pangu.config:CodingConfig": "repair_plan stripe_unit",
     "pangu.config:PanguConfig": "max_pieces request_budget share_layout",
     "pangu.config:RepairConfig": "retry_after",
     "pangu.loads.config:FileHistoryLoad": "file_size",
@@ -159,10 +159,10 @@ _READ_BY_SETUP = (
     "cluster.network.latency", "cluster.network.rate_delay", "cluster.network.stall_timeout", "cluster.sharing",
     "cluster.sample_machines", "kuafu.proxies", "zhongkui.servers",
 )  # fmt: skip
-#: Read by neither model of Pangu, but when a scenario is loaded or by other subsystems.
+#: Read when a scenario is loaded, by other subsystems, or only with an erasure code.
 _READ_ELSEWHERE = (
     "cluster.added", "cluster.machine_list", "cluster.machine.memory", "cluster.machine.gpus", "cluster.machine.gpu",
-    "pangu.dataset.filled_by",
+    "pangu.dataset.filled_by", "pangu.coding.stripe_unit",
 )  # fmt: skip
 
 

@@ -274,11 +274,11 @@ def file(tmp_path: Path) -> str:
 
 @pytest.mark.slow
 def test_compare_prints_each_warning_of_its_runs_once_for_a_variant(file, tmp_path, capsys):
-    settings = ["--set=pangu.model=batched", "--set=baseline=true", "--vary=pangu.repair.weight=1,0.1", "--runs=2"]
+    settings = ["--set=pangu.model=batched", "--set=baseline=true", "--vary=pangu.lease=60s,30s", "--runs=2"]
     assert invoke(["compare", file, *settings, "-q", "--no-figures", "-o", str(tmp_path / "out")]) == ExitCode.DONE
-    baseline_warning, weight = capsys.readouterr().err.splitlines()
+    baseline_warning, lease = capsys.readouterr().err.splitlines()
     assert baseline_warning.startswith("warning: baseline has no effect")
-    assert weight.endswith("weight=0.1 2 runs: the batched model leaves out these keys: pangu.repair.weight")
+    assert lease.endswith("lease=30s 2 runs: the batched model leaves out these keys: pangu.lease")
 
 
 def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue, tmp_path, capsys):

@@ -161,7 +161,8 @@ MATRIX = dict([
     loading("nuwa: {}\n", "nuwa-history", FEW, recorded, **COORDINATION),
     loading("nuwa: {}\n", "key-rotation", "start: 1s, every: 500ms", calls("authority.Rotate"), **COORDINATION),
     loading("nuwa: {}\n", "attack", "machine: r3/m1, arrival: {kind: poisson, rate: 20/s}", calls(""), **COORDINATION),
-    loading(PANGU, "file-history", FEW, recorded, **COORDINATION),
+    # Its files are empty, so it reaches a disk only through the log of the masters.
+    loading("pangu: {log: {nvram: false}}\n", "file-history", FEW, recorded, **COORDINATION),
     loading(PANGU, "log-history", "clients: 2, think: 100ms, logs: 1, record_size: 64KiB, stop: 2s", operations("append"), end=5),
     loading(PANGU, "block-history", f"{FEW}, files: 1, file_size: 32KiB", calls("pangu."), bandwidth=SMALL),
     loading("shennong: {}\n", "dashboard-history", f"{FEW}, start: 3s", recorded, seek=IN_MEMORY, bandwidth=IN_MEMORY, end=5),

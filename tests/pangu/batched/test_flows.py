@@ -203,7 +203,7 @@ def test_a_new_server_that_has_caught_up_between_windows_no_longer_looks_empties
 def test_a_write_that_waits_for_its_syncs_has_moved_its_bytes():
     cluster = {"machine": {"disks": 2, "disk": {"sync_latency": "300ms"}}}
     load = [make_load("write", "1MiB", 1, limit=1) | {"arrival": {"kind": "constant", "rate": "1/s"}}]
-    platform, moved = build_platform(load, cluster, "5s", sample_every="100ms"), []
+    platform, moved = build_platform(load, cluster, "5s", {"log": {"nvram": False}}, sample_every="100ms"), []
     platform.sim.facts.subscribe("pangu.progress", lambda _, fact: moved.append(fact.in_flight_bytes))
     platform.run()
     # The syncs of the replicas and that of the seal take three samples each.

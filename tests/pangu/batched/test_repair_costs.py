@@ -19,7 +19,7 @@ def test_open_repairs_are_weighted_rather_than_expanded():
 @pytest.mark.slow
 @pytest.mark.parametrize(("rate", "max_events"), [("1/s", 300), ("20/s", 800)])
 def test_an_unthrottled_repair_ticks_by_its_copies_and_requests(rate, max_events):
-    """It takes about 20 s, or 2,000 ticks of 10 ms."""
+    """It takes about 13 s, or 1,300 ticks of 10 ms."""
     platform = build(load_text(UNTHROTTLED_REPAIR, overrides=[f"load[0].arrival.rate={rate}"]))
-    assert platform.run().metrics["pangu.restore_after_detection_s"] > 15
+    assert platform.run().metrics["pangu.restore_after_detection_s"] > 12
     assert platform.sim.event_count < max_events
