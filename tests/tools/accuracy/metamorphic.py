@@ -155,7 +155,8 @@ def _relieve(run: Run, key: str) -> Settings:
             key, value = "pangu.rebalance", balancer.model_copy(update={name: relieved}).model_dump_json()
         case "pangu.repair.dispatch_cost":
             stated_ns = pangu_of(scenario).repair.dispatch_cost
-            value = f"{(pangu_of(scenario).typical_dispatch_ns if stated_ns is None else stated_ns) // 2}ns"
+            # The default is in proportion to size. Any stated cost above 0 would slow the copies of small files.
+            value = f"{(stated_ns or 0) // 2}ns"
         case "pangu.repair.delay" | "pangu.heartbeat.timeout" | "kuafu.cpu_per_message":
             value = f"{_value_of(scenario, key) // 2}ns"
         case _ if key.endswith((".nic", ".rate", ".bandwidth", ".core", ".link")) and _value_of(scenario, key):
