@@ -23,8 +23,8 @@ class CrushPlacement(HashedGroupsPlacement):
     are as many sets of disks as groups, so failed disks lose data less often than with ``rack-spread``. All repair
     crosses racks.
 
-    The group is also the unit of repair, joins and drains. So a repair takes at least
-    as long as one disk needs to copy one group, and added or replaced disks get their share without a rebalancer.
+    The group is also the unit of repair, joins and drains. So a repair takes at least as long as one disk needs to copy
+    one group, and added or replaced disks get their share without a rebalancer.
 
     If ``pangu.min_pieces`` is stated, a group with fewer live pieces blocks its reads and writes, as below ``min_size``.
     """
