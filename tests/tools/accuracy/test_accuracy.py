@@ -63,6 +63,7 @@ def test_a_fixed_scenario_has_no_findings(number):
         ("repairs-in-lockstep", "batched-model"),
         ("clients-on-narrow-uplinks", "batched-model"),
         ("plans-that-end-by-chance", "weighted-rows"),
+        ("reads-behind-small-copies", "weighted-rows"),
     ],
 )
 def test_a_finding_stays_fixed(name, oracle):

@@ -256,6 +256,7 @@ def update_copies(traffic: Traffic, link: Link) -> None:
     link.copies_until_ns = NEVER
     link.copies_end_ns = 0
     link.copy_streams = 0.0
+    link.copy_piece_bytes = 0.0
     while row >= 0:
         transfer = traffic.copy_transfers[row]
         if now_ns < transfer.from_ns:
@@ -266,6 +267,7 @@ def update_copies(traffic: Traffic, link: Link) -> None:
             link.copy_rate += transfer.rate
             link.copy_weight += transfer.weight
             link.copy_streams += transfer.streams
+            link.copy_piece_bytes = max(link.copy_piece_bytes, transfer.max_piece_bytes)
         row = transfer.following
     if link.stream_seek_ns:
         _add_streams(link, 0.0)

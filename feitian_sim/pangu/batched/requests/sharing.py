@@ -44,6 +44,7 @@ def _list_copy(
 ) -> None:
     transfer = traffic.copy_transfers[row]
     transfer.streams = weigh_stream(copy.written_bytes // copy.weight)
+    transfer.max_piece_bytes = copy.written_bytes / copy.weight if copy.weight > 1 else UNLIMITED
     transfer.from_ns = from_ns
     transfer.to_ns = to_ns
     transfer.rate = rate

@@ -362,6 +362,7 @@ class Link(Record):
     next_stale: int
     first_copy: int
     copies_end_ns: int
+    copy_piece_bytes: float
     #: Of a head: the time of a seek between streams, the streams of flows and of copies, the factor by which they have
     #: divided ``capacity``, and the bytes that flows could have carried during these seeks.
     stream_seek_ns: int
@@ -400,6 +401,8 @@ class CopyTransfer(Record):
     rate: float
     weight: float
     streams: float
+    #: The most that a request waits for: one real copy of a weighted row, or else any piece before ``to_ns``.
+    max_piece_bytes: float
     following: int
 
 
