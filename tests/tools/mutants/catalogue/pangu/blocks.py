@@ -17,34 +17,34 @@ from tests.tools.mutants.mutant import Hit, Mutant, Patch
 _m = Mutant
 _BLOCKS = "scenarios/check/blocks.yaml"
 _served = BlockReplicas._served
+_find_open = BlockReplicas._find_open
 _failures = BlockChunk._failures
 
 
 def any_version(patch: Patch, hit: Hit) -> None:
     """Replicas serve clients of an older version."""
 
-    def served(self: BlockReplicas, call: Any) -> Any:
-        found = self._open.get(call.message.chunk)
-        if found is not None and found.version != call.message.version:
+    def find_any(self: BlockReplicas, chunk: int, version: int, reply: Any) -> Any:
+        replica = self._open.get(chunk)
+        if replica is not None and replica.version != version:
             hit()
-            return found
-        return _served(self, call)
+            return replica
+        return _find_open(self, chunk, version, reply)
 
-    patch.setattr(BlockReplicas, "_served", served)
+    patch.setattr(BlockReplicas, "_find_open", find_any)
 
 
 def _serves_after_a_restart(patch: Patch, hit: Hit) -> None:
-    def served(self: BlockReplicas, call: Any) -> Any:
-        chunk = call.message.chunk
+    def find_or_open(self: BlockReplicas, chunk: int, version: int, reply: Any) -> Any:
         replica = self._replicas.store.get(chunk)
-        if chunk not in self._open and replica is not None and replica.version == call.message.version:
+        if chunk not in self._open and replica is not None and replica.version == version:
             hit()
             disk = self._replicas.machine.disks[replica.disk]
             self._settle(disk)
             self._open[chunk] = _OpenReplica(replica.version, disk, replica.length_bytes, replica.blocks)  # type: ignore[arg-type]
-        return _served(self, call)
+        return _find_open(self, chunk, version, reply)
 
-    patch.setattr(BlockReplicas, "_served", served)
+    patch.setattr(BlockReplicas, "_find_open", find_or_open)
 
 
 def _last_to_come_wins(patch: Patch, hit: Hit) -> None:
