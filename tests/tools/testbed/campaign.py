@@ -103,7 +103,7 @@ def _measure(folder: Path) -> str:
 
 def _choose_duration_s(timelines: list[Timeline]) -> int:
     """Return a duration with room for the longest of these repairs."""
-    end_s = max(timeline.times_s[np.argmax(timeline.restored_bytes)] for timeline in timelines)
+    end_s = max(float(timeline.times_s[np.argmax(timeline.restored_bytes)]) for timeline in timelines)
     return 10 * math.ceil(_DURATION_MARGIN * end_s / 10)
 
 
