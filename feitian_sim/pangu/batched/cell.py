@@ -149,8 +149,6 @@ class BatchedCell:
         self.was_near_loss = False
         #: Whether the masters have ever been without a majority, which the model ignores.
         self.had_no_quorum = False
-        # The masters whose logs are lost.
-        self._masters_without_log: dict[Machine, None] = {}
         # Pieces that the master found missing, less those that came back with a dead server.
         self._reported_missing = 0
         # Disks that the hardware reports as empty, and the number of finished copies and groups at their last check.
@@ -355,8 +353,8 @@ class BatchedCell:
 
     def _check_quorum(self) -> None:
         """Record whether a majority of the masters is down, cut off, or has lost the log on its first disk."""
-        self._masters_without_log.update((master, None) for master in self.masters if master.disks[0].failed)
-        voters = [master for master in self.masters if master.up and master not in self._masters_without_log]
+        # A master whose disk has been replaced gets the state from the others.
+        voters = [master for master in self.masters if master.up and not master.disks[0].failed]
         self.had_no_quorum |= 2 * sum(map(self._reachability.reaches, voters)) <= len(self.masters)
 
     def _settle_servers(self, servers: list[int]) -> None:
