@@ -150,7 +150,7 @@ class Proxy:
         return self._kuafu.sim.random_bytes("kuafu.nonce", f"{self.name}>{peer.name}", str(number))
 
     def assume_lost_heartbeats(self, peer: Proxy, *, span_ns: int, every_ns: int) -> None:
-        """Start the attempt to connect that would be under way if heartbeats to ``peer`` had been lost for ``span_ns``.
+        """Start the attempt to connect that would be in flight if heartbeats to ``peer`` had been lost for ``span_ns``.
 
         The first lost heartbeat ends the old connection when its retransmissions are used up. The next one then starts a
         handshake, which fails after the same time, and so on.

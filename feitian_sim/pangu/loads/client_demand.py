@@ -22,14 +22,14 @@ _MAX_BUSY_RATIO = 0.5
 def count_client_machines(loads: Iterable[object], cluster: ClusterConfig, pangu: PanguConfig, kuafu: KuafuConfig) -> int:
     """Return the client machines whose NICs and threads these loads keep at most half busy; 0 without Pangu's loads."""
     needed = 0.0
-    most_clients = 0.0
+    max_clients = 0.0
     for load in loads:
         if isinstance(load, ClientLoad | OnlineLoad):
             needed += _estimate_busy_machines(load, cluster, pangu, kuafu) / _MAX_BUSY_RATIO
             processes = load.processes if isinstance(load, OnlineLoad) else math.inf
-            most_clients = max(most_clients, min(processes, load.client_count(cluster.server_count) or math.inf))
+            max_clients = max(max_clients, min(processes, load.client_count(cluster.server_count) or math.inf))
     # Each load starts at the first machine, and a client uses only one.
-    return math.ceil(min(needed, most_clients, cluster.server_count / _MAX_BUSY_RATIO))
+    return math.ceil(min(needed, max_clients, cluster.server_count / _MAX_BUSY_RATIO))
 
 
 def _estimate_bytes(load: ClientLoad | OnlineLoad, pangu: PanguConfig) -> tuple[float, float, float]:

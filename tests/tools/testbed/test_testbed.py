@@ -94,7 +94,10 @@ def test_only_a_time_holds_within_three_seconds(comparison: Comparison, holds: b
 
 
 def test_the_measurement_imports_only_the_standard_library():
-    subprocess.run([sys.executable, "-S", "-c", "import tests.tools.testbed.measure"], cwd=SCENARIOS.parent, check=True)
+    # With -S, no installed package can be imported.
+    command = [sys.executable, "-S", "-c", "import tests.tools.testbed.measure"]
+    process = subprocess.run(command, cwd=SCENARIOS.parent, capture_output=True, text=True, check=False)
+    assert process.returncode == 0, process.stderr
 
 
 def test_missing_packages_are_named_before_anything_runs(tmp_path: Path, monkeypatch, capsys):
