@@ -106,6 +106,15 @@ def parsed_default(model: type[BaseModel], name: str) -> object:
     return parsed
 
 
+def merge_settings(default: Any, given: Any) -> Any:
+    """Merge mappings key by key, as ``extends`` does. Any other value, or one of another kind, replaces its default."""
+    if not isinstance(default, dict) or not isinstance(given, dict):
+        return given
+    if "kind" in given and given["kind"] != default.get("kind"):
+        return given
+    return default | {key: merge_settings(default.get(key), value) for key, value in given.items()}
+
+
 def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:
     """Build a policy from an id in ``table`` or a ``{kind: id, ...options}`` mapping; pass objects through.
 

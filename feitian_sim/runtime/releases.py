@@ -8,6 +8,7 @@ from pydantic import Field, StringConstraints
 
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel.config_types import merge_settings
 
 Model = TypeVar("Model", bound=StrictModel)
 #: Numbers with dots, by which versions are compared: 1.10 is newer than 1.9.
@@ -104,14 +105,7 @@ def with_parameters(config: Model, release: Release | None) -> Model:
     if release is None or not release.parameters:
         return config
     before = config.model_dump(mode="json")
-    changed = type(config).model_validate(_merged(before, dict(release.parameters)))
+    changed = type(config).model_validate(merge_settings(before, dict(release.parameters)))
     after = changed.model_dump(mode="json")
     # Unchanged values keep the user's classes that are bound to them.
     return changed.model_copy(update={name: getattr(config, name) for name in before if before[name] == after[name]})
-
-
-def _merged(old: Any, new: Any) -> Any:
-    """Merge ``new`` into ``old``: mappings are merged recursively, and other values are replaced."""
-    if not isinstance(old, dict) or not isinstance(new, dict):
-        return new
-    return {**old, **{key: _merged(old.get(key), value) for key, value in new.items()}}

@@ -9,6 +9,7 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import Location
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.kernel.config_types import merge_settings
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
@@ -307,16 +308,7 @@ def _complete_database(defaults: dict[str, Any], database: Any) -> Any:
     """Add the defaults that apply to a database as it is written."""
     if isinstance(database, dict) and (defaults | database).get("standby") is False:
         defaults = {key: value for key, value in defaults.items() if key not in ("on_standby_timeout", "allow_data_loss")}
-    return _merge(defaults, database)
-
-
-def _merge(default: Any, given: Any) -> Any:
-    """Merge mappings key by key, as ``extends`` does. Any other value, or one of another kind, replaces its default."""
-    if not isinstance(default, dict) or not isinstance(given, dict):
-        return given
-    if "kind" in given and given["kind"] != default.get("kind"):
-        return given
-    return default | {key: _merge(default.get(key), value) for key, value in given.items()}
+    return merge_settings(defaults, database)
 
 
 class RdsConfig(StrictModel):
