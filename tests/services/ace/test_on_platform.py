@@ -114,9 +114,9 @@ def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     assert platform.facts.columns("oss.operation")["op"].tolist().count("get") == requested["look"]
     transactions = platform.facts.columns("rds.transaction")
     assert Counter(transactions["op"].tolist()) == {"buy": requested["buy"]}
-    # Two instances keep ten rows: at most 20 pages wait for the table, which about doubles their time.
+    # Two instances keep ten rows: 20 pages wait for the table, which about doubles their time.
     took_s = (pages["time_s"] - pages["start_s"])[pages["op"] == "again"]
-    assert 5 <= np.count_nonzero(took_s > 1.7 * np.median(took_s)) <= 20
+    assert np.count_nonzero(took_s > 1.7 * np.median(took_s)) == 20
 
 
 @pytest.mark.slow
