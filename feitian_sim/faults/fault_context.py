@@ -130,6 +130,11 @@ class FaultContext:
             self.sim.final_probes.append(partial(self._report_if_missed, self.injecting, target, reason))
         self._hit_checks.setdefault((self.injecting, reason), []).append(has_hit)
 
+    def expect_increase(self, target: str, reason: str, count: Callable[[], int]) -> None:
+        """Warn with ``reason`` at the end of the run, unless ``count()`` has grown by then."""
+        before = count()
+        self.expect_hit(target, reason, lambda: count() > before)
+
     def _report_if_missed(self, fault_id: str, target: str, reason: str) -> None:
         if not any(has_hit() for has_hit in self._hit_checks[fault_id, reason]):
             self.sim.trace(FaultMissed, fault_id, target, reason)

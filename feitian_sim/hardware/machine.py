@@ -49,6 +49,7 @@ class Machine:
         "is_bare",
         "kind",
         "launch_fails",
+        "launches_failed",
         "memory",
         "name",
         "occupied",
@@ -93,6 +94,8 @@ class Machine:
         self.kind = kind.name
         #: Why no process of an application can be launched (its files cannot be read); empty when it can.
         self.launch_fails = ""
+        #: How many launches have failed for that reason.
+        self.launches_failed = 0
         #: Bytes allocated on its working disks, which keep this sum.
         self.used_bytes = 0
         self.up = True

@@ -29,8 +29,8 @@ class MessageTracingEndpoint(Endpoint):
     def _respond(self, request: Request, message: object, error: CallError | None) -> None:
         if error is None:
             self.sim.trace(ReplySent, request.payload_class, self.owner, request.caller.owner)
-            losing = self._kuafu.losing_replies
-            if losing and any(daemon.hosts(self.owner) for daemon in losing):
+            if losing := [daemon.name for daemon in self._kuafu.losing_replies if daemon.hosts(self.owner)]:
+                self._kuafu.lost_replies.update(losing)
                 message, error = None, CallError("reset", self.address)
         super()._respond(request, message, error)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
@@ -96,6 +97,8 @@ class Kuafu:
         self.proxies_by_address: dict[str, Proxy] = {}
         #: The processes whose replies are lost, once for each fault on them.
         self.losing_replies: list[Daemon] = []
+        #: How many replies each of them has lost, by its name.
+        self.lost_replies: Counter[str] = Counter()
         #: Faults that see each call as it arrives. One that returns True must deliver the call or turn it away.
         self.interceptors: list[Callable[[Request], bool]] = []
         self.last_number = 0

@@ -84,11 +84,27 @@ def test_failures_at_a_rate_follow_the_leader():
         ("kind: process-crash-at, at: 1s, point: after-sync, target: {role: kuafu.proxy, mode: one}", "disk sync"),
         ("kind: disk-wiped, at: 1s, target: {disk: r3/m0/d1}", "add a machine-crash"),
         ("kind: disk-fsync-fail, at: 40s, target: {disk: r3/m0/d1}", "nothing was synced"),
+        ("kind: disk-torn, at: 1s, target: {disk: r3/m0/d1}", "no crash found unsynced records"),
+        ("kind: process-launch-fail, at: 40s, target: {machine: r3/m0}", "no process was launched"),
+        ("kind: process-reply-loss, at: 40s, duration: 1us, target: {leader: fuxi.master}", "sent no reply"),
         ("kind: network-message, source: r0/m0, target: r1/m0, number: 99999, effect: lose", "number 99999"),
     ],
 )
 def test_a_fault_that_hits_nothing_warns(fault, reason):
     assert any("had no effect" in warning and reason in warning for warning in _run(JOB, f"{{{fault}}}").warnings)
+
+
+@pytest.mark.parametrize(
+    "faults",
+    [
+        "{kind: process-launch-fail, at: 0s, duration: 5s, target: {role: fuxi.tubo, mode: all}}",
+        "{kind: process-reply-loss, at: 0s, duration: 1s, target: {role: nuwa.server, mode: all}}",
+        "{kind: disk-torn, at: 0s, target: {disk: 'r*', mode: all}}, "
+        "{kind: process-crash-at, at: 0s, point: before-sync, machine: true, target: {role: nuwa.server, mode: one}}",
+    ],
+)
+def test_a_fault_that_meets_its_event_does_not_warn(faults):
+    assert not [warning for warning in _run(JOB, faults).warnings if "had no effect" in warning]
 
 
 def test_a_fault_on_workers_that_start_later_does_not_warn():

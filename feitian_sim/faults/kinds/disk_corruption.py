@@ -36,8 +36,7 @@ def _expect_damage(
 ) -> None:
     """Warn at the end of the run unless the disk suffers this kind of damage from now on."""
     counts = context.datacenter.disk(target).trouble.damage_counts
-    before = counts.get(damage, 0)
-    context.expect_hit(target, reason, lambda: counts.get(damage, 0) > before)
+    context.expect_increase(target, reason, lambda: counts.get(damage, 0))
 
 
 class DiskSectorError(ChunkFault):
@@ -71,6 +70,8 @@ class DiskTorn(DiskFault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Make crashes tear writes. Each journal has its own random stream, which continues from crash to crash."""
         trouble = context.datacenter.disk(target).trouble
+        reason = "no crash found unsynced records on the disk while it lasted: add a process-crash-at with machine: true"
+        context.expect_increase(target, reason, lambda: trouble.torn_tails)
         return trouble.tear_with(lambda journal: streams(target, f"what a crash leaves of {journal}"))
 
 

@@ -143,7 +143,4 @@ class DiskFsyncFail(DiskFault):
         """Make the next sync on the disk fail, whichever process issues it."""
         trouble = context.datacenter.disk(target).trouble
         trouble.failing_syncs += 1
-        failed_before = trouble.failed_syncs
-        context.expect_hit(
-            target, "nothing was synced on the disk afterwards", lambda: trouble.failed_syncs > failed_before
-        )
+        context.expect_increase(target, "nothing was synced on the disk afterwards", lambda: trouble.failed_syncs)

@@ -102,5 +102,6 @@ class ProcessLaunchFail(Fault):
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Make every process launch on the machine fail. If the machine is down, this applies once it restarts."""
         machine = context.datacenter.machine(target)
+        context.expect_increase(target, "no process was launched there while it lasted", lambda: machine.launches_failed)
         set_failure = partial(setattr, machine, "launch_fails")
         return context.hold("launch", target, partial(set_failure, "corrupted disk"), partial(set_failure, ""))

@@ -196,6 +196,8 @@ class ProcessReplyLoss(ProcessFault):
         """Lose the replies of the process and of those that run under it, also after restarts."""
         assert context.kuafu is not None, "replies are lost in a run without RPC"
         context.kuafu.losing_replies.append(process := _process(context, target))
+        lost_replies = context.kuafu.lost_replies
+        context.expect_increase(target, "the process sent no reply while it lasted", lambda: lost_replies[process.name])
         return partial(context.kuafu.losing_replies.remove, process)
 
 

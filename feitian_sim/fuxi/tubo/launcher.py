@@ -66,6 +66,7 @@ class Launcher:
             if self._sim.facts.wants(ProcessStarted):
                 self._emit_started(process)
         if self._machine.launch_fails:
+            self._machine.launches_failed += 1
             self._owner.call_later(self._config.tubo.launch_timeout, self._fail, process)
             return
         if isinstance(process, WorkerProcess):

@@ -613,6 +613,8 @@ class Disk:
         """The machine went down: drop waiting requests, the cache and the unsynced tails of journals."""
         self._drop_requests()
         for name, journal in self._journals.items():
+            if self.trouble.tears and journal.count > journal.durable_count:
+                self.trouble.torn_tails += 1
             journal.crash(self.trouble.tear(name))
 
     def _drop_requests(self) -> None:

@@ -26,6 +26,7 @@ class DiskFaults:
         "occupied_bytes",
         "read_only",
         "tears",
+        "torn_tails",
         "wipes",
     )
 
@@ -44,6 +45,8 @@ class DiskFaults:
         self.read_only = False
         #: The torn-write faults in force, for the tails of its journals in a crash; the last one counts.
         self.tears: dict[object, Tear] = {}
+        #: How often such a fault has met unsynced records.
+        self.torn_tails = 0
         #: Whether it will be empty after the next crash of its machine.
         self.wipes = False
         #: How often the disk has suffered each kind of damage.
