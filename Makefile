@@ -43,8 +43,7 @@ test-slow: $(DEVELOPING)  ## the slow tier: costly tests, compiled loops, notebo
 	$(PYTEST) -m slow
 
 test-all: test  ## both tiers and the documentation: everything that CI runs
-	@$(MAKE) --no-print-directory docs
-	@$(MAKE) --no-print-directory test-slow
+	@$(MAKE) --no-print-directory --jobs=2 --keep-going docs test-slow
 
 # From scratch: an incremental build does not notice when the target of an unchanged page's link is gone.
 docs: $(DEVELOPING)  ## build the documentation into docs/_build/html; warnings and broken internal links are errors

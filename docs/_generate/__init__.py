@@ -22,4 +22,8 @@ def write_pages(docs: Path) -> None:
         # Sphinx reads only the files that were modified.
         if not path.is_file() or path.read_text(encoding="utf-8") != MARK + text:
             path.parent.mkdir(exist_ok=True)
-            path.write_text(MARK + text, encoding="utf-8")
+            # Atomically, because the tests may read the pages meanwhile.
+            staged = docs / "_build" / "page.tmp"
+            staged.parent.mkdir(exist_ok=True)
+            staged.write_text(MARK + text, encoding="utf-8")
+            staged.replace(path)

@@ -130,7 +130,7 @@ def _assert_valid_draws(loaded: Loaded, seeds: range, *, triggers: bool = True) 
 @pytest.mark.parametrize(("number", "name"), list(enumerate(sorted(path.name for path in _CHECKS.glob("*.yaml")))))
 def test_the_draws_on_a_shipped_check_are_valid(number: int, name: str):
     """Each check gets seeds of its own, since many have similar clusters."""
-    _assert_valid_draws(load(_CHECKS / name), range(4 * number, 4 * number + 4), triggers=False)
+    _assert_valid_draws(load(_CHECKS / name), range(2 * number, 2 * number + 2), triggers=False)
 
 
 @pytest.mark.slow

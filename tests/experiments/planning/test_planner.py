@@ -129,9 +129,12 @@ def test_search_equals_the_grid_with_a_third_of_its_runs(small: Path) -> None:
     assert chosen.binding
     assert chosen.binding.metric == "pangu.time_at_risk_s"
     evaluator = Evaluator(load(small, [QUICK_REPAIR], runs=3), small.parent / "grid")
-    grid = [evaluated(evaluator, units) for units in range(46)]
-    assert chosen.candidate.units == next(found.units for found, _ in grid if found.is_met)
-    assert 3 * results.decision.evaluations <= sum(runs for _, runs in grid)
+    grid = [evaluated(evaluator, units) for units in range(chosen.candidate.units + 1)]
+    assert [evaluation.units for evaluation, _ in grid if evaluation.is_met] == [chosen.candidate.units]
+    # The rest of the grid of 46 purchases is evaluated only until it has cost three searches.
+    while sum(runs for _, runs in grid) < 3 * results.decision.evaluations:
+        assert len(grid) < 46
+        grid.append(evaluated(evaluator, len(grid)))
 
 
 @pytest.mark.slow

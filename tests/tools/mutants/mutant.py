@@ -107,6 +107,10 @@ def generator_of(mutant: Mutant) -> TrialGenerator:
     key = (mutant.scenario, mutant.profile, is_waste)
     if key not in _generators:
         generator = _generators[key] = TrialGenerator(load(mutant.scenario), mutant.profile)
+        for (scenario, _, _), other in _generators.items():
+            # The census takes two runs, and depends only on the scenario.
+            if scenario == mutant.scenario and "trigger_kinds" in vars(other):
+                generator.trigger_kinds = other.trigger_kinds
         generator.limits = scenario_limits(generator) if is_waste else None
     return _generators[key]
 
