@@ -11,7 +11,7 @@ PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-slow test-all coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy testbed plans histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help run test test-slow test-all coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks testbed plans histories porcupine data-check validate determinism wheel-smoke release-check clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
@@ -77,6 +77,9 @@ fuzz: $(DEVELOPING)  ## random scenarios, resumably; shrunk failures go to resul
 
 accuracy: $(DEVELOPING)  ## find wrong answers on random scenarios, resumably, into results/accuracy; ARGS='-n 150 --seed 2'
 	$(BIN)/python -m tests.tools.accuracy -j $(WORKERS) $(ARGS)
+
+bottlenecks: $(DEVELOPING)  ## check the Limit line on planted bottlenecks, resumably; ARGS='-n 60 --seed 2'
+	$(BIN)/python -m tests.tools.bottlenecks -j $(WORKERS) $(ARGS)
 
 testbed: $(DEVELOPING)  ## as root: predict real systems, then run them; ARGS='--ceph 8 --hdfs 4 --seed 2'
 	$(BIN)/python -m tests.tools.testbed $(ARGS)

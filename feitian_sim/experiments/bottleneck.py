@@ -9,6 +9,7 @@ from feitian_sim.hardware import bottleneck_metrics as hardware
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.remedy import Direction, Remedy, format_remedies
 from feitian_sim.pangu.metrics import bottleneck as pangu
 from feitian_sim.pangu.metrics.moves import find_blocked_drains, measure_paused_s, summarize_moves
 from feitian_sim.pangu.move_facts import MoveLimited
@@ -17,7 +18,6 @@ from feitian_sim.pangu.repair_limits import DISK_SPACE, LIMITS, NO_TARGET
 from feitian_sim.runtime.subsystem import resource_types
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
-_MAX_WIDTH = 80
 #: Below this utilisation a resource does not count as limiting: an M/M/1 queue then waits less than it is served.
 _BUSY = 0.5
 #: A Paxos group that is leaderless for longer has no majority. Assumption: an election takes well under a second.
@@ -41,17 +41,26 @@ class Bottleneck:
     key: str
     #: What the share is, as it follows a percentage.
     measure: str = "of the time"
+    #: How to change ``key``; None if it is not a quantity.
+    direction: Direction | None = None
+    #: Other settings that relieve the same resource.
+    alternatives: tuple[Remedy, ...] = ()
+
+    @property
+    def remedies(self) -> tuple[Remedy, ...]:
+        """The changes that relieve the bottleneck, the most direct one first."""
+        return (Remedy(self.direction, self.key), *self.alternatives) if self.direction else ()
+
+    @property
+    def advice(self) -> str:
+        """The remedies as a phrase, or else the key."""
+        return format_remedies(self.remedies) or self.key
 
     @property
     def text(self) -> str:
-        """A description of at most 80 characters.
-
-        Example: ``server slots, 92 % of the time (pangu.repair.per_server)``.
-        """
+        """A description such as ``NIC r0/m1, 92 % busy (raise cluster.machine.nic)``."""
         percent = f"{100 * self.share:.0f}" if self.share >= 0.005 else "< 1"
-        rest = f", {percent} % {self.measure} ({self.key})"
-        room = _MAX_WIDTH - len(rest)
-        return (self.resource if len(self.resource) <= room else f"{self.resource[: room - 3]}...") + rest
+        return f"{self.resource}, {percent} % {self.measure}" + (f" ({self.advice})" if self.key else "")
 
 
 def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
@@ -127,7 +136,24 @@ def load_bottleneck(values: Mapping[str, float], tables: Tables | None = None) -
     # The workers of OTS are those of a Fuxi service that OTS configures.
     is_ots = busiest.name == "worker" and any(value for metric, value in values.items() if metric.startswith("ots."))
     resource = f"{busiest.label} {name}" if name and name != busiest.name else f"busiest {busiest.label}"
-    return Bottleneck(resource, share, "ots.threads" if is_ots else busiest.key, "busy")
+    return Bottleneck(
+        resource,
+        share,
+        "ots.threads" if is_ots else busiest.key,
+        "busy",
+        "lower" if busiest.name in ("proxy", "rpc_server") else "raise",
+    )
+
+
+def find_bottlenecks(
+    values: Mapping[str, float], tables: Tables, *, has_load: bool, moves: Iterable[str] = _MOVES
+) -> dict[str, Bottleneck]:
+    """Return a run's bottlenecks by subject; see :func:`describe_bottlenecks`."""
+    limits = {"time at risk": detection_bottleneck(values), "repair": repair_bottleneck(values)}
+    limits |= {reason: move_bottleneck(reason, tables) for reason in moves}
+    if has_load:
+        limits["load"] = load_bottleneck(values, tables)
+    return {subject: limit for subject, limit in limits.items() if limit is not None}
 
 
 def describe_bottlenecks(
@@ -138,12 +164,8 @@ def describe_bottlenecks(
     The subject is ``time at risk``, ``repair``, ``drain``, ``balance`` or ``load``. ``moves``: the reasons of the moves
     to describe.
     """
-    found = []
-    if detection := detection_bottleneck(values):
-        found.append(("time at risk", detection.text))
-    if repair := repair_bottleneck(values):
-        found.append(("repair", repair.text))
-    found += [(reason, limit.text) for reason in moves if (limit := move_bottleneck(reason, tables))]
+    limits = find_bottlenecks(values, tables, has_load=False, moves=moves)
+    found = [(subject, limit.text) for subject, limit in limits.items()]
     if has_load and len(full_s := tables.column("pangu.cluster_full", "time_s")):
         found.append(("load", f"disk space, full after {format_seconds(full_s[0])} (cluster.machine.disk.capacity)"))
     elif has_load and (load := load_bottleneck(values, tables)):
@@ -162,7 +184,7 @@ def compare_bottlenecks(values: Mapping[str, Mapping[str, float]]) -> list[str]:
         for variant, means in values.items():
             found = find(means)
             if found is not None and (find is not load_bottleneck or found.share >= _BUSY):
-                groups.setdefault((found.resource, found.measure, found.key), {})[variant] = found.share
+                groups.setdefault((found.resource, found.measure, found.advice), {})[variant] = found.share
         clauses = []
         for (resource, measure, key), shares in groups.items():
             percents = " to ".join(dict.fromkeys(f"{100 * edge(shares.values()):.0f}" for edge in (min, max)))

@@ -1,0 +1,72 @@
+"""Reads, scales and sets the keys of a scenario in plain data."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from copy import deepcopy
+from typing import Any
+
+from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.scenario.load import Loaded, load_text
+from feitian_sim.scenario.resolved import resolved_data
+from feitian_sim.scenario.source.overrides import key_path
+
+Node = dict[str, Any]
+
+_QUANTITY = re.compile(r"(\d+(?:\.\d+)?)\s*(\D+)")
+#: The parameters of distributions that have the unit of their values.
+_SCALES = ("value", "mean", "median", "low", "high", "scale")
+
+
+def load_data(scenario: Node) -> Loaded:
+    """Load a scenario. Raises ScenarioError if it is not valid."""
+    return load_text(json.dumps(scenario))
+
+
+def find_values(scenario: Node, key: str) -> dict[str, Any]:
+    """Return the stated or default values of ``key`` by full key. A list without an index stands for all its items."""
+    path = key_path(key) or ()
+    return dict(_walk(scenario, path, ())) or dict(_walk(resolved_data(load_data(scenario).scenario), path, ()))
+
+
+def _walk(node: Any, rest: KeyPath, path: KeyPath) -> Iterator[tuple[str, Any]]:
+    if not rest:
+        if node is not None:
+            yield dotted(path), node
+    elif isinstance(node, list):
+        for index, item in enumerate(node):
+            if rest[0] == index:
+                yield from _walk(item, rest[1:], (*path, index))
+            elif isinstance(rest[0], str):
+                yield from _walk(item, rest, (*path, index))
+    elif isinstance(node, dict) and rest[0] in node:
+        yield from _walk(node[rest[0]], rest[1:], (*path, rest[0]))
+
+
+def scale_value(value: Any, factor: float) -> Any:
+    """Multiply a count (to at least 1), a number, a quantity such as ``20us``, or a distribution.
+
+    Raises ValueError for anything else.
+    """
+    if isinstance(value, int):
+        return max(1, round(value * factor))
+    if isinstance(value, float):
+        return value * factor
+    if isinstance(value, dict) and value.keys() & _SCALES:
+        return value | {name: scale_value(value[name], factor) for name in _SCALES if name in value}
+    if isinstance(value, str) and (match := _QUANTITY.fullmatch(value)):
+        return f"{float(match[1]) * factor:.9f}".rstrip("0").rstrip(".") + match[2]
+    raise ValueError(f"{value!r} is not a quantity")
+
+
+def set_value(scenario: Node, key: str, value: Any) -> Node:
+    """Return a copy of the scenario in which the full key ``key`` has this value."""
+    changed = deepcopy(scenario)
+    *parents, last = key_path(key) or ()
+    node: Any = changed
+    for part in parents:
+        node = node[part] if isinstance(part, int) else node.setdefault(part, {})
+    node[last] = value
+    return changed

@@ -1,0 +1,60 @@
+"""Checks the ``Limit`` of a planted bottleneck: it names the planted key, and following it does no harm."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from feitian_sim.experiments.bottleneck import Bottleneck, find_bottlenecks
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.remedy import Remedy
+from tests.tools.bottlenecks.planting import Family, Planted, run_scenario
+from tests.tools.bottlenecks.settings import Node, find_values, scale_value, set_value
+
+#: A smaller loss is chance: a changed setting reorders the few hundred requests of a run.
+_NOISE = 0.05
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """What ``Limit`` said, and by which factor each of its remedies improved the result; None if it cannot be applied."""
+
+    text: str
+    is_named: bool
+    gains: dict[str, float | None]
+
+    @property
+    def is_worse(self) -> bool:
+        """Whether any remedy made the result worse."""
+        return any(gain is not None and gain < 1 - _NOISE for gain in self.gains.values())
+
+
+def find_limit(family: Family, scenario: Node) -> Bottleneck | None:
+    """Return the ``Limit`` that explains the family's result in this scenario."""
+    run = run_scenario(scenario)
+    limits = find_bottlenecks(run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load))
+    return next((limits[subject] for subject in family.subjects if subject in limits), None)
+
+
+def follow_remedy(family: Family, scenario: Node, remedy: Remedy) -> float | None:
+    """Double or halve a setting, and return the factor by which the result improves; None if that is not possible."""
+    before = family.measure_speed(scenario)
+    values = find_values(scenario, remedy.key)
+    try:
+        for key, value in values.items():
+            scenario = set_value(scenario, key, scale_value(value, 2 if remedy.direction == "raise" else 0.5))
+        return family.measure_speed(scenario) / before if values else None
+    except (ValueError, ScenarioError):
+        return None
+
+
+def evaluate(planted: Planted) -> Outcome:
+    """Read the ``Limit`` of a planted case, and follow each of its remedies."""
+    limit = find_limit(planted.family, planted.scenario)
+    if limit is None:
+        return Outcome("no limit", is_named=False, gains={})
+    is_named = any(
+        remedy.direction == planted.knob.direction and planted.knob.key in find_values(planted.scenario, remedy.key)
+        for remedy in limit.remedies
+    )
+    gains = {remedy.key: follow_remedy(planted.family, planted.scenario, remedy) for remedy in limit.remedies}
+    return Outcome(limit.text, is_named, gains)
