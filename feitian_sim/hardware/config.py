@@ -23,6 +23,7 @@ from feitian_sim.hardware.power.models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import VARIATIONS, VariationConfig, VariationPreset
 from feitian_sim.kernel import Bandwidth, Size, StrictModel
+from feitian_sim.kernel.presets import PRESET
 
 __all__ = [
     "ClientMachines",
@@ -71,7 +72,8 @@ class MachineConfig(StrictModel):
     )
     disk: str | DiskConfig = Field(
         default="hdd-2tb",
-        description="Model of the disks (no unit): the name of a preset or explicit parameters; default "
+        description="Model of the disks (no unit): the name of a preset, parameters, or both, as in "
+        "{preset: ssd-1tb, capacity: 4TB}; default "
         f"hdd-2tb. Source: VLDB 2014. Presets: {', '.join(DISKS)}.",
     )
     nic: Bandwidth = Field(
@@ -589,4 +591,7 @@ def _completed(kind: Any, common: dict[str, Any]) -> Any:
         return kind
     if isinstance(own.get("power"), dict):
         own = {**own, "power": {**common["power"], **own["power"]}}
+    if isinstance(own.get("disk"), dict) and PRESET not in own["disk"]:
+        disk = {PRESET: common["disk"]} if isinstance(common["disk"], str) else common["disk"]
+        own = {**own, "disk": {**disk, **own["disk"]}}
     return {**kind, "machine": {**common, **own}}

@@ -10,21 +10,24 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Literal
 
 import numpy as np
-from pydantic import Field
+from pydantic import Field, model_validator
 
 from feitian_sim.kernel import SECOND, Duration, Ratio, Simulation, StrictModel, written
 from feitian_sim.kernel.portable_math import logs
+from feitian_sim.kernel.presets import declare_preset, expand_preset
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.machine import Machine
 
 #: After this many episodes they grow in proportion to the time, so that a simulated year stays affordable.
 MAX_EXACT_EPISODES = 500
+VariationPreset = Literal["dedicated", "shared"]
 
 
 class VariationConfig(StrictModel):
     """How much servers differ in speed."""
 
+    preset: VariationPreset | None = declare_preset()
     spread: Ratio = Field(
         default=0.0,
         ge=0,
@@ -53,12 +56,16 @@ class VariationConfig(StrictModel):
         "of another tenant.",
     )
 
+    @model_validator(mode="before")
+    @classmethod
+    def _expand_preset(cls, keys: Any) -> Any:
+        return expand_preset(keys, VARIATIONS)
 
-VariationPreset = Literal["dedicated", "shared"]
+
 #: The spreads are those of a local cluster and of EC2 (Schad et al., VLDB 2010). A disk is twice as slow as its peers in
 #: 0.2 % of all hours (Hao et al., FAST 2016). In a shared cluster a tenth of all tasks are outliers (Ananthanarayanan et
 #: al., OSDI 2010).
-VARIATIONS: dict[VariationPreset, dict[str, Any]] = {
+VARIATIONS: dict[str, dict[str, Any]] = {
     "dedicated": {"spread": 0.02, "interference": 0.002, "slowdown": 2, "duration": "1h"},
     "shared": {"spread": 0.2, "interference": 0.1},
 }

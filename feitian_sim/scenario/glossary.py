@@ -114,7 +114,7 @@ def meanings(name: str) -> tuple[Explanation, ...]:
     if name in DISKS:
         settings = DISKS[name].model_dump(mode="json", exclude_none=True)
         values = tuple((key, json.dumps(value).strip('"')) for key, value in settings.items())
-        advice = "To change a value, write all of these keys in place of the name."
+        advice = f"To change a value, write for example {{preset: {name}, capacity: 6TB}}."
         found.append(Explanation(name, f"a disk, as in cluster.machine.disk: {name}", "", "", "", advice, values))
     head = name.partition(".")[0]
     found += [explain(f"{section}.{name}") for section in _LISTS if head in keys(section) and _is_key(section, name)]

@@ -240,8 +240,8 @@ def settings_written(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> dic
     return source.data
 
 
-def _default_at(model: type[Scenario], path: KeyPath) -> Any:
-    return copy.deepcopy(_cached_default_at(model, path))
+def _default_at(model: type[Scenario], path: KeyPath, name: str | None) -> Any:
+    return copy.deepcopy(_cached_default_at(model, path, name))
 
 
 _cached_default_at = cache(default_at)

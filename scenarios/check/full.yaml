@@ -8,6 +8,6 @@ description: >-
 sample_every: 1s
 cluster:
   machine:
-    disk: {capacity: 9MiB, read_bandwidth: 550MB/s, write_bandwidth: 500MB/s, seek: 40us, half_duplex: false, cache: 1GiB, sync_latency: 40us}
+    disk: {preset: hdd-2tb, capacity: 9MiB, read_bandwidth: 550MB/s, write_bandwidth: 500MB/s, seek: 40us, half_duplex: false, cache: 1GiB, sync_latency: 40us}
 check: {seeds: 50, invariants: [PG1, PG2, PG2F, PG4, PG5, PG6, PG7, PG8T, PG10, PG11, PG12, PG21, PG22, G4]}
 expected_warnings: [the cluster filled up]

@@ -8,7 +8,7 @@ description: >-
 # A sync takes 3 ms, so that appends are mostly in flight when a fault occurs.
 cluster:
   machine:
-    disk: {write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 2ms, half_duplex: false}
+    disk: {preset: hdd-2tb, write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 2ms, half_duplex: false}
 # Larger records go as flows, and are overtaken.
 kuafu: {bulk_above: 4KiB}
 pangu:

@@ -102,8 +102,13 @@ def _declared_keys() -> set[Key]:
             models.add(model)
             pending += [inner for field in model.model_fields.values() for inner in _models(field.annotation)]
     assert len(models) > 200
-    # The key `kind` selects the model.
-    return {(declaring_model(model, name), name) for model in models for name in model.model_fields if name != "kind"}
+    # The key `kind` selects the model, and `preset` is replaced by its values.
+    return {
+        (declaring_model(model, name), name)
+        for model in models
+        for name in model.model_fields
+        if name not in ("kind", "preset")
+    }
 
 
 def _label(model: type[BaseModel]) -> str:

@@ -7,14 +7,15 @@ from functools import cache
 from itertools import pairwise
 from math import ceil
 from types import MappingProxyType
-from typing import Annotated
+from typing import Annotated, Any, Literal
 
-from pydantic import Field, WithJsonSchema, field_validator
+from pydantic import Field, WithJsonSchema, field_validator, model_validator
 
 from feitian_sim.hardware.disk.timing import HDD_PERCENTILES, MAX_DEPTH, SSD_PERCENTILES, Percentiles, tabulate_factors
 from feitian_sim.hardware.power.models import PowerLine
 from feitian_sim.kernel import SECOND, Bandwidth, Duration, Size, StrictModel
 from feitian_sim.kernel.portable_math import log, power
+from feitian_sim.kernel.presets import PRESET, declare_preset, expand_preset
 from feitian_sim.kernel.units import bytes_per_s
 
 _HDD_QUEUE_GAIN, _SSD_QUEUE_GAIN = 1.82, 8.0
@@ -24,6 +25,18 @@ _Gain = Annotated[float, Field(ge=1, le=1024)]
 _PAIRS = WithJsonSchema(
     {"type": "array", "items": {"type": "array", "items": {"type": "number"}, "minItems": 2, "maxItems": 2}}
 )
+DiskPreset = Literal[
+    "hdd-2tb",
+    "hdd-4tb",
+    "hdd-12tb",
+    "hdd-20tb",
+    "hdd-80gb-5400rpm",
+    "ssd-1tb",
+    "nvme-8tb",
+    "cloud-ssd-1tb",
+    "hdd-constant",
+    "ssd-constant",
+]
 
 
 @cache
@@ -37,6 +50,7 @@ def _interpolate_gain(gains: tuple[tuple[int, float], ...], depth: int) -> float
 class DiskConfig(StrictModel):
     """Parameters of a disk model."""
 
+    preset: DiskPreset | None = declare_preset()
     capacity: Size = Field(
         default="2TB",
         validate_default=True,
@@ -114,6 +128,12 @@ class DiskConfig(StrictModel):
         description="Power, [idle, full]: while it spins, and while it reads or writes at full speed (watts); default "
         "[5.7, 8]. Source: preset hdd-2tb.",
     )
+
+    @model_validator(mode="before")
+    @classmethod
+    def _expand_preset(cls, keys: Any) -> Any:
+        # The presets themselves are created before their table.
+        return expand_preset(keys, DISKS) if isinstance(keys, dict) and PRESET in keys else keys
 
     @field_validator("seek_percentiles")
     @classmethod

@@ -15,6 +15,7 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
 
 from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kernel.presets import declare_preset, expand_preset
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.operation_mix import OperationMix, weight
 from feitian_sim.workloads.paced_config import PacedLoad
@@ -23,6 +24,7 @@ from feitian_sim.workloads.paced_config import PacedLoad
 class OnlineMix(OperationMix):
     """Weights of the operations, relative to each other."""
 
+    preset: Literal["oltp", "tpcc", "virtual-disk", "mail", "objects"] | None = declare_preset()
     append: float = weight("appends to log files")
     read: float = weight("reads anywhere in random access files")
     write: float = weight("writes anywhere in random access files, which are buffered until a flush")
@@ -37,6 +39,11 @@ class OnlineMix(OperationMix):
     write_size: SizeDistribution = Field(
         default=written("4KiB"), description="Size of a write, rounded up to whole blocks; as append_size."
     )
+
+    @model_validator(mode="before")
+    @classmethod
+    def _expand_preset(cls, keys: Any) -> Any:
+        return expand_preset(keys, {name: named.mix for name, named in MIXES.items()})
 
     @model_validator(mode="after")
     def _something(self) -> OnlineMix:

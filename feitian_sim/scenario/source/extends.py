@@ -1,8 +1,9 @@
 """``extends: other.yaml``: defines a scenario by its differences from another scenario.
 
 The name is relative to the extending file, or that of a preset: a fragment that makes Pangu behave like another system.
-Mappings merge key by key; lists and scalars are replaced. A mapping whose ``kind`` changes is also replaced, since each
-kind has its own options. Source positions keep pointing to the file in which a value is written.
+Mappings merge key by key; lists and scalars are replaced. A mapping whose ``kind`` or ``preset`` changes is also
+replaced, since each has its own options. A mapping over a name, such as that of a disk, changes only the keys that it has.
+Source positions keep pointing to the file in which a value is written.
 """
 
 from __future__ import annotations
@@ -12,10 +13,13 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel.data_files import is_within
+from feitian_sim.kernel.presets import PRESET
 from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Problem, ScenarioProblems
+from feitian_sim.scenario.model import platform_model
 from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.parse import read
+from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
 
@@ -83,6 +87,9 @@ def _merge(base: Source, over: Source, path: KeyPath) -> None:
     for key, value in above.items():
         here = (*path, key)
         old = below.get(key)
+        if isinstance(value, dict) and isinstance(old, str) and (mapping := default_at(platform_model(), here, old)):
+            base.expand(here, mapping)
+            old = mapping
         if isinstance(value, dict) and isinstance(old, dict) and not _changes_kind(old, value):
             base.keys[here], base.values[here] = over.keys[here], over.values[here]
             _merge(base, over, here)
@@ -94,7 +101,7 @@ def _merge(base: Source, over: Source, path: KeyPath) -> None:
 
 
 def _changes_kind(old: dict[str, Any], new: dict[str, Any]) -> bool:
-    return "kind" in new and new["kind"] != old.get("kind")
+    return any(key in new and new[key] != old.get(key) for key in ("kind", PRESET))
 
 
 def _at(data: Any, path: KeyPath) -> Any:

@@ -5,7 +5,7 @@ appends to the list. A key that contains a dot is written ``sweep['pangu.placeme
 of the scenario, and its problems read ``--set key: message``.
 
 ``pangu.placement=crush`` keeps the options that the scenario gives to ``crush``; ``{kind: crush}`` drops them. An option
-can also be set for a policy that the scenario only names.
+can also be set for a policy or a preset that the scenario only names.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblem
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.yaml_nodes import Source
 
-DefaultOf = Callable[[KeyPath], Any]
+DefaultOf = Callable[[KeyPath, str | None], Any]
 
 _POLICY = ("pangu", "placement")
 _PART = re.compile(r"\.?(?P<name>[A-Za-z_][\w-]*)|\[(?P<index>\d+)\]|\[(?P<quote>['\"])(?P<text>.+?)(?P=quote)\]")
@@ -55,7 +55,7 @@ def key_path(name: str) -> KeyPath | None:
     return tuple(path) or None
 
 
-def apply(source: Source, overrides: Iterable[str], default_of: DefaultOf = lambda _: None) -> list[Problem]:
+def apply(source: Source, overrides: Iterable[str], default_of: DefaultOf = lambda *_: None) -> list[Problem]:
     """Set each ``key=value`` in ``source``, in order; returns the problems of those that could not be set."""
     problems: list[Problem] = []
     for override in overrides:
@@ -67,10 +67,10 @@ def apply(source: Source, overrides: Iterable[str], default_of: DefaultOf = lamb
     return problems
 
 
-def put(source: Source, path: KeyPath, value: Any, default_of: DefaultOf = lambda _: None) -> None:
+def put(source: Source, path: KeyPath, value: Any, default_of: DefaultOf = lambda *_: None) -> None:
     """Set one key, creating the mappings and lists on the way. Raises ScenarioProblems.
 
-    ``default_of`` returns the default plain data at a key path, or None.
+    ``default_of`` returns the default plain data at a key path, or the mapping for which a name there is short; or None.
     """
     place = _place(dotted(path))
     container: Any = source.data
@@ -82,11 +82,11 @@ def put(source: Source, path: KeyPath, value: Any, default_of: DefaultOf = lambd
         inner = container[part] if present else None
         if here == _POLICY and last and isinstance(inner, dict) and inner.get("kind") == value:
             return
-        if here == _POLICY and not last and isinstance(inner, str):
-            source.keys[(*here, "kind")] = source.values[(*here, "kind")] = source.values.get(here, place)
-            inner = container[part] = {"kind": inner}
+        if not last and isinstance(inner, str) and (mapping := default_of(here, inner)):
+            source.expand(here, mapping)
+            inner = mapping
         if last or inner is None:
-            inner = value if last else _start(default_of(here), path[depth + 1])
+            inner = value if last else _start(default_of(here, None), path[depth + 1])
             source.forget(here)
             source.keys[here] = source.values[here] = place
             if isinstance(part, int) and not present:

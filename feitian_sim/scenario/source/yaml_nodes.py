@@ -56,6 +56,17 @@ class Source:
                 return place
         return self.values[()]
 
+    def expand(self, path: KeyPath, mapping: dict[str, Any]) -> None:
+        """Replace the name at ``path`` by the ``mapping`` for which it is short. Its keys get the name's position."""
+        container: Any = self.data
+        for part in path[:-1]:
+            container = container[part]
+        container[path[-1]] = mapping
+        if place := self.values.get(path):
+            for key in mapping:
+                self.keys[(*path, key)] = place
+                self.values[(*path, key)] = place
+
     def forget(self, path: KeyPath) -> None:
         """Drop the positions at and below ``path``."""
         for places in (self.keys, self.values):
