@@ -9,6 +9,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, StrictModel, written
 from feitian_sim.kernel.knobs import Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 
 
 class ZhongkuiConfig(StrictModel):
@@ -22,7 +23,7 @@ class ZhongkuiConfig(StrictModel):
         "that two may be down.",
     )
     first_leader: FirstLeader = None
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout after which another authority process is elected, in time units; default 6s. "
@@ -51,17 +52,17 @@ class ZhongkuiConfig(StrictModel):
         description="By how much clocks may differ without a capability being rejected, in time units; default 5s. "
         "Source: above what NTP keeps in a data centre; Kerberos allows 5 minutes.",
     )
-    verify_cpu: Annotated[Duration, Times(2, 8)] = Field(
+    verify_cpu: Annotated[Duration, Times(2, 8), Acts.COST, Basis.MEASURED] = Field(
         default=written("120us"),
         description="CPU time to verify one signature, in time units; default 120us. Source: 273,364 cycles for "
         "one Ed25519 signature (Bernstein et al., CHES 2011, single verification) at 2.3 GHz.",
     )
-    sign_cpu: Annotated[Duration, Times(4, 16)] = Field(
+    sign_cpu: Annotated[Duration, Times(4, 16), Acts.COST, Basis.MEASURED] = Field(
         default=written("38us"),
         description="CPU time to make one signature, in time units; default 38us. Source: 87,548 cycles (CHES "
         "2011) at 2.3 GHz.",
     )
-    check_cpu: Annotated[Duration, Times(4, 16)] = Field(
+    check_cpu: Annotated[Duration, Times(4, 16), Acts.COST] = Field(
         default=written("1us"),
         description="CPU time to look up a cached capability and match its patterns, in time units; default 1us. "
         "Source: a hash look-up and a few string comparisons.",

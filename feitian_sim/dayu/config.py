@@ -10,6 +10,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.replog import ReplogConfig
 from feitian_sim.runtime.packages.config import OneSourceSpreadConfig, UnpackConfig
 from feitian_sim.runtime.releases import ReleaseConfig, Version
@@ -26,7 +27,7 @@ class PackageConfig(ReleaseConfig):
         description="Other modules that it needs, each with the oldest version that will do; default none.",
         examples=[{"nuwa": "1.1"}],
     )
-    convert: Duration = Field(
+    convert: Annotated[Duration, Acts.COST] = Field(
         default=written("0s"),
         description="CPU time to convert its data while a process is stopped, in time units; default 0s.",
     )
@@ -55,19 +56,19 @@ class StrategyConfig(StrictModel):
         description="Machines of each role that get a new version first; default 1. Others replace those that are "
         "unreachable or out of service. Source: own assumption, the minimum that shows anything.",
     )
-    canary_duration: Annotated[Duration, Times(0.5, 2)] = Field(
+    canary_duration: Annotated[Duration, Times(0.5, 2), Acts.PAUSE] = Field(
         default=written("5m"),
         description="How long they must serve with it, monitored and without interruption, before the gate opens, in "
         "time units; default 5m. Source: own assumption.",
     )
-    batch: Annotated[Ratio, Times(1.5, 2)] = Field(
+    batch: Annotated[Ratio, Times(1.5, 2), Acts.THROTTLE] = Field(
         default=0.1,
         gt=0,
         description="The largest share of a role that is restarted at once, rounded down, at least one machine; default "
         "10%. A batch never goes beyond one rack, however large the share. Source: own assumption, below the 25% of "
         "Kubernetes' maxUnavailable, since machines hold data.",
     )
-    soak: Annotated[Duration, Times(0.5, 2)] = Field(
+    soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE] = Field(
         default=written("30s"),
         description="How long a batch runs before its gate, in time units; default 30s. Source: two periods of Shennong.",
     )
@@ -135,7 +136,7 @@ class DayuConfig(StrictModel):
         default=False,
         description="Whether the machines start without software, so that Dayu deploys the platform; default false.",
     )
-    node_timeout: Duration = Field(
+    node_timeout: Annotated[Duration, Acts.DELAY] = Field(
         default=written("1m"),
         gt=0,
         description="Timeout after which a silent machine is skipped; it gets its versions when it returns, in "

@@ -24,6 +24,7 @@ from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import VARIATIONS, VariationConfig, VariationPreset
 from feitian_sim.kernel import Bandwidth, Size, StrictModel
 from feitian_sim.kernel.presets import PRESET
+from feitian_sim.kernel.setting_marks import Acts
 
 __all__ = [
     "ClientMachines",
@@ -56,10 +57,10 @@ class MachineConfig(StrictModel):
     core, 96 GB, twelve disks of 2 TB), with a NIC of today's usual speed.
     """
 
-    cores: int = Field(
+    cores: Annotated[int, Acts.CAPACITY] = Field(
         default=24, ge=1, description="Cores (count); default 24. Source: VLDB 2014, 2 x 6 cores x 2 threads."
     )
-    memory: Size = Field(
+    memory: Annotated[Size, Acts.CAPACITY] = Field(
         default="96GiB",
         validate_default=True,
         gt=0,
@@ -232,7 +233,7 @@ class PowerConfig(StrictModel):
 class ClientMachines(StrictModel):
     """Client machines: one more rack, called ``clients``, in no power domain and without disks."""
 
-    machines: int = Field(
+    machines: Annotated[int, Acts.CAPACITY] = Field(
         default=16,
         ge=1,
         description="Client machines (count); default 16, and more if Pangu's loads could keep them over half busy. "

@@ -31,7 +31,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from itertools import chain
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING, Annotated, Literal
 
 from pydantic import Field
 
@@ -39,6 +39,7 @@ from feitian_sim.hardware.flows.arrays import NEVER
 from feitian_sim.hardware.turns import FULL, NOT_LEFT_NS, compute_wait, grant_stall, read_bulk_clock_ns, take_turn
 from feitian_sim.kernel import SECOND, Size, StrictModel
 from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.setting_marks import Acts
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.flows.engine import FlowEngine
@@ -75,7 +76,7 @@ class SharingConfig(StrictModel):
         description="Weight of a transfer of the class normal: jobs, reads and writes of clients (ratio); default 4. "
         "Source: Linux, BFQ: 40 for the default IO priority.",
     )
-    background: float = Field(
+    background: Annotated[float, Acts.THROTTLE] = Field(
         default=1.0,
         gt=0,
         le=1000,

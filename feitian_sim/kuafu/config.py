@@ -6,8 +6,10 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
+from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, Threshold, Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
@@ -28,42 +30,42 @@ class KuafuConfig(StrictModel):
         description="Whether the processes of a machine share one proxy, and so one connection to each other machine; "
         "false: each pair of processes has its own; default true. Source: the platform's design.",
     )
-    threads: int | None = Field(
+    threads: Annotated[int | None, Acts.CAPACITY] = Field(
         default=None,
         ge=1,
         description="Threads that receive, and threads that send, a machine's messages (count); at most its cores. "
         "Default: half of its cores. Source: own assumption; RPC libraries size their pools by the cores, and the "
         "servers need the other half.",
     )
-    threads_per_disk: int | None = Field(
+    threads_per_disk: Annotated[int | None, Acts.CAPACITY] = Field(
         default=None,
         ge=1,
         description="threads for each disk of a machine (count), where a server runs one daemon for each; default: see "
         "threads, which wins. Source: ms_async_op_threads of Ceph, 3 for each OSD.",
     )
-    cpu_per_message: Annotated[Duration, Times(2, 5)] = Field(
+    cpu_per_message: Annotated[Duration, Times(2, 5), Acts.COST] = Field(
         default=written("20us"),
         description="CPU time to receive one message (interrupt, copy, decode, dispatch), by a thread of the "
         "proxy, in time units; default 20us. Source: about 20 us of one core for a small RPC over kernel TCP, the order "
         "found by published profiles of data-centre RPC stacks.",
     )
-    send_cpu: Annotated[Duration, Times(2, 10)] = Field(
+    send_cpu: Annotated[Duration, Times(2, 10), Acts.COST] = Field(
         default=written("5us"),
         description="CPU time to send one message (encode, system call), by a thread of the proxy, in time "
         "units; default 5us. Source: a quarter of receiving, as in profiles of kernel TCP, where no interrupt is taken.",
     )
-    socket: Duration = Field(
+    socket: Annotated[Duration, Acts.COST] = Field(
         default=written("5us"),
         description="From a process to its machine's proxy or back over a Unix socket, in time units; default 5us. "
         "Source: the order of lmbench's AF_UNIX latency (McVoy and Staelin, USENIX 1996) on today's machines.",
     )
-    window: Annotated[Size, Times(0.25, 0.5, 2)] = Field(
+    window: Annotated[Size, Times(0.25, 0.5, 2), Acts.CAPACITY] = Field(
         default=written("4MiB"),
         gt=0,
         description="Bytes of messages that one side of a connection may have sent and not been answered, in size units; "
         "default 4MiB. Source: the usual largest TCP window of Linux (net.ipv4.tcp_wmem).",
     )
-    inbox: Annotated[Size, Times(0.25, 0.5, 2)] = Field(
+    inbox: Annotated[Size, Times(0.25, 0.5, 2), Acts.CAPACITY] = Field(
         default=written("16MiB"),
         gt=0,
         description="Bytes of requests that a process holds unanswered before its proxy keeps the others back, in size "
@@ -98,14 +100,14 @@ class KuafuConfig(StrictModel):
         description="A check that takes no longer than this is part of taking a message in; a longer one waits for a "
         "core, in time units; default 5us. Source: above looking up a known capability, below verifying one.",
     )
-    retransmit: Annotated[Duration, Times(0.5, 2)] = Field(
+    retransmit: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
         default=written("200ms"),
         gt=0,
         description="A message lost on the way is sent again after this, then after twice as long and so on, in time "
         "units; default 200ms. Source: the shortest retransmission timeout of Linux's TCP.",
     )
     retry: RetryConfig = Field(default_factory=RetryConfig, description="How failed calls to services are sent again.")
-    keepalive: Duration = Field(
+    keepalive: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         description="How long a peer may be unreachable before its calls end with a reset, in time units; "
         "default 6s. Source: chosen as a data-centre setting of TCP_USER_TIMEOUT: above the silence of an election, "
@@ -117,6 +119,11 @@ class KuafuConfig(StrictModel):
         if self.bulk_above > self.max_message_size:
             raise ValueError("bulk_above must not exceed max_message_size: no message could be above it")
         return self
+
+    def derive_defaults(self, cluster: ClusterConfig) -> dict[str, object]:
+        """See :mod:`feitian_sim.kernel.setting_marks`."""
+        counts = {self.count_threads(kind.machine.cores, kind.machine.disk_count) for kind in cluster.inventory.kinds}
+        return {"threads": counts.pop()} if len(counts) == 1 and self.threads_per_disk is None else {}
 
     def count_threads(self, cores: int, disks: int) -> int:
         """Return the proxy's threads for each direction on a machine with this many cores and disks."""

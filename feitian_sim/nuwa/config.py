@@ -10,6 +10,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.replog import ReplogConfig
 
 
@@ -53,7 +54,7 @@ class NuwaConfig(StrictModel):
         "Source: requirement N1 in docs/explanation/systems/nuwa.md; Chubby, OSDI 2006, sec. 2.1.",
     )
     first_leader: FirstLeader = None
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("10s"),
         gt=0,
         description="Session timeout of a client, unless the client requested another, in time units; "
@@ -75,7 +76,7 @@ class NuwaConfig(StrictModel):
         description="Maximum size of a file, in size units; default 1MiB. Source: requirement N3 in "
         "docs/explanation/systems/nuwa.md.",
     )
-    request_deadline: Duration = Field(
+    request_deadline: Annotated[Duration, Acts.DELAY] = Field(
         default=written("2s"),
         gt=0,
         description="Timeout after which a client tries another server, in time units; default 2s. Source: "

@@ -10,9 +10,12 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import Field, ValidationInfo, ValidatorFunctionWrapHandler, WithJsonSchema, field_validator, model_validator
 
+from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, Stream, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.units import format_bandwidth, format_duration
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.pangu.redundancy.custom import custom_code_from
@@ -47,7 +50,7 @@ class HeartbeatConfig(StrictModel):
     every: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: HDFS, MSST 2010, sec. 2."
     )
-    timeout: Duration = Field(
+    timeout: Annotated[Duration, Acts.DELAY] = Field(
         default=written("15m"),
         gt=0,
         description="Silence after which a server is dead; default 15m. Source: Ford et al., OSDI 2010: GFS waits "
@@ -119,7 +122,7 @@ class RepairConfig(StrictModel):
         description="Which chunk first: fewest copies left, or longest waiting; default priority. Source: GFS, SOSP "
         "2003, sec. 4.3.",
     )
-    per_server: Annotated[int | None, OneOf(1, 8)] = Field(
+    per_server: Annotated[int | None, OneOf(1, 8), Acts.THROTTLE] = Field(
         default=None,
         ge=1,
         description="Clones that a server may take part in at once, each in and out (count); where servers differ, of "
@@ -128,40 +131,40 @@ class RepairConfig(StrictModel):
         "1 by default. Source: osd_max_backfills of Ceph, 1 per disk; dfs.namenode.replication.max-streams of HDFS, "
         "2 per server.",
     )
-    per_cluster: Annotated[int | None, OneOf(4, 32)] = Field(
+    per_cluster: Annotated[int | None, OneOf(4, 32), Acts.THROTTLE] = Field(
         default=None,
         ge=1,
         description="Clones in the cluster at once (count); default: one per five disks of the live servers, which count "
         "as at least two disks each. Source: GFS, SOSP 2003: 40 % of the servers (sec. 6.2.5), applied to its two-disk "
         "machines (sec. 6.1) and scaled by disks as osd_max_backfills of Ceph is.",
     )
-    per_cluster_share: Ratio | None = Field(
+    per_cluster_share: Annotated[Ratio | None, Acts.THROTTLE] = Field(
         default=None,
         gt=0,
         description="per_cluster as a share of the live servers, whatever their disks (ratio); default: by disks, see "
         "per_cluster. Source: GFS allowed 40%, SOSP 2003, sec. 6.2.5.",
     )
-    starts_per_server: int | None = Field(
+    starts_per_server: Annotated[int | None, Acts.THROTTLE] = Field(
         default=None,
         ge=1,
         description="Repairs and drain moves that the master starts in each pangu.heartbeat.every, for each live server "
         "(count); default: no limit. Source: dfs.namenode.replication.work.multiplier.per.iteration of HDFS is 2.",
     )
-    rate: Annotated[Bandwidth, Times(2, 8)] = Field(
+    rate: Annotated[Bandwidth, Times(2, 8), Acts.THROTTLE] = Field(
         default=written("50MB/s"),
         gt=0,
         description="Bandwidth limit of a clone, or of all reads that rebuild one piece of a stripe; default 50MB/s. "
         "Source: a third of a disk's sequential bandwidth; balancing and repair limits of HDFS and Ceph lie between 10 "
         "and 50 MB/s.",
     )
-    dispatch_cost: Duration | None = Field(
+    dispatch_cost: Annotated[Duration | None, Acts.PAUSE, Basis.FITTED] = Field(
         default=None,
         description="Time that a clone occupies its slot beside moving bytes: being planned, commanded, set up, "
         "synced and reported, on average; default: in proportion to its size, up to 1.9s for 64MiB or more. Source: "
         "calibrated, the one free parameter, to the recovery of GFS, SOSP 2003, sec. 6.2.5 (23.2 minutes where the "
         "limits alone allow 18.0), whose large chunks say nothing about a fixed cost of small ones.",
     )
-    object_size: Size | None = Field(
+    object_size: Annotated[Size | None, Acts.THROTTLE] = Field(
         default=None,
         gt=0,
         description="A repair or move pays a stated dispatch_cost for each object of at most this size, in size units; a "
@@ -176,7 +179,7 @@ class RepairConfig(StrictModel):
         description="Share of dispatch_cost by which that of a single repair or move varies, uniformly in both "
         "directions (ratio); with 0, copies that start together stay in lockstep; default 0.5. Source: own assumption.",
     )
-    delay: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
+    delay: Annotated[Duration, OneOf("20ms", "200ms"), Acts.PAUSE] = Field(
         default=written("0s"),
         description="From finding that a replica is missing to restoring it, see also delays_last_copy; in time "
         "units; default 0s. Source: the timer of 15 minutes of GFS (Ford et al., OSDI 2010) lies in heartbeat.timeout; "
@@ -211,7 +214,7 @@ class RepairConfig(StrictModel):
         "with fewer clones in this recovery (Mitzenmacher, IEEE TPDS 2001); or the emptiest of those with the fewest "
         "of all (Flat Datacenter Storage, OSDI 2012); default even. Source: own measurement; HDFS repairs as it places.",
     )
-    weight: float = Field(
+    weight: Annotated[float, Acts.THROTTLE] = Field(
         default=1.0,
         gt=0,
         le=100,
@@ -277,25 +280,25 @@ class CodingConfig(StrictModel):
         "(osd_pool_erasure_code_stripe_unit), and HDFS cells of 1MiB.",
         examples=["4KiB", "1MiB"],
     )
-    delay: Annotated[Duration, Times(0.25, 2)] = Field(
+    delay: Annotated[Duration, Times(0.25, 2), Acts.PAUSE] = Field(
         default=written("5m"),
         description="How long a chunk stays replicated after it is sealed (of a log file: after the log is), in time "
         "units; default 5m. Source: own assumption: short-lived files are gone by then; Azure codes sealed extents "
         "lazily (Huang et al., ATC 2012).",
     )
-    per_cluster: Annotated[int, OneOf(4, 8)] = Field(
+    per_cluster: Annotated[int, OneOf(4, 8), Acts.THROTTLE] = Field(
         default=32,
         ge=1,
         description="Stripes that are being coded at once (count); none starts while repairs run; default 32. Source: "
         "own assumption: about 1 GB/s of data at the default rate.",
     )
-    rate: Annotated[Bandwidth, Times(2, 8)] = Field(
+    rate: Annotated[Bandwidth, Times(2, 8), Acts.THROTTLE] = Field(
         default=written("100MB/s"),
         gt=0,
         description="Bandwidth limit of all reads of one stripe, and then of its writes; default 100MB/s. Source: "
         "two clones at pangu.repair.rate.",
     )
-    core_rate: Bandwidth = Field(
+    core_rate: Annotated[Bandwidth, Basis.MEASURED] = Field(
         default=written("8GB/s"),
         gt=0,
         description="Input that one core encodes or decodes, also for repairs and degraded reads, in bandwidth units; "
@@ -315,20 +318,20 @@ class CodingConfig(StrictModel):
 class DrainConfig(StrictModel):
     """Draining and decommissioning: how servers are emptied, and how much load that may cause."""
 
-    bandwidth: Bandwidth | None = Field(
+    bandwidth: Annotated[Bandwidth | None, Acts.THROTTLE] = Field(
         default=None,
         gt=0,
         description="Bandwidth limit of all drain moves of one server, in and out; each gets 1/per_server of it; "
         "default: 50MB/s per disk, at least 100MB/s. Source: the default clones of a server at pangu.repair.rate.",
     )
-    per_server: Annotated[int | None, OneOf(1, 4)] = Field(
+    per_server: Annotated[int | None, OneOf(1, 4), Acts.THROTTLE] = Field(
         default=None,
         ge=1,
         description="Drain moves that a server may take part in at once (count), by disks as pangu.repair.per_server; "
         "default: one per disk, at least 2. Source: as pangu.repair.per_server; in Ceph and HDFS the limits of repair "
         "bound decommissioning too.",
     )
-    per_cluster: int = Field(
+    per_cluster: Annotated[int, Acts.THROTTLE] = Field(
         default=1000,
         ge=1,
         description="Drain moves in the cluster at once (count); default 1000. Source: as pangu.rebalance.per_cluster.",
@@ -376,7 +379,7 @@ class DatasetConfig(StrictModel):
 class ScrubConfig(StrictModel):
     """Reading all replicas in the background, to find damage."""
 
-    every: Annotated[Duration, Times(0.5)] = Field(
+    every: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("14d"),
         gt=0,
         description="Each replica is checked once in this time; default 14d. Source: HDFS, MSST 2010, sec. 5.",
@@ -406,10 +409,10 @@ class ClientConfig(ClientPolicyConfig):
         "so 1 rules out failover; hedged and tied requests are not attempts.",
     )
     backoff_max: Duration = client_key("backoff_max", "10s", "gRPC's order")
-    call_deadline: Duration = Field(
+    call_deadline: Annotated[Duration, Acts.DELAY] = Field(
         default=written("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."
     )
-    data_deadline: Duration = Field(
+    data_deadline: Annotated[Duration, Acts.DELAY] = Field(
         default=written("60s"),
         gt=0,
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
@@ -482,7 +485,7 @@ class LogFileConfig(StrictModel):
         "replica has it; default all. Source: Pangu returns after two of three where latency matters "
         "(Li et al., FAST 2023).",
     )
-    slow_after: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    slow_after: Annotated[Duration, Times(0.25, 0.5), Acts.DELAY] = Field(
         default=written("300ms"),
         gt=0,
         description="A replica with pending appends that is silent this long is dropped: the log continues in a new "
@@ -497,7 +500,7 @@ class LogFileConfig(StrictModel):
 class BlockFileConfig(StrictModel):
     """Random access files: reads and writes of blocks anywhere, by one client at a time."""
 
-    slow_after: Annotated[Duration, Times(0.5)] = Field(
+    slow_after: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("1s"),
         gt=0,
         description="A replica that has been silent for this long is excluded and replaced; a flush has as long for "
@@ -517,7 +520,7 @@ class BlockFileConfig(StrictModel):
         "flush. Keep slow_after above the wait in a disk's queue (no unit); default false. Source: RFC 1813, sec. 3.3.7: "
         "unstable and stable writes.",
     )
-    write_cpu: Duration = Field(
+    write_cpu: Annotated[Duration, Acts.COST] = Field(
         default=written("0s"),
         description="CPU time of a write of up to kuafu.bulk_above on each replica, beyond kuafu.cpu_per_message and on "
         "the same threads, in time units; default 0s. Source: to be fitted, as in the preset ceph-nvme.",
@@ -582,7 +585,7 @@ def _master_log() -> MasterLogConfig:
 class MasterElectionConfig(StrictModel):
     """Election of the active master."""
 
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("4s"),
         gt=0,
         description="Session timeout in Nuwa, after which a master is replaced; default 4s. Source: the shortest session "
@@ -638,7 +641,7 @@ class HotConfig(StrictModel):
         description="Share of a link that making a temporary copy gets beside one reader's transfer (ratio); default 8. "
         "Source: own assumption: all readers win by it, and at an equal share it comes when they have all read.",
     )
-    rate: Bandwidth = Field(
+    rate: Annotated[Bandwidth, Acts.THROTTLE] = Field(
         default=written("100MB/s"),
         gt=0,
         description="Bandwidth limit for making one temporary copy; default 100MB/s. Source: twice "
@@ -737,7 +740,7 @@ class PanguConfig(StrictModel):
         "scatter_width: 4}, or file.py:Class; default pangu. Source: requirement P10 in "
         "docs/explanation/systems/pangu.md.",
     )
-    lease: Annotated[Duration, Times(0.5)] = Field(
+    lease: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("60s"),
         gt=0,
         description="How long a primary may order writes; default 60s. Source: GFS, sec. 3.1.",
@@ -770,7 +773,7 @@ class PanguConfig(StrictModel):
     )
     drain: DrainConfig = Field(default_factory=DrainConfig, description="Emptying servers that are to go.")
     dataset: DatasetConfig | None = Field(default=None, description="Files that are there at the start.")
-    page_cache: Size | None = Field(
+    page_cache: Annotated[Size | None, Acts.CAPACITY] = Field(
         default=None,
         description="Memory in which each chunk server keeps recently read and written data, in size units; scale it "
         "down with the dataset; default none, and 0B also turns off the advice to set it. Source: state yours.",
@@ -859,6 +862,22 @@ class PanguConfig(StrictModel):
     def stripe_unit_bytes(self) -> int:
         """The unit in which the pieces of a striped file take turns; 0 if each is a contiguous part of its file."""
         return (self.coding.stripe_unit or 0) if self.codes_on_write else 0
+
+    def derive_defaults(self, cluster: ClusterConfig) -> dict[str, object]:
+        """See :mod:`feitian_sim.kernel.setting_marks`. The values are those of a healthy cluster and a typical chunk."""
+        kinds = cluster.inventory.kinds
+        disks = np.repeat([kind.machine.disk_count for kind in kinds], [kind.count for kind in kinds])
+        drain_slots, _, drain_bps = self.drain.limits(disks)
+        defaults: dict[str, object] = {
+            "repair.per_server": self.repair.server_slots(disks),
+            "drain.per_server": drain_slots,
+            "drain.bandwidth": format_bandwidth(drain_bps),
+        }
+        if self.repair.per_cluster_share is None:
+            defaults["repair.per_cluster"] = self.repair.cluster_slots(disks[disks > 0])
+        if self.repair.object_size is None:
+            defaults["repair.dispatch_cost"] = format_duration(self.typical_dispatch_ns)
+        return defaults
 
     @property
     def typical_dispatch_ns(self) -> int:

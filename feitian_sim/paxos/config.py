@@ -8,6 +8,7 @@ from pydantic import Field, TypeAdapter, ValidationError, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Threshold, Times
+from feitian_sim.kernel.setting_marks import Acts
 
 #: The times that default to ``election_timeout``, divided by these numbers.
 _DIVISORS = (("heartbeat", 4), ("election_spread", 2), ("lease", 1))
@@ -22,7 +23,7 @@ class PaxosConfig(StrictModel):
         description="Between heartbeats of an idle leader, in time units; default a quarter of election_timeout, 30ms. "
         "Source: the loss of two in a row must depose no leader.",
     )
-    election_timeout: Duration = Field(
+    election_timeout: Annotated[Duration, Acts.DELAY] = Field(
         default=written("120ms"),
         gt=0,
         description="Shortest silence after which a member starts an election, in time units; default 120ms. Source: "
@@ -34,7 +35,7 @@ class PaxosConfig(StrictModel):
         "units; default half of election_timeout, 60ms. Source: ATC 2014, sec. 9.3: 50 ms of randomness make split "
         "votes rare; etcd uses the whole timeout.",
     )
-    election_delay: Duration = Field(
+    election_delay: Annotated[Duration, Acts.DELAY] = Field(
         default=written("0s"),
         description="Fixed wait before an election, after the leader has timed out, exited or resigned, in time units; "
         "default 0s. Source: Raft has none; ZooKeeper waits 200 ms for better votes (finalizeWait).",
@@ -75,19 +76,19 @@ class PaxosConfig(StrictModel):
         "default 300ms. Source: above what a window of batches takes to twelve members over a NIC of 1 Gbit/s; the "
         "connections below lose nothing unless they break.",
     )
-    batch_commands: Annotated[int, OneOf(1, 2, 4)] = Field(
+    batch_commands: Annotated[int, OneOf(1, 2, 4), Acts.CAPACITY] = Field(
         default=256,
         ge=1,
         description="Maximum commands in one round (count); default 256. Source: enough for the outstanding requests of "
         "ZooKeeper's measurement (ATC 2010, sec. 5.1) over a few rounds.",
     )
-    batch_bytes: Annotated[Size, Threshold("256B", "16KiB")] = Field(
+    batch_bytes: Annotated[Size, Threshold("256B", "16KiB"), Acts.CAPACITY] = Field(
         default=written("1MiB"),
         gt=0,
         description="Maximum bytes in one round, a single larger command aside, in size units; default 1MiB. Source: "
         "etcd's default of the same (max-size-per-msg).",
     )
-    window: Annotated[int, OneOf(1, 2, 16)] = Field(
+    window: Annotated[int, OneOf(1, 2, 16), Acts.CAPACITY] = Field(
         default=4,
         ge=1,
         description="Rounds in flight at once (count); default 4. Source: a disk sync, a round trip and what arrives "

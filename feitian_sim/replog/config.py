@@ -8,6 +8,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import Duration, written
 from feitian_sim.kernel.knobs import Cost
+from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.paxos import PaxosConfig
 
 
@@ -55,7 +56,7 @@ class ReplogConfig(PaxosConfig):
         description="CPU time for each command of the log at a restart, in time units; default 10us. Source: GFS, "
         "SOSP 2003, sec. 6.2.6: some seconds for a few hundred thousand records.",
     )
-    load_cpu: Duration = Field(
+    load_cpu: Annotated[Duration, Acts.COST, Basis.MEASURED] = Field(
         default=written("2us"),
         description="CPU time for each object of a snapshot or of preloaded state that a member loads, in time units; "
         "default 2us. Source: HDFS-13700: 1,210 s for 500 million files and blocks, less the time to read their 22 GB.",

@@ -13,13 +13,14 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Generic, Literal, Self, TypeVar
+from typing import Annotated, Any, Generic, Literal, Self, TypeVar
 
 from pydantic import Field, model_validator
 
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.config_types import Duration, StrictModel, WithOwnPolicy, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.kuafu.endpoint import Handler
 
@@ -101,7 +102,7 @@ class AdmissionConfig(WithOwnPolicy):
 class HandlerAdmissionConfig(AdmissionConfig):
     """Admission control of a server that otherwise starts every request on arrival."""
 
-    threads: int = Field(
+    threads: Annotated[int, Acts.CAPACITY] = Field(
         default=64,
         ge=1,
         description="Requests in service at a time (count), each until it is answered; the others wait; default 64. "

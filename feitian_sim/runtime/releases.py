@@ -9,6 +9,7 @@ from pydantic import Field, StringConstraints
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.config_types import merge_settings
+from feitian_sim.kernel.setting_marks import Acts
 
 Model = TypeVar("Model", bound=StrictModel)
 #: Numbers with dots, by which versions are compared: 1.10 is newer than 1.9.
@@ -20,13 +21,13 @@ class ReleaseConfig(StrictModel):
 
     module: str = Field(description="The subsystem whose processes it brings (pangu).")
     version: Version = Field(description="Its version: numbers with dots, in quotes ('1.10', newer than '1.9').")
-    size: Size = Field(
+    size: Annotated[Size, Acts.COST] = Field(
         default=written("400MB"),
         gt=0,
         description="Size of its package, in size units; default 400MB. Source: that of a worker's binary in Fuxi, VLDB "
         "2014 sec. 5.2.",
     )
-    start: Duration = Field(
+    start: Annotated[Duration, Acts.COST] = Field(
         default=written("0s"),
         description="Time from the start of a process until it runs, in time units; default 0s. Source: set by the "
         "experiment; recovery from disks and registration come after it.",
@@ -36,7 +37,7 @@ class ReleaseConfig(StrictModel):
         description="Additional memory that each process holds, in size units; default 0B. Source: set by the "
         "experiment.",
     )
-    response_delay: Duration = Field(
+    response_delay: Annotated[Duration, Acts.COST] = Field(
         default=written("0s"),
         description="Delay added to each answer, in time units; default 0s. Source: set by the experiment.",
     )

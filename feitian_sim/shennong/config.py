@@ -9,6 +9,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.shennong.rules import RuleConfig
 
@@ -56,19 +57,19 @@ class ShennongConfig(StrictModel):
         "Source: as many as Pangu's masters, so that two may be down.",
     )
     first_leader: FirstLeader = None
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout after which another process of a service is elected, in time units; default 6s. "
         "Source: as for Pangu's masters.",
     )
-    inspect: Annotated[Duration, Times(0.5)] = Field(
+    inspect: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("15s"),
         gt=0,
         description="How often the Inspector of a machine reads its metrics, in time units; default 15s. Source: the "
         "interval of the drives' samples in Perseus (FAST 2023).",
     )
-    period: Duration = Field(
+    period: Annotated[Duration, Acts.DELAY] = Field(
         default=written("15s"),
         gt=0,
         description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time "
@@ -85,12 +86,12 @@ class ShennongConfig(StrictModel):
         description="Whether samples of many machines are one event of the simulation where nothing can delay or lose "
         "them; default true. Source: alarms are the same either way, and thousands of machines take much less time.",
     )
-    read_cpu: Annotated[Duration, Times(4, 16)] = Field(
+    read_cpu: Annotated[Duration, Times(4, 16), Acts.COST] = Field(
         default=written("2us"),
         description="CPU time to read one metric of a process or device, in time units; default 2us. Source: about "
         "20us for one file of /proc, which holds some ten of them.",
     )
-    evaluate_cpu: Annotated[Duration, Times(10, 100)] = Field(
+    evaluate_cpu: Annotated[Duration, Times(10, 100), Acts.COST] = Field(
         default=written("100ns"),
         description="CPU time of the monitor to evaluate one subject by one rule, in time units; default 100ns. "
         "Source: a look-up and a few comparisons.",

@@ -15,6 +15,7 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import Location
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, StrictModel, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.workloads.lint import DataFile, LoadScope
 from feitian_sim.workloads.shape_config import CrowdConfig, DayConfig, StageConfig
 
@@ -26,14 +27,14 @@ class PoissonArrival(StrictModel):
     """Poisson arrivals, which are memoryless."""
 
     kind: Literal["poisson"]
-    rate: Frequency = Field(gt=0, description="Operations per time of the whole load: 2/s.")
+    rate: Annotated[Frequency, Acts.DEMAND] = Field(gt=0, description="Operations per time of the whole load: 2/s.")
 
 
 class ConstantArrival(StrictModel):
     """Arrivals at equal intervals."""
 
     kind: Literal["constant"]
-    rate: Frequency = Field(gt=0, description="Operations per time of the whole load: 2/s.")
+    rate: Annotated[Frequency, Acts.DEMAND] = Field(gt=0, description="Operations per time of the whole load: 2/s.")
 
 
 Arrival = Annotated[PoissonArrival | ConstantArrival, Field(discriminator="kind")]
@@ -138,8 +139,8 @@ class PacedLoad(ShapedLoad):
     has_visits: ClassVar[bool] = False
 
     arrival: Arrival | None = Field(default=None, description="Open load: {kind: poisson, rate: 2/s}.")
-    clients: int | None = Field(default=None, ge=1, description="Closed load: number of clients.")
-    clients_per_server: float | None = Field(
+    clients: Annotated[int | None, Acts.DEMAND] = Field(default=None, ge=1, description="Closed load: number of clients.")
+    clients_per_server: Annotated[float | None, Acts.DEMAND] = Field(
         default=None, gt=0, description="Closed load: clients for each machine of the cluster, instead of clients."
     )
     think: DurationDistribution | None = Field(

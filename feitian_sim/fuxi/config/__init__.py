@@ -29,6 +29,7 @@ from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.distributions import DurationDistribution
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.runtime.admission import REORDERING, AdmissionConfig
 from feitian_sim.runtime.packages.config import SpreadConfig, UnpackConfig
 
@@ -129,7 +130,7 @@ class MasterProcessConfig(StrictModel):
         "always restarted. Source: own assumption, above YARN's yarn.resourcemanager.am.max-attempts of 2, since "
         "machines here are made to fail.",
     )
-    start: DurationDistribution = Field(
+    start: Annotated[DurationDistribution, Acts.COST, Basis.FITTED] = Field(
         default=written("1.2s"),
         description="From the start command until it runs, beside messages and decisions, in time units or a "
         "distribution; default 1.2s. Source: VLDB 2014 sec. 5.2, a job's master is there 1.91 s after its submission.",
@@ -139,17 +140,17 @@ class MasterProcessConfig(StrictModel):
 class TuboConfig(StrictModel):
     """Times and limits of a Tubo for starting, watching and ending processes."""
 
-    process_start: DurationDistribution = Field(
+    process_start: Annotated[DurationDistribution, Acts.COST] = Field(
         default=written("500ms"),
         description="From fork to a worker that is ready, once its package is on the machine, in time units or a "
         "distribution; default 500ms. Source: own assumption, the start of a process with some hundred MB of libraries.",
     )
-    thread_start: DurationDistribution = Field(
+    thread_start: Annotated[DurationDistribution, Acts.COST] = Field(
         default=written("1ms"),
         description="The same for a worker that is a thread of a process that runs already; default 1ms. Source: own "
         "assumption.",
     )
-    kill: DurationDistribution = Field(
+    kill: Annotated[DurationDistribution, Acts.COST] = Field(
         default=written("100ms"),
         description="From the command to end a process until it is gone with its memory, in time units or a "
         "distribution; default 100ms. Source: own assumption.",
@@ -222,7 +223,7 @@ class FuxiBeatConfig(StrictModel):
     every: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: as Pangu's."
     )
-    timeout: Duration = Field(
+    timeout: Annotated[Duration, Acts.DELAY] = Field(
         default=written("30s"),
         gt=0,
         description="Silence after which a machine is lost with all that ran there; default 30s. Source: VLDB 2014 "
@@ -256,19 +257,19 @@ class FuxiConfig(StrictModel):
         description="FuxiMasters, one of which serves (count); default 2. Source: VLDB 2014, a hot-standby pair.",
     )
     first_leader: FirstLeader = None
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout after which another FuxiMaster is elected, in time units; default 6s. Source: "
         "as for Pangu's masters.",
     )
-    rebuild: Annotated[Duration, Times(0.5)] = Field(
+    rebuild: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("10s"),
         gt=0,
         description="A new FuxiMaster still missing reports of some Tubos resumes granting after this, in time "
         "units; default 10s. Source: own assumption, three heartbeats.",
     )
-    decision: Annotated[Duration, Cost()] = Field(
+    decision: Annotated[Duration, Cost(), Basis.MEASURED] = Field(
         default=written("880us"),
         description="CPU time of the FuxiMaster for an application's request that may lead to grants, in time "
         "units; default 880us. Source: VLDB 2014 sec. 5.2, 0.88 ms on average.",
@@ -283,7 +284,7 @@ class FuxiConfig(StrictModel):
         description="CPU time of the FuxiMaster for any other request, in time units; default 20us. Source: as of "
         "Pangu's master.",
     )
-    concurrent_decisions: Annotated[int, OneOf(1, 16)] = Field(
+    concurrent_decisions: Annotated[int, OneOf(1, 16), Acts.CAPACITY] = Field(
         default=4,
         ge=1,
         description="Requests that the FuxiMaster works on at a time (count); default 4. Source: own assumption; its "
@@ -293,7 +294,7 @@ class FuxiConfig(StrictModel):
         default_factory=AdmissionConfig,
         description="The FuxiMaster's queue of requests, heartbeats included. Rejected callers try again.",
     )
-    grace: Annotated[Duration, Times(0.5)] = Field(
+    grace: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("15s"),
         description="How long an application may take to end what was taken back, before its processes are killed; "
         "default 15s. Source: YARN's max_wait_before_kill.",

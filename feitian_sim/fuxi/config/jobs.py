@@ -8,6 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 
 
 class BackupConfig(StrictModel):
@@ -31,7 +32,7 @@ class BackupConfig(StrictModel):
         description="It has run this many times the mean of the finished ones (ratio); default 2. Source: Fuxi, VLDB "
         "2014, sec. 4.3.2, says several times.",
     )
-    check_every: Annotated[Duration, Interval()] = Field(
+    check_every: Annotated[Duration, Interval(), Acts.DELAY] = Field(
         default=written("5s"),
         gt=0,
         description="Interval between checks for stragglers; default 5s. Source: a fraction of a runtime.",
@@ -71,7 +72,7 @@ class BlacklistConfig(StrictModel):
 class ShuffleConfig(StrictModel):
     """The shuffle: consumers pull the output that producers left on local disks."""
 
-    fetches: Annotated[int, OneOf(1, 2)] = Field(
+    fetches: Annotated[int, OneOf(1, 2), Acts.CAPACITY] = Field(
         default=5,
         ge=1,
         description="Machines that a consumer pulls from at once (count); default 5. Source: Hadoop, "
@@ -94,7 +95,7 @@ class ShuffleConfig(StrictModel):
         description="The longest that consumers of a rack wait for others to share their bundles, in time units; default "
         "1s. They wait at most 3 % of the time that their fetches need. Source: small against the minutes of a bundle.",
     )
-    retry: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    retry: Annotated[Duration, Times(0.25, 0.5), Acts.DELAY] = Field(
         default=written("2s"),
         gt=0,
         description="A consumer retries output that is not ready yet after this; default 2s. Source: a fraction "
@@ -116,7 +117,7 @@ class JobConfig(StrictModel):
         description="Failures of an instance that fail its job (count); default 4. Source: Hadoop, "
         "mapreduce.map.maxattempts.",
     )
-    backoff: Duration = Field(
+    backoff: Annotated[Duration, Acts.DELAY] = Field(
         default=written("0s"),
         description="Retry delay: an instance or a gang that has failed, lost its machine or been preempted waits this "
         "long before it requests resources again, in time units; default 0s. Source: Hadoop and Spark retry at once; a "
@@ -127,7 +128,7 @@ class JobConfig(StrictModel):
         description="The retry delay doubles with each retry of an instance or a gang, up to this, in time units; "
         "default: it does not grow. Source: Slurm; for a Job of Kubernetes it grows to 6 min.",
     )
-    decision_cost: Annotated[Duration, Cost()] = Field(
+    decision_cost: Annotated[Duration, Cost(), Basis.MEASURED] = Field(
         default=written("25us"),
         description="CPU that a JobMaster spends for each instance that it schedules, in time units; default 25us. "
         "Source: Fuxi, VLDB 2014, sec. 4.2: 100,000 instances in less than 3 seconds.",
@@ -157,7 +158,7 @@ class JobConfig(StrictModel):
         "them; default 30s. Source: Hadoop preempts reducers for maps, "
         "mapreduce.job.reducer.unconditional-preempt.delay.sec (300 s).",
     )
-    adopt_timeout: Annotated[Duration, Times(0.5)] = Field(
+    adopt_timeout: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("10s"),
         gt=0,
         description="A restarted JobMaster waits this long for machines to report their workers; default 10s. "

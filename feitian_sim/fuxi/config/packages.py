@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from pydantic import Field
 
 from feitian_sim.kernel import Size, StrictModel, written
+from feitian_sim.kernel.setting_marks import Acts, Basis
 
 
 class PackageConfig(StrictModel):
     """Binaries that workers need on their machine, kept in Pangu."""
 
-    size: Size = Field(
+    size: Annotated[Size, Acts.COST, Basis.MEASURED] = Field(
         default=written("400MB"), gt=0, description="Size, in size units; default 400MB. Source: VLDB 2014 sec. 5.2."
     )
     copies: int = Field(

@@ -8,6 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
@@ -30,7 +31,7 @@ class ServiceClientConfig(ClientPolicyConfig):
 class ServiceConfig(StrictModel):
     """Settings of all services of the cell."""
 
-    lease: Duration = Field(
+    lease: Annotated[Duration, Acts.DELAY] = Field(
         default=written("15s"),
         gt=0,
         description="How long a worker may serve its partitions after it last renewed with its ServiceMaster, in "
@@ -56,7 +57,7 @@ class ServiceConfig(StrictModel):
         description="Besides drift, how much longer the ServiceMaster waits for a lease to run out, in time units; "
         "default 100ms. Source: own assumption.",
     )
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="Silence after which a ServiceMaster loses its lock in Nuwa and another may take over, in time "
@@ -79,7 +80,7 @@ class ServiceConfig(StrictModel):
         description="Workers of a role that find no package and so fail the service, unless one of the role has come up "
         "before (count); default 4. Source: as fuxi.jobs.attempts.",
     )
-    check_every: Annotated[Duration, Interval()] = Field(
+    check_every: Annotated[Duration, Interval(), Acts.DELAY] = Field(
         default=written("5s"),
         gt=0,
         description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a "

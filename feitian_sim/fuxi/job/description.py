@@ -27,6 +27,7 @@ from feitian_sim.kernel import (
     StrictModel,
     written,
 )
+from feitian_sim.kernel.setting_marks import Acts
 
 #: Maximum instances of a task: with one more, the job's snapshot would not fit into a Nuwa file.
 MAX_INSTANCES = 4_000_000
@@ -221,7 +222,7 @@ class TaskConfig(StrictModel):
         default_factory=dict, description="Tasks that it depends on: a name, names, {name: stream}, or whole edges."
     )
     input: InputConfig | None = Field(default=None, description="Files that it reads; default none.")
-    time: DurationDistribution = Field(
+    time: Annotated[DurationDistribution, Acts.COST] = Field(
         default=written("0s"),
         description="Compute time of an instance besides per-byte time, in time units; default 0s. Source: to be "
         "measured.",
@@ -240,7 +241,7 @@ class TaskConfig(StrictModel):
         "sec. 4.2 and 5.3.",
     )
     output: OutputConfig = Field(default_factory=OutputConfig, description="The output of an instance.")
-    workers: int | None = Field(
+    workers: Annotated[int | None, Acts.CAPACITY] = Field(
         default=None, ge=1, description="Workers at once (count); default: as many as instances. Source: the job."
     )
     gang: bool = Field(
@@ -262,12 +263,12 @@ class TaskConfig(StrictModel):
         "preemption it resumes from its last one, and a gang from the last one of all its instances; default: none, it "
         "starts from the beginning. Source: Young, CACM 1974.",
     )
-    checkpoint_cost: Duration = Field(
+    checkpoint_cost: Annotated[Duration, Acts.COST] = Field(
         default=written("0s"),
         description="How long an instance pauses to write a checkpoint, in time units; default 0s. Source: to be "
         "measured of the job.",
     )
-    restore_cost: Duration = Field(
+    restore_cost: Annotated[Duration, Acts.COST] = Field(
         default=written("0s"),
         description="How long an instance takes to load a checkpoint once its worker has started, in time units; default "
         "0s. Source: to be measured of the job.",

@@ -8,6 +8,7 @@ from pydantic import BeforeValidator, Field, model_validator
 
 from feitian_sim.fuxi.loads.job_templates import Choice, JobFile
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import Arrival, PacedLoad, ShapedLoad
 from feitian_sim.workloads.traces import FORMATS, Selection
@@ -127,7 +128,7 @@ class FuxiTraceLoad(ShapedLoad):
     arrival: Arrival | None = Field(
         default=None, description="Arrivals of the jobs, instead of the trace's times: {kind: poisson, rate: 2/s}."
     )
-    clients: int | None = Field(
+    clients: Annotated[int | None, Acts.DEMAND] = Field(
         default=None, ge=1, description="Number of jobs that are kept running, instead of the trace's times (count)."
     )
     ramp: Duration = Field(

@@ -24,6 +24,7 @@ from feitian_sim.fuxi.job.mapreduce import MapReduceConfig, MapReduceMergeConfig
 from feitian_sim.fuxi.loads.custom_jobs import ByKind, OwnJob, expand_shorthand
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Size, Stream, StrictModel, written
 from feitian_sim.kernel.portable_math import exp
+from feitian_sim.kernel.setting_marks import Acts
 
 
 class _Shape(StrictModel):
@@ -66,7 +67,7 @@ class PaperJob(_Shape):
     kind: Literal["wordcount", "terasort"]
     maps: int = Field(ge=1, description="Map instances (count).")
     reduces: int = Field(ge=1, description="Reduce instances (count).")
-    time: DurationDistribution = Field(
+    time: Annotated[DurationDistribution, Acts.COST] = Field(
         default=written("5m"),
         description="Duration of each instance, drawn once for a job, in time units; default 5m. Source: VLDB 2014, "
         "sec. 5.2, 10 s to 10 min.",
@@ -136,10 +137,10 @@ class SortJob(_Shape):
     reduce_rate: Bandwidth | None = Field(
         default=None, gt=0, description="Data that a reduce sorts per time; default: bytes take no time."
     )
-    map_workers: int | None = Field(
+    map_workers: Annotated[int | None, Acts.CAPACITY] = Field(
         default=None, ge=1, description="Maps that run at the same time (count); default: no limit."
     )
-    reduce_workers: int | None = Field(
+    reduce_workers: Annotated[int | None, Acts.CAPACITY] = Field(
         default=None, ge=1, description="Reduces that run at the same time (count); default: no limit."
     )
     streaming: bool = Field(

@@ -14,6 +14,7 @@ from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolic
 from feitian_sim.kernel import Duration, Ratio, StrictModel, policy_from, written
 from feitian_sim.kernel.knobs import Interval, OneOf
 from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.setting_marks import Acts
 
 
 class ScheduleConfig(StrictModel):
@@ -35,7 +36,7 @@ class ScheduleConfig(StrictModel):
         "it, since it gets a reservation; none: nothing, which with fifo is strict FCFS; greedy: whatever fits, without "
         "reservations, so large requests can starve; default easy. Source: Lifka, JSSPP 1995; Slurm and YARN reserve.",
     )
-    backfill_every: Duration = Field(
+    backfill_every: Annotated[Duration, Acts.DELAY] = Field(
         default=written("0s"),
         description="Requests overtake the first waiting one only at multiples of this time; those whose turn it is "
         "start at once; in time units; default 0s, after every event. Source: Fuxi, VLDB 2014, sec. 3.1, schedules "
@@ -47,7 +48,7 @@ class ScheduleConfig(StrictModel):
         description="The first waiting request gets a reservation after this long without a grant; a gang gets one at "
         "once; in time units; default 5s. Source: own assumption, below the time of an instance.",
     )
-    master_share: Annotated[Ratio, OneOf(0.02, 1.0)] = Field(
+    master_share: Annotated[Ratio, OneOf(0.02, 1.0), Acts.CAPACITY] = Field(
         default=0.1,
         gt=0,
         description="Share of each resource that the masters of jobs may take; further jobs wait without a master; "
@@ -91,7 +92,7 @@ class ScheduleConfig(StrictModel):
         description="Time between two checks for applications above their fair share; in time units; default "
         "5s. Source: own assumption, below the time of an instance; YARN's fair scheduler checks every 0.5 s.",
     )
-    adjust_every: Annotated[Duration, Interval()] = Field(
+    adjust_every: Annotated[Duration, Interval(), Acts.DELAY] = Field(
         default=written("1m"),
         gt=0,
         description="Between adjustments of quota and preemption; default 1m. Source: Fuxi, VLDB 2014, sec. 3.5: e.g., "

@@ -13,6 +13,7 @@ from feitian_sim.fuxi.service.hotspot import HOTSPOT, HotLimits
 from feitian_sim.fuxi.service.table import integer_key
 from feitian_sim.kernel import DurationDistribution, Frequency, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.runtime.admission import AdmissionConfig
 
 _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")
@@ -26,7 +27,9 @@ MAX_PARTITIONS = 10_000
 class RoleConfig(StrictModel):
     """Configuration of one service role: a fixed number of identical workers."""
 
-    instances: int = Field(ge=1, le=100_000, description="Workers that are kept running (count).")
+    instances: Annotated[int, Acts.CAPACITY] = Field(
+        ge=1, le=100_000, description="Workers that are kept running (count)."
+    )
     resources: ResourceConfig = Field(default_factory=ResourceConfig, description="Resources of one worker.")
     package: str = Field(
         default="",
@@ -34,14 +37,14 @@ class RoleConfig(StrictModel):
         "must be there within fuxi.tubo.launch_timeout of a worker's start; default: nothing. Source: "
         "requirement F4 in docs/explanation/systems/fuxi.md.",
     )
-    threads: int = Field(
+    threads: Annotated[int, Acts.CAPACITY] = Field(
         default=1, ge=1, le=1024, description="Requests that a worker works on at a time (count); default 1."
     )
     admission: AdmissionConfig = Field(
         default_factory=AdmissionConfig,
         description="Admission policy for the requests that wait for the threads of a worker that serves partitions.",
     )
-    service: DurationDistribution = Field(
+    service: Annotated[DurationDistribution, Acts.COST] = Field(
         default=written("1ms"),
         description="Service time: how long a request computes on a healthy core, in time units or a distribution; "
         "default 1ms. Source: to be measured of the service.",

@@ -16,6 +16,7 @@ from feitian_sim.hardware.power.models import PowerLine
 from feitian_sim.kernel import SECOND, Bandwidth, Duration, Size, StrictModel
 from feitian_sim.kernel.portable_math import log, power
 from feitian_sim.kernel.presets import PRESET, declare_preset, expand_preset
+from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.kernel.units import bytes_per_s
 
 _HDD_QUEUE_GAIN, _SSD_QUEUE_GAIN = 1.82, 8.0
@@ -57,19 +58,19 @@ class DiskConfig(StrictModel):
         gt=0,
         description="Usable bytes, in size units; default 2TB. Source: preset hdd-2tb.",
     )
-    read_bandwidth: Bandwidth = Field(
+    read_bandwidth: Annotated[Bandwidth, Basis.MEASURED] = Field(
         default="150MB/s",
         validate_default=True,
         gt=0,
         description="Sequential reading, in bandwidth units; default 150MB/s. Source: preset hdd-2tb.",
     )
-    write_bandwidth: Bandwidth = Field(
+    write_bandwidth: Annotated[Bandwidth, Basis.MEASURED] = Field(
         default="150MB/s",
         validate_default=True,
         gt=0,
         description="Sequential writing, in bandwidth units; default 150MB/s. Source: preset hdd-2tb.",
     )
-    seek: Duration = Field(
+    seek: Annotated[Duration, Acts.COST, Basis.MEASURED] = Field(
         default="12.7ms",
         validate_default=True,
         description="Mean time to reach the data of a read or write at queue depth 1 (on a hard disk the mean seek and "
@@ -82,7 +83,9 @@ class DiskConfig(StrictModel):
         "(Ruemmler and Wilkes, IEEE Computer 1994); fio on a SATA SSD (louwrentius/fio-plot).",
         examples=[[[0, 60], [50, 80], [99, 150], [99.9, 400], [100, 3000]]],
     )
-    queue_gain: _Gain | Annotated[tuple[tuple[Annotated[int, Field(ge=2, le=4096)], _Gain], ...], _PAIRS] | None = Field(
+    queue_gain: Annotated[
+        _Gain | Annotated[tuple[tuple[Annotated[int, Field(ge=2, le=4096)], _Gain], ...], _PAIRS] | None, Acts.CAPACITY
+    ] = Field(
         default=None,
         description="Accesses a second with a deep queue over those at depth 1 (ratio). A hard disk reorders requests "
         "and reaches it at depth 32; a solid-state disk serves that many in parallel. Or pairs of a depth and its "
@@ -107,7 +110,7 @@ class DiskConfig(StrictModel):
         description="Whether reads and writes share one head (no unit); default true. Source: a hard disk has one "
         "set of heads on one arm; a solid-state disk serves both at once.",
     )
-    cache: Size = Field(
+    cache: Annotated[Size, Acts.CAPACITY] = Field(
         default="64MiB",
         validate_default=True,
         description="Write cache, in size units; default 64MiB. Source: preset hdd-2tb.",
@@ -117,7 +120,7 @@ class DiskConfig(StrictModel):
         description="Whether the write cache survives a crash, as a battery-backed controller's does: small writes and "
         "syncs then take 100us, and are written back in the background (no unit); default false. Source: preset hdd-2tb.",
     )
-    sync_latency: Duration = Field(
+    sync_latency: Annotated[Duration, Acts.COST] = Field(
         default="4.2ms",
         validate_default=True,
         description="Time of a sync in addition to positioning and transfer, in time units; default 4.2ms. Source: "
@@ -190,6 +193,10 @@ class DiskConfig(StrictModel):
         if isinstance(self.queue_gain, tuple):
             return max(gain for _, gain in self.queue_gain)
         return self.queue_gain or (_HDD_QUEUE_GAIN if self.half_duplex else _SSD_QUEUE_GAIN)
+
+    def derive_defaults(self, _cluster: object) -> dict[str, object]:
+        """See :mod:`feitian_sim.kernel.setting_marks`."""
+        return {"queue_gain": self.max_queue_gain}
 
     def positioning_ns(self, depth: int) -> int:
         """Return the mean seek time per request when ``depth`` requests are queued or in service.
@@ -309,6 +316,9 @@ DISKS: Mapping[str, DiskConfig] = MappingProxyType(
         "ssd-constant": _SSD_1TB.model_copy(update={"constant_time": True}),
     }
 )
+
+#: The values of these disks that are assumptions, although their keys are marked as measured.
+ASSUMED_VALUES = (("hdd-20tb", "seek"), ("nvme-8tb", "seek"))
 
 
 def known_disk(value: str | DiskConfig) -> str | DiskConfig:

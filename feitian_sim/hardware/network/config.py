@@ -2,35 +2,36 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field, field_validator
 
 from feitian_sim.hardware.power.models import PowerLine
 from feitian_sim.kernel import Bandwidth, Duration, StrictModel
+from feitian_sim.kernel.setting_marks import Acts, Basis
 
 
 class NetLatency(StrictModel):
     """Latencies of a message, or of the first byte of a bulk transfer, without its transmission time."""
 
-    nic: Duration = Field(
+    nic: Annotated[Duration, Acts.COST] = Field(
         default="5us",
         validate_default=True,
         description="Machine to its switch or back, one way; default 5us. Source: kernel bypass is 1-2 us, kernel TCP "
         "10-20 us (Kalia et al., NSDI 2019); the latency of published simulator comparisons.",
     )
-    rack: Duration = Field(
+    rack: Annotated[Duration, Acts.COST] = Field(
         default="10us",
         validate_default=True,
         description="Between switches, one way, each hop; default 10us. Source: store-and-forward of a full frame "
         "at 10 Gbit/s plus a loaded switch's buffer (Guo et al., SIGCOMM 2015: 250 us round trip at most).",
     )
-    local: Duration = Field(
+    local: Annotated[Duration, Acts.COST] = Field(
         default="2us",
         validate_default=True,
         description="Between two processes of one machine; default 2us. Source: loopback without the wire.",
     )
-    jitter: Duration = Field(
+    jitter: Annotated[Duration, Acts.COST] = Field(
         default="2us",
         validate_default=True,
         description="Largest random addition, uniform, per message; default 2us. Source: a tenth of a cross-rack way.",
@@ -43,7 +44,7 @@ class ZonePair(StrictModel):
     between: tuple[str, ...] = Field(
         min_length=2, max_length=2, description="The two zones (names); no default. Source: set by the experiment."
     )
-    latency: Duration = Field(
+    latency: Annotated[Duration, Acts.COST] = Field(
         description="Replaces cluster.zones.latency for them, one way, in time units; no default. Source: half of the "
         "round trip that ping measures."
     )
@@ -58,7 +59,7 @@ class ZonesConfig(StrictModel):
         description="Zones (count), called z0, z1, ..., each with an equal share of consecutive racks; default: those "
         "that machine_list names. Source: set by the experiment.",
     )
-    latency: Duration = Field(
+    latency: Annotated[Duration, Acts.COST, Basis.MEASURED] = Field(
         default="350us",
         validate_default=True,
         description="Added between two zones, one way, in time units; default 350us. Source: IBM Cloud's network latency "
@@ -96,7 +97,7 @@ class _Network(StrictModel):
         "thousands of flows run, 10ms saves most of the time for solving. Source: TCP needs some round trips to change "
         "its rate.",
     )
-    stall_timeout: Duration = Field(
+    stall_timeout: Annotated[Duration, Acts.DELAY] = Field(
         default="6s",
         validate_default=True,
         gt=0,
@@ -114,7 +115,7 @@ class TreeNetwork(_Network):
     """Tree network: top-of-rack switches on one core, as in GFS- and Fuxi-era clusters."""
 
     kind: Literal["tree"] = Field(default="tree", description="A two-level tree.")
-    oversubscription: float = Field(
+    oversubscription: Annotated[float, Acts.COST] = Field(
         default=1.0,
         gt=0,
         description="Sum of a rack's NIC bandwidths over its uplink (ratio); default 1. Source: the neutral choice; "

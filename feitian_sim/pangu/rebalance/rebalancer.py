@@ -11,12 +11,14 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from typing import Annotated
 
 import numpy as np
 import numpy.typing as npt
 from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Bandwidth, Duration, Stream, StrictModel, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 
@@ -96,13 +98,13 @@ class DiskBalance(StrictModel):
         description="A disk's use may differ by this much (a share of its capacity, no unit) from that of all disks of "
         "its server; default 0.1. Source: dfs.disk.balancer.plan.threshold.percent of HDFS, 10 %.",
     )
-    bandwidth: Bandwidth = Field(
+    bandwidth: Annotated[Bandwidth, Acts.THROTTLE] = Field(
         default=written("10MB/s"),
         gt=0,
         description="Bandwidth limit of moves between a server's disks; default 10MB/s. Source: "
         "dfs.disk.balancer.max.disk.throughputInMBperSec of HDFS.",
     )
-    interval: Duration = Field(
+    interval: Annotated[Duration, Acts.PAUSE] = Field(
         default=written("1m"),
         gt=0,
         description="How often a server checks its disks; default 1m. Source: as pangu.rebalance.interval.",
@@ -115,25 +117,25 @@ class Rebalancer(StrictModel):
     Subclasses define ``plan``. Test a custom rebalancer with ``feitian_sim.testing``.
     """
 
-    interval: Duration = Field(
+    interval: Annotated[Duration, Acts.PAUSE] = Field(
         default=written("1m"),
         gt=0,
         description="How often the master plans moves, unless most of the last plan still waits; default 1m. Source: "
         "mgr/balancer/sleep_interval of Ceph, 60 s.",
     )
-    bandwidth: Bandwidth = Field(
+    bandwidth: Annotated[Bandwidth, Acts.THROTTLE] = Field(
         default=written("100MB/s"),
         gt=0,
         description="Bandwidth limit of all moves of one server, in and out; default 100MB/s. Source: "
         "dfs.datanode.balance.bandwidthPerSec of HDFS 3.",
     )
-    per_server: int = Field(
+    per_server: Annotated[int, Acts.THROTTLE] = Field(
         default=5,
         ge=1,
         description="Moves that a server may take part in at once (count), by disks as pangu.repair.per_server; default "
         "5. Source: dfs.datanode.balance.max.concurrent.moves, first default.",
     )
-    per_cluster: int = Field(
+    per_cluster: Annotated[int, Acts.THROTTLE] = Field(
         default=1000,
         ge=1,
         description="Moves in the cluster at once (count); default 1000. Source: dfs.balancer.moverThreads of HDFS.",

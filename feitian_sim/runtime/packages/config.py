@@ -8,18 +8,19 @@ from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 
 
 class UnpackConfig(StrictModel):
     """Settings for unpacking a downloaded package."""
 
-    ratio: float = Field(
+    ratio: Annotated[float, Acts.COST, Basis.MEASURED] = Field(
         default=3.15,
         ge=0,
         description="Bytes on the disk for each byte of a package; 0: it is used without unpacking (ratio); default "
         "3.15. Source: own measurement, gzip -6 of 514 MB of shared libraries and Python.",
     )
-    rate: Bandwidth = Field(
+    rate: Annotated[Bandwidth, Basis.MEASURED] = Field(
         default=written("200MB/s"),
         gt=0,
         description="Unpacking throughput, in bandwidth units; default 200MB/s. Source: own measurement of the same "
@@ -41,7 +42,7 @@ class SpreadConfig(StrictModel):
         description="The unit of transfer, in size units: a machine forwards a piece when it has all of it; "
         "default 16MiB. Source: own assumption; Dragonfly has 4 MiB, which is four times as many events.",
     )
-    parallel_downloads: Annotated[int, OneOf(2, 4)] = Field(
+    parallel_downloads: Annotated[int, OneOf(2, 4), Acts.CAPACITY] = Field(
         default=8,
         ge=1,
         description="Pieces that a machine fetches at a time, of all packages (count); default 8. Source: own "

@@ -10,6 +10,7 @@ from pydantic import Field, field_validator, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -23,13 +24,13 @@ _NAME = r"^[a-z][a-z0-9-]{0,30}[a-z0-9]$"
 class HealthConfig(StrictModel):
     """Settings for the health checks that routers run on an application's VM instances."""
 
-    every: Annotated[Duration, Times(0.5)] = Field(
+    every: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("5s"),
         gt=0,
         description="Time between two checks of an instance by a router, in time units; default 5s. Source: the real "
         "service's load balancer checks every 2s, AWS's every 30s.",
     )
-    timeout: Duration = Field(
+    timeout: Annotated[Duration, Acts.DELAY] = Field(
         default=written("2s"),
         gt=0,
         description="A check fails without an answer within this time, in time units; default 2s. Source: as every.",
@@ -40,7 +41,7 @@ class HealthConfig(StrictModel):
         description="Checks in a row that an instance must pass to get requests again (count); default 2. Of a new one "
         "the first is enough. Source: rise of HAProxy.",
     )
-    fall: Annotated[int, OneOf(1, 2)] = Field(
+    fall: Annotated[int, OneOf(1, 2), Acts.DELAY] = Field(
         default=3,
         ge=1,
         description="Checks in a row that must fail until it gets none (count); default 3. Source: fall of HAProxy.",
@@ -130,7 +131,9 @@ class ScaleConfig(StrictModel):
     """Autoscaling settings, which adapt an application's number of instances to its load."""
 
     min: int = Field(default=2, ge=0, description="Minimum instances (count); default 2. Source: one may fail.")
-    max: int = Field(default=10, ge=1, description="Maximum instances (count); default 10. Source: chosen.")
+    max: Annotated[int, Acts.CAPACITY] = Field(
+        default=10, ge=1, description="Maximum instances (count); default 10. Source: chosen."
+    )
     cpu: Ratio | None = Field(
         default=None, gt=0, description="Target CPU utilisation of the instances (ratio): 60%. Default: not used."
     )
@@ -148,7 +151,7 @@ class ScaleConfig(StrictModel):
         description="No scaling while the load is within this share of the target (ratio); default 10%. Source: "
         "horizontal pod autoscaler of Kubernetes.",
     )
-    cool_down_out: Annotated[Duration, Times(0.5, 2)] = Field(
+    cool_down_out: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
         default=written("1m"),
         description="Time after instances were added until more are, in time units; default 1m. Source: own assumption, "
         "above the start of an instance.",
@@ -183,18 +186,18 @@ class ScaleConfig(StrictModel):
 class RolloutConfig(StrictModel):
     """Settings for a rolling release, in which instances of a new version replace the old instances."""
 
-    surge: Annotated[int, OneOf(1, 2)] = Field(
+    surge: Annotated[int, OneOf(1, 2), Acts.THROTTLE] = Field(
         default=1,
         ge=1,
         description="Instances beyond the desired number while a version is released (count); default 1. This many are "
         "replaced at once. Source: maxSurge of Kubernetes, 25%.",
     )
-    soak: Annotated[Duration, Times(0.5, 2)] = Field(
+    soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE] = Field(
         default=written("10s"),
         description="Time for which a new instance must have been healthy before it replaces another one, in time units; "
         "default 10s. Source: minReadySeconds of Kubernetes, which is 0.",
     )
-    drain: Annotated[Duration, Times(2)] = Field(
+    drain: Annotated[Duration, Times(2), Acts.PAUSE] = Field(
         default=written("10s"),
         description="Time from the update that an instance leaves until it is stopped, in time units; default 10s. If it "
         "is shorter than reload, routers send requests to an instance that is gone. Source: deregistration delay of AWS, "
@@ -219,7 +222,7 @@ class VersionConfig(StrictModel):
     """One version of an application, with the settings in which it differs from the application's."""
 
     version: Version = Field(description="Its number: numbers with dots, in quotes ('1.10').")
-    start: DurationDistribution = Field(
+    start: Annotated[DurationDistribution, Acts.COST] = Field(
         default="5s",
         validate_default=True,
         description="Time from the boot of an instance until it serves, in time units, or a distribution; default 5s. "
@@ -229,7 +232,9 @@ class VersionConfig(StrictModel):
     errors: Ratio = Field(
         default=0.0, description="Share of its requests that it answers with the error 500 (ratio); default 0."
     )
-    slowdown: float = Field(default=1.0, gt=0, description="Factor by which its steps compute longer (ratio); default 1.")
+    slowdown: Annotated[float, Acts.COST] = Field(
+        default=1.0, gt=0, description="Factor by which its steps compute longer (ratio); default 1."
+    )
     pages: Mapping[str, PageConfig] = Field(
         default={}, description="Pages that are new or different in it; default none."
     )
@@ -252,7 +257,7 @@ class ApplicationConfig(StrictModel):
     flavour: str = Field(
         default="c-large", description="Flavour of its instances, one of ecs.flavours; default c-large: 2 cores, 4 GiB."
     )
-    threads: Annotated[int, Times(0.5, 2)] = Field(
+    threads: Annotated[int, Times(0.5, 2), Acts.CAPACITY] = Field(
         default=32,
         ge=1,
         description="Requests that an instance executes at a time, and that a router sends it (count); default 32. "
@@ -263,7 +268,7 @@ class ApplicationConfig(StrictModel):
         description="Admission policy for the requests that wait for an instance's threads; it rejects with the error "
         "503, which a router may retry.",
     )
-    instances: int = Field(
+    instances: Annotated[int, Acts.CAPACITY] = Field(
         default=2, ge=0, description="Instances at the start, and later where there is no scale (count); default 2."
     )
     scale: ScaleConfig | None = Field(default=None, description="Scaling by load; default: none.")
@@ -313,19 +318,19 @@ class AceConfig(StrictModel):
         description="Control servers, one of which leads (count); default 3. Source: as many as Pangu's masters.",
     )
     first_leader: FirstLeader = None
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="After this much silence another control server is elected, and a router is no longer found, in time "
         "units; default 6s. Source: as for Pangu's masters.",
     )
-    routers: int = Field(
+    routers: Annotated[int, Acts.CAPACITY] = Field(
         default=3,
         ge=1,
         le=100,
         description="Routers, spread over zones and racks (count); default 3. Source: two may fail.",
     )
-    report: Annotated[Duration, Times(0.5)] = Field(
+    report: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("10s"),
         gt=0,
         description="How often a router reports load and health to the control server, in time units; default 10s. What "

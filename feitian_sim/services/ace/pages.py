@@ -11,6 +11,7 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from feitian_sim.kernel import DurationDistribution, Size, StrictModel, written
+from feitian_sim.kernel.setting_marks import Acts
 
 Subject = Literal["item", "user"]
 Statement = Literal["select", "select-range", "update", "insert", "delete"]
@@ -20,14 +21,14 @@ class ComputeStep(StrictModel):
     """Page step that uses CPU time on one vCPU of the VM."""
 
     kind: Literal["compute"]
-    time: DurationDistribution = Field(description="CPU time: 5ms, or a distribution.")
+    time: Annotated[DurationDistribution, Acts.COST] = Field(description="CPU time: 5ms, or a distribution.")
 
 
 class SleepStep(StrictModel):
     """Waits without using a CPU, as for a service outside the platform. The page keeps its thread."""
 
     kind: Literal["sleep"]
-    time: DurationDistribution = Field(description="Waiting time: 100ms, or a distribution.")
+    time: Annotated[DurationDistribution, Acts.COST] = Field(description="Waiting time: 100ms, or a distribution.")
 
 
 class ReadRowStep(StrictModel):

@@ -12,6 +12,7 @@ from feitian_sim.hardware import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kernel.units import format_size
 from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -46,12 +47,12 @@ class ImageConfig(StrictModel):
         gt=0,
         description="Size of its content, in size units; default 256MiB. Source: a minimal cloud image of Ubuntu 22.04.",
     )
-    boot_read: Annotated[Size, Times(0.25, 0.5)] = Field(
+    boot_read: Annotated[Size, Times(0.25, 0.5), Acts.COST] = Field(
         default=written("128MiB"),
         description="Bytes that an instance reads of it to boot, in size units; default 128MiB. Source: own assumption, "
         "half of the image.",
     )
-    boot_cpu: Annotated[Duration, Times(0.25, 2)] = Field(
+    boot_cpu: Annotated[Duration, Times(0.25, 2), Acts.COST] = Field(
         default=written("4s"),
         description="CPU time until the program of an instance runs, in time units; default 4s. Source: own "
         "assumption: kernel and first services of a small Linux.",
@@ -81,7 +82,7 @@ class HostsConfig(StrictModel):
     heartbeat: Annotated[Duration, Times(0.5)] = Field(
         default=written("3s"), gt=0, description="Heartbeat interval of hosts, in time units; default 3s. Source: Fuxi's."
     )
-    timeout: Duration = Field(
+    timeout: Annotated[Duration, Acts.DELAY] = Field(
         default=written("18s"),
         gt=0,
         description="Time without a heartbeat after which a host counts as dead and its instances start elsewhere, in "
@@ -175,7 +176,7 @@ class MigrationConfig(StrictModel):
         description="Multiple of its memory size sent before the instance is stopped anyway (ratio); default 3. Source: "
         "Xen.",
     )
-    rate: Bandwidth | None = Field(
+    rate: Annotated[Bandwidth | None, Acts.THROTTLE] = Field(
         default=None,
         gt=0,
         description="Largest rate at which memory is sent, in bytes per time; default: what the network gives.",
@@ -207,7 +208,7 @@ class EcsConfig(StrictModel):
         default=3, ge=1, description="Masters, one of which leads (count); default 3. Source: as Pangu's masters."
     )
     first_leader: FirstLeader = None
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout of the masters in Nuwa: after it another one leads, in time units; default 6s. "

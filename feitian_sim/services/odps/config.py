@@ -15,6 +15,7 @@ from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.common.requests import MasterClientConfig
@@ -35,7 +36,7 @@ class ProjectConfig(StrictModel):
         description="Quota group of Fuxi (fuxi.schedule.groups) in which its queries run; default: the first one. All "
         "queries of the project share it.",
     )
-    queries: Annotated[int, Times(0.5, 2)] = Field(
+    queries: Annotated[int, Times(0.5, 2), Acts.CAPACITY] = Field(
         default=100,
         ge=1,
         description="Maximum queries that run at once (count); others wait in their order; default 100. Source: own "
@@ -174,56 +175,56 @@ class TableConfig(StrictModel):
 class CostConfig(StrictModel):
     """Cost model for one task instance of a query stage, on one CPU core."""
 
-    start: Annotated[Duration, Times(0.25, 2)] = Field(
+    start: Annotated[Duration, Times(0.25, 2), Acts.COST, Basis.FITTED] = Field(
         default=written("470ms"),
         description="Time for each instance beside its rows, in time units; default 470ms. Source: calibrated on the "
         "work of TPC-H's queries in Spark at 10 GB (Decima, SIGCOMM 2019).",
     )
-    scan: Annotated[float, Field(ge=0)] = Field(
+    scan: Annotated[float, Field(ge=0), Acts.COST, Basis.FITTED] = Field(
         default=30.0,
         description="Time for each byte that it reads of a table (ns); default 30. Source: as for start.",
     )
-    exchange: Annotated[float, Field(ge=0)] = Field(
+    exchange: Annotated[float, Field(ge=0), Acts.COST] = Field(
         default=10.0,
         description="Time for each byte that it reads of earlier stages (ns); default 10. Source: own assumption; at 10 "
         "GB it adds little.",
     )
-    expression: Annotated[float, Field(ge=0)] = Field(
+    expression: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=2.0,
         description="Time for each row and each operator or function in a filter, column or aggregate (ns); default 2. "
         "Source: measured in Spark 3.5 on a Xeon at 2 GHz (tests/tools/sql_costs.py).",
     )
-    pattern: Annotated[float, Field(ge=0)] = Field(
+    pattern: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=1400.0,
         description="Time for each row and each function of a regular expression or of JSON (ns); "
         "default 1400. Source: as for expression.",
     )
-    hash_insert: Annotated[float, Field(ge=0)] = Field(
+    hash_insert: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=210.0,
         description="Time for each group, and for each row of a map join's small side on each instance (ns); "
         "default 210. Source: as for expression.",
     )
-    hash_probe: Annotated[float, Field(ge=0)] = Field(
+    hash_probe: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=75.0,
         description="Time for each row that is grouped, and for each row of a map join's large side (ns); "
         "default 75. Source: as for expression.",
     )
-    pair: Annotated[float, Field(ge=0)] = Field(
+    pair: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=5.0,
         description="Time for each pair of rows with equal keys in a join; without keys, for all pairs (ns); "
         "default 5. Source: as for expression.",
     )
-    compare: Annotated[float, Field(ge=0)] = Field(
+    compare: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=40.0,
         description="Time for each of the n log2 n comparisons of a sort, a window or a shuffle join (ns); "
         "default 40. Source: as for expression.",
     )
-    window: Annotated[float, Field(ge=0)] = Field(
+    window: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=1800.0,
         description="Time for each row and each window of a query, beside its sort (ns); default 1800. Source: as for "
         "expression.",
     )
-    shuffle: Annotated[float, Field(ge=0)] = Field(
+    shuffle: Annotated[float, Field(ge=0), Acts.COST, Basis.MEASURED] = Field(
         default=350.0,
         description="Time for each row that it gets from a shuffle, beside exchange for its bytes (ns); default 350. "
         "Source: as for expression; a row of 16 bytes took 510 ns to write and read.",
@@ -242,7 +243,7 @@ class OdpsConfig(StrictModel):
         default=3, ge=1, description="Masters, one of which leads (count); default 3. Source: as Pangu's masters."
     )
     first_leader: FirstLeader = None
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout of the masters in Nuwa: after it another one leads, in time units; default 6s. "
@@ -288,7 +289,7 @@ class OdpsConfig(StrictModel):
         "default one core and 2GiB. Source: MaxCompute, odps.stage.mapper.mem and "
         "odps.stage.reducer.cpu, rounded.",
     )
-    compile: Annotated[Duration, Times(4, 16)] = Field(
+    compile: Annotated[Duration, Times(4, 16), Acts.COST] = Field(
         default=written("100ms"),
         description="CPU time of the master for compiling a statement, in time units; default 100ms. Source: own "
         "assumption, that of this compiler for a query of TPC-H.",

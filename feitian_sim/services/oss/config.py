@@ -8,6 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.services.common.requests import RequestPolicyConfig
@@ -65,7 +66,7 @@ class OssClientConfig(RequestPolicyConfig):
         description="Part size: larger objects are uploaded and downloaded in parts of this size, in size units; default "
         "8MiB. Source: multipart_chunksize of the AWS command line.",
     )
-    parallel: Annotated[int, OneOf(1, 2, 16)] = Field(
+    parallel: Annotated[int, OneOf(1, 2, 16), Acts.CAPACITY] = Field(
         default=4,
         ge=1,
         description="Parts of one object in flight at once (count); default 4. Source: own assumption; the AWS command "
@@ -76,13 +77,13 @@ class OssClientConfig(RequestPolicyConfig):
 class OssConfig(StrictModel):
     """The object store."""
 
-    servers: int = Field(
+    servers: Annotated[int, Acts.CAPACITY] = Field(
         default=4,
         ge=1,
         description="Servers, spread over zones and racks (count); default 4. Source: chosen; they "
         "keep nothing, so any number serves.",
     )
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout: a server that was silent for so long is no longer found by its clients, in time "
@@ -117,7 +118,7 @@ class OssConfig(StrictModel):
         description="CPU time of a server for a request beside its content, in time units; default 200us. Source: "
         "own assumption: a request in HTTP with its signature, a few times that of one of Kuafu.",
     )
-    digest_rate: Annotated[Bandwidth, Times(0.05, 0.25)] = Field(
+    digest_rate: Annotated[Bandwidth, Times(0.05, 0.25), Basis.MEASURED] = Field(
         default=written("600MB/s"),
         gt=0,
         description="Speed at which one core computes the entity tag of what is written, in bytes per time; default "

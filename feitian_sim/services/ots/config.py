@@ -14,6 +14,7 @@ from feitian_sim.fuxi.service.description import MAX_PARTITIONS, HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Threshold
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -97,10 +98,10 @@ class OtsConfig(StrictModel):
         description="Name of the instance, which is a service of Fuxi: 3 to 16 letters, digits and -; default ots. "
         "Source: the limits of the real service.",
     )
-    workers: int = Field(
+    workers: Annotated[int, Acts.CAPACITY] = Field(
         default=4, ge=1, le=100_000, description="Workers that serve partitions (count); default 4. Source: chosen."
     )
-    threads: Annotated[int | None, OneOf(1, 4)] = Field(
+    threads: Annotated[int | None, OneOf(1, 4), Acts.CAPACITY] = Field(
         default=None,
         ge=1,
         le=1024,
@@ -167,6 +168,10 @@ class OtsConfig(StrictModel):
     def thread_count(self) -> int:
         """``threads``, or its default."""
         return self.threads or min(1024, math.ceil(self.resources.cpu))
+
+    def derive_defaults(self, _cluster: ClusterConfig) -> dict[str, object]:
+        """See :mod:`feitian_sim.kernel.setting_marks`."""
+        return {"threads": self.thread_count}
 
     def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""

@@ -8,6 +8,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, OneOf, Threshold, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 
 
 class StorageConfig(StrictModel):
@@ -38,7 +39,7 @@ class StorageConfig(StrictModel):
         description="Bits of the bloom filter for each row (count): 10 let one of a hundred needless reads through; "
         'default 10. Source: RocksDB wiki, "RocksDB Bloom Filter".',
     )
-    cache: Annotated[Size, Threshold("1kB", "64kB")] = Field(
+    cache: Annotated[Size, Threshold("1kB", "64kB"), Acts.CAPACITY] = Field(
         default=written("64MiB"),
         ge=0,
         description="Size of a partition's block cache, in size units; default 64MiB. Source: own assumption: a "
@@ -54,7 +55,7 @@ class StorageConfig(StrictModel):
         description="Compaction policy, which says what sorted files are merged: levelled, tiered, {kind: tiered, runs: "
         "8}, or file.py:Class; default levelled. Source: the default of RocksDB.",
     )
-    merge_rate: Annotated[Bandwidth, Times(0.01, 0.1)] = Field(
+    merge_rate: Annotated[Bandwidth, Times(0.01, 0.1), Acts.THROTTLE] = Field(
         default=written("200MB/s"),
         gt=0,
         description="Rate at which a core merges sorted files, in units of bandwidth; default 200MB/s. Source: own "
@@ -84,16 +85,16 @@ class StorageConfig(StrictModel):
 class CostConfig(StrictModel):
     """CPU time of requests at a worker, excluding network and file I/O. Defaults match a 2006 tablet server."""
 
-    read: Annotated[Duration, Cost()] = Field(
+    read: Annotated[Duration, Cost(), Basis.FITTED] = Field(
         default=written("185us"),
         description="Cost of each row that is read by its key, in time units; default 185us. Source: Bigtable, OSDI "
         "2006, fig. 6: two cores read 10,811 rows/s from memory.",
     )
-    write: Annotated[Duration, Cost()] = Field(
+    write: Annotated[Duration, Cost(), Basis.FITTED] = Field(
         default=written("226us"),
         description="Cost of each row that is written, in time units; default 226us. Source: as read: 8,850 rows/s.",
     )
-    scan: Annotated[Duration, Cost()] = Field(
+    scan: Annotated[Duration, Cost(), Basis.FITTED] = Field(
         default=written("130us"),
         description="Cost of each row that a scan returns, in time units; default 130us. Source: as read: 15,385 rows/s.",
     )

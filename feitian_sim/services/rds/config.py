@@ -11,6 +11,7 @@ from feitian_sim.hardware.location import Location
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.config_types import merge_settings
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -22,7 +23,7 @@ _NAME = r"^[a-z][a-z0-9-]{0,61}[a-z0-9]$"
 class StorageConfig(StrictModel):
     """Storage engine of a database: buffer pool, redo log and checkpoints."""
 
-    buffer: Annotated[Size, Times(0.25, 4)] = Field(
+    buffer: Annotated[Size, Times(0.25, 4), Acts.CAPACITY] = Field(
         default=written("128MiB"),
         ge=1 << 20,
         description="Buffer pool of each member, in size units; default 128MiB, at least 1MiB. Source: "
@@ -33,7 +34,7 @@ class StorageConfig(StrictModel):
         description="Whether the buffer pools are empty at the start; default false: they are in their steady state. A "
         "member that restarts always has an empty one. Source: set by the experiment.",
     )
-    log: Annotated[Size, Times(0.5, 4)] = Field(
+    log: Annotated[Size, Times(0.5, 4), Acts.CAPACITY] = Field(
         default=written("100MiB"),
         ge=1 << 16,
         description="Size of the redo log, which is a circular buffer, in size units; default 100MiB. At half of it "
@@ -94,7 +95,7 @@ class ReplicationConfig(StrictModel):
         "default flushed. Source: MySQL's relay log with sync_relay_log=1; received is what semi-synchronous "
         "replication asks for.",
     )
-    standby_timeout: Annotated[Duration, Times(0.5)] = Field(
+    standby_timeout: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
         default=written("10s"),
         gt=0,
         description="Timeout of the standby's acknowledgement, after which the primary commits unreplicated, where "
@@ -106,7 +107,7 @@ class ReplicationConfig(StrictModel):
         description="Interval of the primary's heartbeats to members when there are no new redo records, in time "
         "units; default 1s. Source: own assumption; it bounds the error of a replica's lag.",
     )
-    session: Duration = Field(
+    session: Annotated[Duration, Acts.DELAY] = Field(
         default=written("10s"),
         gt=0,
         description="Time of the primary's lease in Nuwa, in time units; default 10s. Source: failover in 10 to 16 s, "
@@ -118,12 +119,12 @@ class ReplicationConfig(StrictModel):
         description="Delay before a member retries reaching the primary, in time units; default 500ms. Source: own "
         "assumption.",
     )
-    apply_cpu: Annotated[Duration, Cost(background=True)] = Field(
+    apply_cpu: Annotated[Duration, Cost(background=True), Basis.MEASURED] = Field(
         default=written("9us"),
         description="CPU time of a standby or replica for each row that it applies, in time units; default 9us. "
         "Source: 457 ms for an update of 50,194 rows in MySQL 8.0 (hackmysql.com).",
     )
-    appliers: Annotated[int, OneOf(1, 2, 16)] = Field(
+    appliers: Annotated[int, OneOf(1, 2, 16), Acts.CAPACITY] = Field(
         default=4,
         ge=1,
         le=1024,
@@ -201,7 +202,9 @@ class DatabaseConfig(StrictModel):
     flavour: str | None = Field(
         default=None, description="Flavour of its instances, one of ecs.flavours; default: by cores and memory."
     )
-    cores: int = Field(default=4, ge=1, description="Cores of each member (count); default 4. Source: chosen.")
+    cores: Annotated[int, Acts.CAPACITY] = Field(
+        default=4, ge=1, description="Cores of each member (count); default 4. Source: chosen."
+    )
     memory: Size = Field(
         default=written("8GiB"), gt=0, description="Memory of each member, in size units; default 8GiB. Source: chosen."
     )

@@ -10,13 +10,14 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from dataclasses import dataclass
-from typing import Literal, Protocol, TypeVar
+from typing import Annotated, Literal, Protocol, TypeVar
 
 import numpy as np
 import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kernel.units import parse_value
 
 Floats = npt.NDArray[np.float64]
@@ -97,7 +98,7 @@ class RuleOptions(StrictModel):
         description="Hysteresis: an alarm that fires ends when the score is back at this value; in the unit of the "
         "score, default the limit. Source: set by the experiment.",
     )
-    for_: Duration = Field(
+    for_: Annotated[Duration, Acts.DELAY] = Field(
         alias="for",
         default=written("0s"),
         ge=0,
@@ -122,7 +123,7 @@ class RuleOptions(StrictModel):
         description="How the samples of one period, and the periods of a window, become one value (no unit); default "
         "mean. Source: set by the experiment.",
     )
-    period: Duration | None = Field(
+    period: Annotated[Duration | None, Acts.DELAY] = Field(
         default=None,
         gt=0,
         description="Time between evaluations, in time units; default shennong.period. To look further back without "

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field
 
@@ -11,6 +11,7 @@ from feitian_sim.kernel import (
     DurationDistribution,
     written,
 )
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Arrival, Load, ShapedLoad
 
@@ -38,7 +39,9 @@ class RequestsLoad(ShapedLoad):
 
     kind: Literal["requests"]
     arrival: Arrival = Field(description="{kind: poisson, rate: 80/s}.")
-    service: DurationDistribution = Field(description="Time on a core: {kind: exponential, mean: 10ms}.")
+    service: Annotated[DurationDistribution, Acts.COST] = Field(
+        description="Time on a core: {kind: exponential, mean: 10ms}."
+    )
     machine: str | None = Field(default=None, description="Whose cores: r0/m0. Default: the first server.")
     stop: Duration | None = Field(default=None, description="No request arrives after this. Default: the end.")
     limit: int | None = Field(default=None, ge=1, description="Requests in all. Default: no limit.")

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.workloads.history_config import HistoryLoad, unscripted
 from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.operation_mix import OperationMix, weight
@@ -33,7 +34,7 @@ class NuwaLoad(PacedLoad):
 
     kind: Literal["nuwa"]
     ratios: NuwaRatios = Field(description="Weights: {get: 0.7, put: 0.3}.")
-    outstanding: int = Field(
+    outstanding: Annotated[int, Acts.DEMAND] = Field(
         default=1,
         ge=1,
         description="Closed load: operations that each client has in flight (count); default 1. Source: a client that "

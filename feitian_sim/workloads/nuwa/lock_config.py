@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.workloads.paced_config import Load
 
 
@@ -14,9 +15,11 @@ class LockLoad(Load):
     """Load whose clients repeatedly acquire a random lock, work while holding it, release it, and pause."""
 
     kind: Literal["lock"]
-    clients: int = Field(ge=1, description="Number of clients (count).")
+    clients: Annotated[int, Acts.DEMAND] = Field(ge=1, description="Number of clients (count).")
     locks: int = Field(default=1, ge=1, description="Number of locks (count); default 1.")
-    hold: DurationDistribution = Field(description="Time for which a lock is held: {kind: exponential, mean: 1s}.")
+    hold: Annotated[DurationDistribution, Acts.COST] = Field(
+        description="Time for which a lock is held: {kind: exponential, mean: 1s}."
+    )
     think: DurationDistribution | None = Field(
         default=None, description="Pause of a client before it requests the next lock. Default 0s."
     )

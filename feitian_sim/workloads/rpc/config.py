@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Size, StrictModel, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu.load_balancing import BalanceName
 from feitian_sim.runtime.admission import AdmissionConfig
 from feitian_sim.workloads.lint import LoadScope
@@ -68,7 +69,7 @@ class RpcLoad(ShapedLoad):
     arrival: Arrival | None = Field(
         default=None, description="Open load: arrivals of all callers together: {kind: poisson, rate: 2/s}."
     )
-    outstanding: int | None = Field(
+    outstanding: Annotated[int | None, Acts.DEMAND] = Field(
         default=None, ge=1, description="Closed load: calls that each caller has in flight (count)."
     )
     think: DurationDistribution | None = Field(default=None, description="Closed load: pause between calls. Default 0s.")
@@ -81,7 +82,7 @@ class RpcLoad(ShapedLoad):
     reply_size: Size = Field(
         default=written("256B"), ge=64, description="Size of each reply, in size units; default 256B."
     )
-    service: DurationDistribution | None = Field(
+    service: Annotated[DurationDistribution | None, Acts.COST] = Field(
         default=None, description="Time that a server's only thread needs for each call. Default: none."
     )
     admission: AdmissionConfig | None = Field(

@@ -20,3 +20,7 @@ kuafu:
   threads_per_disk: 3
   # Fitted to reads of 4 KiB.
   cpu_per_message: 45us
+# For `feitian sensitivity`: the values that are not just taken from a configuration.
+x-basis:
+  pangu.block_file.write_cpu: fitted
+  kuafu.cpu_per_message: fitted

@@ -27,3 +27,6 @@ fuxi:
     backoff: 120s
     backup: {enabled: false}
     blacklist: {enabled: false}
+# For `feitian sensitivity`: the values that are not just taken from a configuration.
+x-basis:
+  fuxi.tubo.process_start: measured

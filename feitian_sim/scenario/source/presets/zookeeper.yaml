@@ -22,3 +22,7 @@ nuwa:
     election_spread: 100ms
     # Drawn between half of snapCount (100000) and all of it.
     snapshot_every: 75000
+# For `feitian sensitivity`: the values that are not just taken from a configuration.
+x-basis:
+  nuwa.log.election_delay: fitted
+  nuwa.log.election_spread: fitted
