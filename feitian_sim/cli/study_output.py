@@ -16,6 +16,7 @@ from feitian_sim.cli.summary import format_notes, print_footer, print_summary, s
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.answer.comparison_table import TableCell, TableRow
+    from feitian_sim.experiments.answer.notes import Note
     from feitian_sim.experiments.compare.comparison import Comparison
     from feitian_sim.experiments.studies.result import StudyResult
 
@@ -38,8 +39,6 @@ _SIDE_BY_SIDE = 5
 
 def _print_paths(result: Result) -> None:
     directory = shown_path(result.directory)
-    for line in format_notes(result.notes):
-        click.echo(line)
     click.echo(f"Results  {directory}")
     if (result.directory / "report.html").is_file():
         click.echo(f"Report   {directory}/report.html")
@@ -48,12 +47,19 @@ def _print_paths(result: Result) -> None:
     click.echo(f"digest {result.digest}")
 
 
+def _print_notes_and_paths(result: Result) -> None:
+    """The footer of a study whose answer shows the values that the scenario requires."""
+    for line in format_notes(result.notes, (requirement.metric for requirement in result.study.base.requirements)):
+        click.echo(line)
+    _print_paths(result)
+
+
 class Printer(NamedTuple):
     """Prints a kind of study. ``problems`` returns lines for stderr, also with ``--json``."""
 
     answer: Callable[[Result, Options], None]
     problems: Callable[[Result], Sequence[str]] = lambda _: ()
-    footer: Callable[[Result], None] = _print_paths
+    footer: Callable[[Result], None] = _print_notes_and_paths
     #: Whether the answer includes the warnings that arise during the study.
     shows_warnings: bool = False
 
@@ -75,7 +81,9 @@ def _missed(result: Result) -> list[str]:
 
 
 def _print_run(result: Result, given: Options) -> None:
-    print_summary(result.details, notes=result.notes, everything=given.get("everything", False))
+    print_summary(
+        result.details, notes=result.notes, scenario=result.study.base.scenario, everything=given.get("everything", False)
+    )
 
 
 def _print_sweep(result: Result, _: Options) -> None:
@@ -86,10 +94,14 @@ def _print_sweep(result: Result, _: Options) -> None:
     if head := [line for each in texts for line in textwrap.wrap(each, _COLUMNS, subsequent_indent="  ")]:
         click.echo("\n".join((*head, "")))
     (columns, rows), maximum = text.table(summary, _SWEEP_METRICS), MAX_LINES - 3 - _FOOTER_LINES
-    maximum -= len(format_notes(result.notes))
+    expected = [expectation.metric for expectation in result.study.base.expectations]
+    note_lines = format_notes(result.notes, [*summary["shown"][:_SWEEP_METRICS], *expected])
+    maximum -= len(note_lines)
     print_table(columns, rows[:maximum], right=range(len(summary["axes"]), len(columns)))
     if len(rows) > maximum:
         click.echo(f"... {len(rows) - maximum} more points in summary.csv")
+    for line in note_lines:
+        click.echo(line)
 
 
 def _print_find(result: Result, _: Options) -> None:
@@ -144,10 +156,10 @@ def _print_place(result: Result, _: Options) -> None:
 
 
 def _print_compare(result: Result, given: Options) -> None:
-    print_comparison(result.details.comparison, given.get("metrics", ()), len(format_notes(result.notes)))
+    print_comparison(result.details.comparison, given.get("metrics", ()), result.notes)
 
 
-def print_comparison(comparison: Comparison, metrics: Sequence[str], note_lines: int = 0) -> None:
+def print_comparison(comparison: Comparison, metrics: Sequence[str], notes: Sequence[Note] = ()) -> None:
     """Print the answer of a comparison, and as much of its table as fits on the screen; only ``metrics`` if given."""
     from feitian_sim.experiments.answer.comparison_table import main_rows
 
@@ -160,15 +172,19 @@ def print_comparison(comparison: Comparison, metrics: Sequence[str], note_lines:
     head = [line for text in (comparison.question, *document["answer"]) for line in textwrap.wrap(text, width)]
     foot = textwrap.wrap(_legend(comparison), width)
     foot += [f"not measured: {name}" for name in comparison.shown_first if name not in comparison.metrics]
+    expected = [verdict.metric for verdicts in comparison.verdicts.values() for verdict in verdicts]
     # An empty line and the two of the table's header.
-    room = _LINES - len(head) - len(foot) - note_lines - _FOOTER_LINES - 3
+    room = _LINES - len(head) - len(foot) - _FOOTER_LINES - 3
     for count in range(room, 0, -1) if room > 0 else (1,):
-        lines = _table_lines(main_rows(document, count), comparison.labels, width)
-        if len(lines) <= room:
+        rows = main_rows(document, count)
+        lines = _table_lines(rows, comparison.labels, width)
+        shown = [row.metric["name"] for row in rows if row.metric]
+        note_lines = format_notes(notes, [*shown, *expected])
+        if len(lines) + len(note_lines) <= room:
             break
     click.echo("\n".join((*head, "")))
     print_table(("", *comparison.labels), lines, right=range(1, len(comparison.labels) + 1))
-    click.echo("\n".join(foot))
+    click.echo("\n".join((*foot, *note_lines)))
 
 
 def _legend(comparison: Comparison) -> str:
@@ -201,8 +217,8 @@ def _cell_text(cell: TableCell, detail: int | None) -> str:
 #: By the name of the kind.
 PRINTERS = {
     "run": Printer(_print_run, _violation, print_footer),
-    "sweep": Printer(_print_sweep, _missed),
-    "compare": Printer(_print_compare, _missed),
+    "sweep": Printer(_print_sweep, _missed, _print_paths),
+    "compare": Printer(_print_compare, _missed, _print_paths),
     "find": Printer(_print_find, _invalid_candidates),
     "place": Printer(_print_place, shows_warnings=True),
     "durability": Printer(_print_durability, shows_warnings=True),

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 import textwrap
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.results.statistics import Estimate
     from feitian_sim.experiments.studies.result import StudyResult
     from feitian_sim.experiments.studies.run import Experiment
+    from feitian_sim.scenario import Scenario
 
 MAX_LINES, _WIDTH = 30, 100
 #: Lines that :func:`print_footer` prints at most.
@@ -39,9 +40,17 @@ Lines = list[str]
 
 
 def print_summary(
-    done: Experiment, max_lines: int = MAX_LINES, *, notes: Sequence[Note] = (), everything: bool = False
+    done: Experiment,
+    max_lines: int = MAX_LINES,
+    *,
+    notes: Sequence[Note] = (),
+    scenario: Scenario | None = None,
+    everything: bool = False,
 ) -> None:
-    """Print the run summary; with the footer it fits in ``max_lines`` unless ``everything`` is set."""
+    """Print the run summary; with the footer it fits in ``max_lines`` unless ``everything`` is set.
+
+    Of ``notes``, which need their ``scenario``, it prints those about a number that it prints.
+    """
     sections = {
         "question": [textwrap.wrap(done.answer.question, _WIDTH)],
         "verdict": _verdict(done),
@@ -53,7 +62,7 @@ def print_summary(
         "moves": [_labelled("Moves", (text + " (run 0)" * (done.summary.runs > 1) for text in done.answer.moves))],
         "bottlenecks": [_labelled("Limit", (f"{what}: {text}" for what, text in done.answer.bottlenecks))],
         "headlines": _headlines(done),
-        "notes": [format_notes(notes, everything=everything)],
+        "notes": [_labelled("Note", (note.text for note in notes))],
         "queries": _query_answers(done),
     }
     if done.summary.violation:
@@ -66,12 +75,14 @@ def print_summary(
         first = ["queries"] if done.answer.timeline else []
         order = [*first, "verdict", "headlines", "decisions", "incident", "queries", "verdict"]
         order += [*["headlines"] * len(sections["headlines"]), "decisions", "loads", "incident"]
+        sections["notes"] = [format_notes(notes, _list_shown(done, scenario, sections))]
         if sections["notes"][0]:
             # Notes take the room of the expectations' long form.
             sections["verdict"] = sections["verdict"][1:] or sections["verdict"]
         for name in order:
             if sum(len(forms[0]) for forms in sections.values()) > max_lines - _FOOTER_LINES:
                 sections[name] = sections[name][1:] or sections[name]
+                sections["notes"] = [format_notes(notes, _list_shown(done, scenario, sections))]
     for forms in sections.values():
         for line in forms[0]:
             click.echo(line.rstrip())
@@ -100,10 +111,29 @@ def print_footer(result: StudyResult[Experiment]) -> None:
     click.echo(f"Next     feitian {command} {directory}")
 
 
-def format_notes(notes: Sequence[Note], *, everything: bool = False) -> Lines:
-    """Return a line for each limitation that affects a value on the screen, or any value if ``everything`` is set."""
-    texts = [note.text for note in notes if everything or note.is_shown]
-    if not everything and len(texts) > _MAX_NOTES:
+def _list_shown(done: Experiment, scenario: Scenario | None, sections: Mapping[str, Sequence[Lines]]) -> list[str]:
+    """Return the names of the values that the first form of each section shows, or stands for."""
+    from feitian_sim.experiments.answer.notes import list_load_values
+    from feitian_sim.experiments.answer.text import LOAD_COLUMNS
+
+    if scenario is None:
+        return []
+    text = {name: " ".join(forms[0]) for name, forms in sections.items()}
+    names = [verdict.metric for verdict in done.summary.verdicts if verdict.metric in text["verdict"]]
+    names += [headline.name for headline in done.answer.headlines if headline.label in text["headlines"]]
+    for subsystem in scenario.used:
+        names += [metric for event, metric in subsystem.timeline_metrics if event in text["incident"]]
+    if text["loads"]:
+        names += list_load_values(scenario, LOAD_COLUMNS)
+    return names
+
+
+def format_notes(notes: Sequence[Note], shown: Iterable[str]) -> Lines:
+    """Return a line for each of the first few notes that concern one of the values named ``shown``."""
+    from feitian_sim.experiments.answer.notes import select_notes
+
+    texts = [note.text for note in select_notes(notes, shown)]
+    if len(texts) > _MAX_NOTES:
         texts[_MAX_NOTES - 1 :] = [f"{len(texts) - _MAX_NOTES + 1} more limitations apply: see the report, or --json"]
     return _labelled("Note", texts)
 

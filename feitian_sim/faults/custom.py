@@ -29,6 +29,10 @@ class FaultReference(CustomFault):
 
     model_config = ConfigDict(extra="allow")
 
+    def can_stop(self, role: str) -> bool:
+        """Return True: what the user's class does is unknown."""
+        return True
+
     def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo | None:
         """Fail: a run replaces the reference by an object of the user's class."""
         raise AssertionError(f"{self.kind} was not loaded with a scenario")

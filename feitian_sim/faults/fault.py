@@ -191,6 +191,8 @@ class Fault(StrictModel):
     #: Whether the master of the file system counts the replicas on a target as lost and has them copied again. The
     #: estimate of a run's cost reads it.
     loses_replicas: ClassVar[bool] = False
+    #: Whether a target stops answering although it keeps its data and memory. Warnings about spare domains read it.
+    isolates: ClassVar[bool] = False
     #: Whether it acts on replies as they are sent. Without a delay, ``when`` injects it within the step that fires it.
     intercepts_replies: ClassVar[bool] = False
 
@@ -251,6 +253,12 @@ class Fault(StrictModel):
         if self.rate is not None and self.rate <= 0:
             raise ValueError("rate must be above 0; leave the fault out instead")
         return self
+
+    def can_stop(self, role: str) -> bool:
+        """Return whether the processes of ``role`` on a target can stop serving."""
+        target = getattr(self, "target", None)
+        only_role = target.named_role if self.unit == "role" and target else getattr(self, "among", None)
+        return (self.loses_replicas or self.isolates) and only_role in (None, role)
 
     @property
     def trigger(self) -> str:

@@ -187,7 +187,7 @@ class UnitsWanted(Fact):
     """At the end of a run, an application still waits for ``count`` resource units (unit 0 is its master).
 
     ``reason`` describes the request and why it is pending. ``is_permanent`` means that it would stay pending even if
-    other applications ended.
+    other applications ended. ``awaits_machines`` means that it asks for no more workers than machines are down.
     """
 
     app: str
@@ -196,6 +196,7 @@ class UnitsWanted(Fact):
     since_ns: int
     reason: str
     is_permanent: bool
+    awaits_machines: bool = False
 
 
 @fact("fuxi.queue", canonical=False)

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.limitations import BUSY, Limitation, MeasuredRun
+from feitian_sim.runtime.limitations import BUSY, Limitation, MeasuredRun, weigh_delay
 
 _COMPLETION = "fuxi.job_completion_s.* fuxi.makespan_s"
+#: Round trips that a small job makes one after the other, as an order of magnitude.
+_ROUND_TRIPS = 50
 
 
 def _uses_known_run_times(run: MeasuredRun) -> bool:
@@ -12,23 +14,20 @@ def _uses_known_run_times(run: MeasuredRun) -> bool:
     return fairness is not None and fairness.uses_run_times
 
 
-def _has_gangs_on_several_racks(run: MeasuredRun) -> bool:
-    has_gangs = any("fuxi-gangs" in getattr(load, "features", ()) for load in run.scenario.load)
-    return has_gangs and len(run.scenario.cluster.rack_names) > 1
+def _weigh_zones(run: MeasuredRun, job_s: float) -> float:
+    return weigh_delay(_ROUND_TRIPS * run.zone_round_trip_s, job_s) + run.utilization("zone_link")
 
 
-def _has_large_masters(run: MeasuredRun) -> bool:
+def _estimate_master_share(run: MeasuredRun) -> float:
     fuxi, loads = run.scenario.fuxi, [load for load in run.scenario.load if load.kind == "fuxi-jobs"]
     if all(getattr(choice.job, "is_rigid", False) for load in loads for choice in load.jobs):
-        return False
+        return 0.0
     # Little's law, over the time from the first submission to the last end.
     job_s = run.value("fuxi.job_completion_s.mean") * run.value("fuxi.jobs_submitted_count")
     jobs = job_s / (run.value("fuxi.makespan_s") or run.duration_s)
     millicores = sum(kind.count * fuxi.resources.capacity(kind.machine)[0] for kind in run.scenario.cluster.kinds)
-    return bool(
-        min(jobs * fuxi.master_unit[0], max(fuxi.master_unit[0], fuxi.schedule.master_share * millicores))
-        >= millicores / 10
-    )
+    limit = max(fuxi.master_unit[0], fuxi.schedule.master_share * millicores)
+    return float(min(jobs * fuxi.master_unit[0], limit) / max(1, millicores))
 
 
 LIMITATIONS = (
@@ -37,12 +36,14 @@ LIMITATIONS = (
         f"{_COMPLETION} odps.statement_s.*",
         "job times are pessimistic: Fuxi places a job's master and workers without regard to zones",
         lambda run: len(run.scenario.cluster.zone_names) > 1 and run.value("hardware.cross_zone_bytes") > 0,
+        factor=_weigh_zones,
     ),
     Limitation(
         "job-masters",
         f"{_COMPLETION} fuxi.job_wait_s.* fuxi.quota_wait_s* fuxi.attempts_preempted_count",
-        "job masters take a tenth of the cores; for none, as in Slurm: fuxi.application_master",
-        _has_large_masters,
+        "job masters take many of the cores; for none, as in Slurm: fuxi.application_master",
+        lambda run: run.value("fuxi.jobs_submitted_count") > 0,
+        factor=lambda run, _: 1 / max(0.1, 1 - _estimate_master_share(run)),
     ),
     Limitation(
         "retry-delay",
@@ -52,12 +53,18 @@ LIMITATIONS = (
             run.value("fuxi.attempts_failed_count") > run.value("fuxi.attempts_count") / 4
             and not run.scenario.fuxi.jobs.backoff
         ),
+        factor=10,
     ),
     Limitation(
         "interference",
         _COMPLETION,
-        "stragglers are optimistic: the cores are busy, but workers do not slow each other",
-        lambda run: run.value("fuxi.backups_count") > 0 and run.value("fuxi.cpu_used_ratio") > BUSY,
+        "stragglers are optimistic: busy workers do not slow each other (cluster.variation)",
+        lambda run: (
+            run.scenario.cluster.variation is None
+            and run.value("fuxi.backups_count") > 0
+            and run.value("fuxi.cpu_used_ratio") > BUSY
+        ),
+        factor=1.5,
     ),
     Limitation(
         "grant-order",
@@ -68,18 +75,14 @@ LIMITATIONS = (
             and run.value("fuxi.job_wait_s.max") > BUSY * run.value("fuxi.job_completion_s.p50")
             and run.value("hardware.machine_crashes_count") > 0
         ),
+        factor=1.5,
     ),
     Limitation(
         "known-run-times",
         f"{_COMPLETION} fuxi.job_*slowdown_ratio.* fuxi.job_wait_s.*",
         "the gain of this fairness policy is optimistic: it knows each task's true mean time",
         _uses_known_run_times,
-    ),
-    Limitation(
-        "gang-placement",
-        _COMPLETION,
-        "gangs are optimistic if their ranks communicate: placement does not change their speed",
-        _has_gangs_on_several_racks,
+        factor=1.5,
     ),
     Limitation(
         "colocation",

@@ -309,7 +309,7 @@ def bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
             if is_bundled and fetches / (fetches + disks - 1) < 0.85:
                 message = (
                     f"a bundled shuffle has only {fetches} fetches for {disks} disks; if disks limit it, the job can end "
-                    "up to 30 % earlier than with single transfers: raise fuxi.jobs.shuffle.bundle_above to compare"
+                    "earlier than with single transfers: raise fuxi.jobs.shuffle.bundle_above to compare"
                 )
                 yield scenario.problem((*path, "jobs"), message)
                 break

@@ -16,12 +16,17 @@ def shortages(scheduler: Scheduler) -> Iterator[UnitsWanted]:
     known: dict[tuple[object, ...], tuple[str, bool]] = {}
     view = scheduler.standing()
     usable, masters = view.capacities(), _held_by_masters(scheduler)
+    down = view.count_down()
     for request in view.waiting():
         gang = request.wanted if request.is_gang else 0
         key = (request.unit == 0, request.group, request.vector, request.room, request.avoid, gang, request.held_by)
         if key not in known:
             known[key] = _reason(scheduler, usable, request, masters)
-        yield UnitsWanted(request.app, request.unit, request.wanted, request.since_ns, *known[key])
+        reason, is_permanent = known[key]
+        awaits_machines = request.unit > 0 and not is_permanent and request.room != 0 and request.wanted <= down
+        yield UnitsWanted(
+            request.app, request.unit, request.wanted, request.since_ns, reason, is_permanent, awaits_machines
+        )
 
 
 def _reason(scheduler: Scheduler, usable: Mapping[int, Vector], request: Waiting, masters: str) -> tuple[str, bool]:

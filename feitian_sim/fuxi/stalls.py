@@ -110,7 +110,9 @@ def _services(
     for app, submitted_s in wanted_services(tables).items():
         since_s, reason, _ = wanted.get(app, (0.0, "", False))
         gaps = unserved(tables, app)
-        if reason and since_s < before_s:
+        # A service that serves everything without the workers of lost machines is only degraded.
+        is_blocked = gaps or not all(rows(tables.columns("fuxi.units_wanted"), app=app).get("awaits_machines", ()))
+        if reason and since_s < before_s and is_blocked:
             yield app, since_s, f"waiting for {reason}"
         elif gaps and min(gaps) < before_s:
             yield app, min(gaps), no_master or f"partitions that no worker serves: {len(gaps)}"

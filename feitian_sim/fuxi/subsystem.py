@@ -82,6 +82,7 @@ FUXI = Subsystem(
         ResourceType("worker", "worker threads", "load.service.roles.threads"),
     ),
     metrics="feitian_sim.fuxi.metrics:METRICS",
+    load_metrics="fuxi.job_completion_s fuxi.request_latency_s",
     loads=(
         LoadKind(
             "feitian_sim.fuxi.loads.config:FuxiJobsLoad",

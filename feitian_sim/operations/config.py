@@ -29,6 +29,10 @@ class Operation(StrictModel):
         "otherwise."
     )
 
+    def can_stop(self, role: str) -> bool:
+        """Return whether it takes the processes of ``role`` on its machines out of service."""
+        return not isinstance(self, MachineAdd)
+
 
 class MachineAdd(Operation):
     """Adds machines to the cluster. Until then they are in their racks, switched off and empty.

@@ -5,14 +5,16 @@ from __future__ import annotations
 from feitian_sim.kernel import MIB, SECOND
 from feitian_sim.pangu.lint import find_server_memory
 from feitian_sim.pangu.survey.capacity import LOW_FILL
-from feitian_sim.runtime.limitations import BUSY, LINKS, SATURATED, Limitation, MeasuredRun
+from feitian_sim.runtime.limitations import BUSY, LINKS, SATURATED, Limitation, MeasuredRun, weigh_delay
 
 _REPAIR = "pangu.time_at_risk_s pangu.restore_after_detection_s pangu.chunk_repair_after_detection_s.*"
 _THROUGHPUT = "pangu.read_bytes_per_s pangu.write_bytes_per_s"
 _FAILED = "pangu.operations_failed_count pangu.longest_pause_s"
 _ONLINE = ("append", "block_read", "block_write")
-#: RPC and the network take about 0.13 ms, which is a quarter of this.
-_FAST_READ_S = 0.0005
+#: What RPC and the network add to a small request by default.
+_REMOTE_S = 0.00013
+#: The fill of a cluster in production, as an order of magnitude.
+_USUAL_FILL = 0.6
 #: A hard disk transfers this much in about the time of two accesses.
 _SMALL_PIECE_BYTES = 4 * MIB
 _MAX_INCIDENT_S = 7 * 86_400
@@ -33,10 +35,6 @@ def _rereads_what_fits_memory(run: MeasuredRun) -> bool:
     return (
         pangu.page_cache is None and not is_network_bound and 0 < data_bytes < min(read_bytes, servers * memory_bytes / 2)
     )
-
-
-def _shares_a_busy_disk_with_the_log(run: MeasuredRun) -> bool:
-    return not run.scenario.pangu.log.nvram and not run.has_only_ssds and run.utilization("disk") > SATURATED
 
 
 def _writes_small_files_to_busy_disks(run: MeasuredRun) -> bool:
@@ -78,13 +76,11 @@ def _gains_from_the_journal(run: MeasuredRun) -> bool:
     return not run.has_only_ssds or accesses_per_s > max_accesses_per_s
 
 
-def _is_repair_limited_by(run: MeasuredRun, *limits: str) -> bool:
-    return sum(run.value(f"pangu.repair_limit_{limit}_ratio") for limit in limits) > BUSY
-
-
-def _is_closed_and_saturated(run: MeasuredRun) -> bool:
-    has_closed_load = any(getattr(load, "is_closed", False) for load in run.scenario.load)
-    return bool(run.scenario.is_batched and has_closed_load and run.utilization(*LINKS) > SATURATED)
+def _codes_writes_later(run: MeasuredRun) -> bool:
+    pangu = run.scenario.pangu
+    if pangu.code is None or run.scenario.is_batched:
+        return False
+    return not pangu.codes_on_write or "pangu.write_latency_s.mean" not in run.values
 
 
 def _rebuilds_several_pieces(run: MeasuredRun) -> bool:
@@ -106,18 +102,14 @@ LIMITATIONS = (
         _REPAIR,
         f"repair times hold for this fill only: the disks are less than {100 * LOW_FILL:g} % full (pangu.dataset)",
         lambda run: run.value("pangu.replicas_repaired_count") > 0 and 0 < run.value("pangu.fill_ratio") < LOW_FILL,
+        factor=lambda run, _: _USUAL_FILL / run.value("pangu.fill_ratio"),
     ),
     Limitation(
         "page-cache",
-        "pangu.read_latency_s.* pangu.read_bytes_per_s hardware.disk_read_bytes",
+        "pangu.read_latency_s.* pangu.read_bytes_per_s pangu.goodput_per_s hardware.disk_read_bytes",
         "reads are pessimistic: data that fits in memory is reread from disk (pangu.page_cache)",
         _rereads_what_fits_memory,
-    ),
-    Limitation(
-        "shared-log-disk",
-        "pangu.write_latency_s.* pangu.write_bytes_per_s",
-        "writes may be pessimistic: a master's log is on a busy hard disk (pangu.log.nvram)",
-        _shares_a_busy_disk_with_the_log,
+        factor=lambda run, _: 2 if run.has_only_ssds else 10,
     ),
     Limitation(
         "direct-path",
@@ -126,46 +118,48 @@ LIMITATIONS = (
         # A client already sends each replica of a log or a random access file.
         lambda run: (
             run.utilization("nic", "client_nic") > SATURATED
+            and not run.scenario.pangu.client.via_primary
             and any(load.kind in ("read", "write", "mix") for load in run.scenario.load)
         ),
     ),
     Limitation(
+        "coded-later",
+        "pangu.write_latency_s.* pangu.write_bytes_per_s pangu.append_latency_s.*",
+        "these writes cost what replicas cost: the erasure code is applied later (pangu.coding)",
+        _codes_writes_later,
+    ),
+    Limitation(
         "file-metadata",
         "pangu.write_latency_s.* pangu.write_bytes_per_s pangu.goodput_per_s",
-        "small writes are optimistic, often severalfold: creating a file costs a hard disk no seeks",
+        "small writes are optimistic: creating a file costs a hard disk no seeks",
         _writes_small_files_to_busy_disks,
+        factor=6,
     ),
     Limitation(
         "no-spare-server",
         f"pangu.append_latency_s.* pangu.block_write_latency_s.* {_FAILED}",
         "appends and block writes are pessimistic: pangu.min_pieces does not apply to them",
         _stops_above_the_minimum,
+        factor=100,
     ),
     Limitation(
         "journaled-writes",
         "pangu.block_write_latency_s.* pangu.goodput_per_s",
         "block writes are optimistic: one access serves many (pangu.block_file.write_through)",
         _gains_from_the_journal,
+        factor=10,
     ),
     Limitation(
         "remote-reads",
-        "pangu.read_latency_s.* pangu.block_read_latency_s.*",
-        "reads are pessimistic for a local SSD: RPC and the network add about 0.13 ms",
-        lambda run: (
-            run.has_only_ssds
-            and max(run.value("pangu.read_latency_s.p50"), run.value("pangu.block_read_latency_s.p50")) < _FAST_READ_S
-        ),
-    ),
-    Limitation(
-        "repair-share",
-        f"pangu.repair_*_latency_s.* {_THROUGHPUT}",
-        "clients are optimistic for a product without traffic classes: repair has a fixed share",
-        lambda run: _is_repair_limited_by(run, "disks", "clients"),
+        "pangu.read_latency_s.* pangu.block_read_latency_s.* pangu.block_write_latency_s.* pangu.append_latency_s.*",
+        "latency is pessimistic for a local SSD or a lean stack: RPC and the network are much of it",
+        lambda run: run.has_only_ssds,
+        factor=lambda _, latency_s: weigh_delay(_REMOTE_S, latency_s),
     ),
     Limitation(
         "batched-master",
-        f"pangu.*_latency_s.max {_FAILED}",
-        "availability is optimistic if a master has failed: the batched model has no elections",
+        "pangu.*_latency_s.max",
+        "the longest latency is optimistic if a master has failed: batched requests skip elections",
         lambda run: (
             run.scenario.is_batched
             and run.value("pangu.requests_simulated_count") > 0
@@ -173,32 +167,10 @@ LIMITATIONS = (
         ),
     ),
     Limitation(
-        "windows",
-        "pangu.*_latency_s.max pangu.*_latency_s.p999* pangu.operations_failed_count",
-        "rare slow requests are estimates: the load is simulated in windows (pangu.request_budget)",
-        lambda run: 0 < run.value("pangu.simulated_time_ratio") < 1,
-    ),
-    Limitation(
-        "batched-links",
-        _THROUGHPUT,
-        "batched throughput can be 15 % optimistic: a closed load saturates a link",
-        _is_closed_and_saturated,
-    ),
-    Limitation(
-        "batched-repair",
-        _REPAIR,
-        "batched repair times can be off by 20 %: disks, links or copy slots are saturated",
-        lambda run: (
-            run.scenario.is_batched
-            and _is_repair_limited_by(
-                run, "disks", "nics", "uplinks", "core", "zone_links", "server_slots", "cluster_slots"
-            )
-        ),
-    ),
-    Limitation(
         "piecewise-repair",
         f"{_REPAIR} pangu.repair_read_bytes pangu.repair_amplification_ratio",
         "the cost of repair is pessimistic: stripes that miss several pieces are read once for each",
         _rebuilds_several_pieces,
+        factor=1.5,
     ),
 )

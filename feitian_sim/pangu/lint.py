@@ -23,12 +23,13 @@ from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.pangu.spread_lint import (
+    can_lose,
     power_domains_are_not_zones,
     racks_are_to_spare,
     rule_can_be_kept,
     rule_survives_a_domain,
 )
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, shortened
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, dotted, shortened
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys, models_in
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit
 from feitian_sim.workloads.popularity_config import ZipfPopularity
@@ -113,17 +114,11 @@ def page_cache_fits(scenario: LintContext) -> Iterator[Problem]:
 
 
 def page_cache_suits_the_dataset(scenario: LintContext) -> Iterator[Problem]:
-    """Warn if the page caches hold the whole dataset, or if there are none although reads are skewed."""
+    """Warn if there is no page cache although reads are skewed."""
     pangu, (servers, memory_bytes) = scenario.config(PanguConfig), find_server_memory(scenario.cluster)
     if pangu is None or pangu.dataset is None or not servers:
         return
     stored_bytes = pangu.dataset.bytes * (1 if pangu.code else pangu.replicas) // servers
-    if pangu.page_cache and pangu.page_cache >= stored_bytes:
-        yield scenario.problem(
-            ("pangu", "page_cache"),
-            f"the cache holds all {rounded_size(stored_bytes)} of a server's data, so reads need no disk: if "
-            "pangu.dataset is scaled down, scale pangu.page_cache down by the same factor",
-        )
     for path, load in scenario.items("load") if pangu.page_cache is None else ():
         if isinstance(load, ReadLoad | MixLoad) and isinstance(load.popularity, ZipfPopularity):
             files = min(100_000, math.ceil(pangu.dataset.bytes / max(1.0, pangu.dataset.file_size.expected())))
@@ -256,12 +251,35 @@ def minimum_applies(scenario: LintContext) -> Iterator[Problem]:
             mix = load.mix
             has_logs = load.appends_to == "log" and (not isinstance(mix, OnlineMix) or mix.append > 0)
             has_blocks = not isinstance(mix, OnlineMix) or mix.write > 0
+        if (has_logs or has_blocks) and not can_lose(scenario, "machine"):
+            return
         if has_logs:
-            message = f"a log continues only while there are servers for all {pangu.replicas} replicas"
+            message = f"a log is replicated, and continues only while there are servers for all {pangu.replicas} replicas"
             yield scenario.problem(path, f"{message}: pangu.min_pieces does not apply to it")
-        if has_blocks and pangu.min_block_replicas != pangu.min_replicas:
+        if has_blocks and pangu.code is None and pangu.min_block_replicas != pangu.min_replicas:
             message = f"block writes continue with {pangu.min_block_replicas} of {pangu.replicas} replicas"
             yield scenario.problem(path, f"{message}: pangu.min_pieces does not apply to them")
+
+
+def code_applies(scenario: LintContext) -> Iterator[Problem]:
+    """Warn of loads on random access files under an erasure code."""
+    for path, load in scenario.items("load"):
+        has_blocks = isinstance(load, BlockTraceLoad | BlockHistoryLoad)
+        if isinstance(load, OnlineLoad):
+            has_blocks = not isinstance(load.mix, OnlineMix) or load.mix.read + load.mix.write > 0
+        if has_blocks:
+            yield from warn_of_uncoded_blocks(scenario, f"the block reads and writes of {dotted(path)}")
+
+
+def warn_of_uncoded_blocks(scenario: LintContext, subject: str) -> Iterator[Problem]:
+    """Warn that an erasure code, if there is one, does not apply to ``subject``, which is in random access files."""
+    pangu = scenario.config(PanguConfig)
+    if pangu is not None and pangu.code is not None and pangu.model != "batched":
+        yield scenario.problem(
+            ("pangu", "redundancy"),
+            f"the erasure code {pangu.code.name} is not used for {subject}: random access files are always replicated "
+            "(pangu.replicas), so their latency and space are not those of the code",
+        )
 
 
 def options_have_an_effect(scenario: LintContext) -> Iterator[Problem]:
@@ -332,6 +350,7 @@ WARNINGS: tuple[LintRule, ...] = (
     options_have_an_effect,
     replicas_are_not_overridden,
     minimum_applies,
+    code_applies,
     move_slots_can_be_filled,
     page_cache_suits_the_dataset,
 )

@@ -23,6 +23,11 @@ _SPREAD: KeyPath = ("pangu", "spread")
 _READS = (("cluster",), _SPREAD, ("pangu", "replicas"), ("pangu", "redundancy"), ("pangu", "placement"))
 
 
+def can_lose(scenario: LintContext, level: str) -> bool:
+    """Return whether the scenario's faults or drains can take all chunk servers of a domain of ``level``."""
+    return scenario.can_lose(level, "pangu.chunkserver")
+
+
 def rule_of(scenario: LintContext, pangu: PanguConfig, scheme: Redundancy) -> SpreadRule | None:
     """Return the spread rule that the scenario will have for ``scheme``; None if the policy keeps its own."""
     return rule_for(_policy(scenario), pangu, _view(scenario.cluster), scheme)
@@ -42,7 +47,8 @@ def zonal_disks_fit(scenario: LintContext) -> Iterator[Problem]:
         )
         message = f"the disks of VMs in {', '.join(regional)} have replicas in other zones, which slows every write"
         yield scenario.problem(("cluster", "zones"), f"{message}: {why}")
-    if single := [names[zone] for zone, rule in rules.items() if rule.rack == pangu.replicas > 1]:
+    single = [names[zone] for zone, rule in rules.items() if rule.rack == pangu.replicas > 1]
+    if single and can_lose(scenario, "rack"):
         message = f"the disks of VMs in {', '.join(single)} have all replicas on one rack"
         yield scenario.problem(("cluster", "zones"), f"{message}: add racks, or spread them with pangu.spread.zone")
 
@@ -98,7 +104,7 @@ def _find_user_of_replicas(scenario: LintContext, pangu: PanguConfig) -> str | N
 
 
 def rule_survives_a_domain(scenario: LintContext) -> Iterator[Problem]:
-    """Warn if pieces must share a rack or machine, or if the loss of one domain that the rule limits can lose data."""
+    """Warn if faults can take a domain that pieces must share, or one whose limit allows a loss of data."""
     pangu, cluster = scenario.config(PanguConfig), scenario.cluster
     if pangu is None or not scenario.is_valid(*_READS) or next(rule_can_be_kept(scenario), None):
         return
@@ -107,18 +113,20 @@ def rule_survives_a_domain(scenario: LintContext) -> Iterator[Problem]:
     scheme = pangu.scheme
     rule, spare = rule_for(policy, pangu, view, scheme), scheme.fewest_fatal - 1
     if rule is None:
-        if policy.keeps_no_rule and len(cluster.zone_names) > 1 and spare:
+        if policy.keeps_no_rule and len(cluster.zone_names) > 1 and spare and can_lose(scenario, "zone"):
             message = f"this policy ignores zones, so the loss of one can lose data: {policy.keeps_no_rule}"
             yield scenario.problem(("pangu", "placement"), message)
     elif pangu.spread is not None:
         for level, limit in rule.limits.items():
-            if limit > spare and getattr(pangu.spread, level) is not None:
+            if limit > spare and getattr(pangu.spread, level) is not None and can_lose(scenario, level):
                 message = (
                     f"the loss of one {_word(level)} can lose data: it may hold {limit} of {_named(scheme)}, "
                     f"and only {spare} may be lost; {_advise_limit(rule, level, view, scheme)}"
                 )
                 yield scenario.problem((*_SPREAD, level), message)
     elif rule.machine > 1 or (rule.rack or 1) > 1 or (rule.zone or 0) > spare > 0:
+        if not any(limit > 1 and can_lose(scenario, level) for level, limit in rule.limits.items()):
+            return
         survives = [
             f"{spare // limit} {_word(level)}{'s' * (spare // limit > 1)}"
             for level, limit in rule.limits.items()
@@ -191,33 +199,33 @@ def _view(cluster: ClusterConfig) -> ClusterView:
 
 
 def racks_are_to_spare(scenario: LintContext) -> Iterator[Problem]:
-    """Warn if there is no spare rack, so that copies cannot stay on separate racks after a rack is lost."""
+    """Warn if faults can take a rack and there is no spare one, so that copies cannot stay on separate racks."""
     pangu, racks = scenario.config(PanguConfig), scenario.cluster.racks
     if pangu is None or _policy(scenario).ignores_racks or widest_group(pangu)[0] == 1:
         return
     if not scenario.is_valid(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
         return
     width, pieces = widest_group(pangu)
-    if pangu.spread is not None:
+    if pangu.spread is not None or racks > width or not can_lose(scenario, "rack"):
         return
     if racks == width:
         yield scenario.problem(
             ("cluster", "racks"),
             f"no spare failure domain: {racks} racks for {racks} {pieces}; after the loss of one no chunk can have "
-            "its copies on different racks; add a rack",
+            f"its {pieces} on different racks; add a rack",
         )
     elif racks < width and "rack" not in _policy(scenario).even_levels and not scenario.cluster.zone_names:
         # The other policies get the most even spread, which has a warning of its own.
         yield scenario.problem(
             ("cluster", "racks"),
-            f"fewer racks ({racks}) than {pieces} ({width}): no placement can keep copies on different racks",
+            f"fewer racks ({racks}) than {pieces} ({width}): no placement can keep them on different racks",
         )
 
 
 def widest_group(pangu: PanguConfig) -> tuple[int, str]:
     """Return the most servers that one chunk or stripe spans, and the noun for its parts in messages."""
     code = pangu.code
-    is_widest = code is not None and (code.width > pangu.replicas or pangu.codes_on_write)
+    is_widest = code is not None and (code.width >= pangu.replicas or pangu.codes_on_write or pangu.model == "batched")
     return (pangu.scheme.width, "pieces") if is_widest else (pangu.replicas, "replicas")
 
 

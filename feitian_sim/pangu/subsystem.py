@@ -79,6 +79,9 @@ PANGU = Subsystem(
         *batched_metrics.METRICS,
         *bottleneck_metrics.METRICS,
     ),
+    load_metrics="pangu.*_latency_s pangu.goodput_per_s pangu.read_bytes_per_s pangu.write_bytes_per_s "
+    "pangu.operations_failed_count",
+    timeline_metrics=(("chunks at risk", "pangu.time_at_risk_s"), ("re-replication", "pangu.restore_after_detection_s")),
     loads=(
         LoadKind(WriteLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
         LoadKind(ReadLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),

@@ -50,19 +50,22 @@ def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
 _LIMITATIONS = (
     Limitation(
         "lease-extension",
-        "nuwa.session_expiry_s.*",
+        "nuwa.session_expiry_s.* nuwa.sessions_expired_count nuwa.locks_lost_count nuwa.fenced_count",
         "sessions expire sooner than etcd's leases, which a failover extends (nuwa.extends_sessions)",
         lambda run: (
             run.value("nuwa.sessions_expired_count") > 0
+            and any(load.kind in ("nuwa", "nuwa-history", "lock") for load in run.scenario.load)
             and run.value("replog.elections_count") > 0
             and not (run.scenario.nuwa or NuwaConfig()).extends_sessions
         ),
+        factor=3,
     ),
     Limitation(
         "nuwa-log-disk",
         "nuwa.write_latency_s.* nuwa.writes_per_s",
         "Nuwa's writes wait for a hard disk; etcd and ZooKeeper usually log to SSDs (nuwa.log.nvram)",
         lambda run: not (run.has_only_ssds or (run.scenario.nuwa or NuwaConfig()).log.nvram),
+        factor=10,
     ),
 )
 
@@ -82,6 +85,7 @@ NUWA = Subsystem(
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     is_failure="feitian_sim.nuwa.metrics:is_failure",
+    load_metrics="nuwa.*_latency_s nuwa.reads_per_s nuwa.writes_per_s",
     limitations=_LIMITATIONS,
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,

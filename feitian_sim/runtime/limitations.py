@@ -7,7 +7,7 @@ differ from a real system there. All thresholds are own choices.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from typing import Any
@@ -16,6 +16,11 @@ from feitian_sim.kernel import SECOND
 
 #: A resource counts as busy above the first utilisation, and as saturated above the second.
 BUSY, SATURATED = 0.5, 0.8
+#: An error is noted from this factor on. Smaller ones are within the model's usual distance from a measurement.
+MATERIAL_FACTOR = 1.25
+#: A lost packet waits for Linux's minimum retransmission timeout; an SSD pauses for about one erasure of a block.
+_RETRANSMISSION_S = 0.2
+_ERASURE_S = 0.005
 LINKS = ("nic", "uplink", "core", "zone_link", "fabric", "client_nic", "client_uplink")
 #: A disk that seeks for less is an SSD, in nanoseconds.
 _MAX_SSD_SEEK_NS = 1_000_000
@@ -48,6 +53,14 @@ class MeasuredRun:
         return float(self.scenario.duration / SECOND)
 
     @property
+    def zone_round_trip_s(self) -> float:
+        """The longest time that crossing zones adds to a round trip; 0 without zones."""
+        zones = self.scenario.cluster.zones
+        if zones is None:
+            return 0.0
+        return float(2 * max([zones.latency, *(pair.latency for pair in zones.pairs)]) / SECOND)
+
+    @property
     def has_only_ssds(self) -> bool:
         """Whether no server has a hard disk."""
         kinds = self.scenario.cluster.kinds
@@ -62,14 +75,34 @@ class Limitation:
     name: str
     #: The values that it affects, as shell patterns separated by spaces.
     patterns: str
-    #: One short sentence: the result, the direction of the error, and the cause.
+    #: One short sentence: the result, the direction of the error, and the cause. It states no size: none is a bound.
     note: str
     applies: Callable[[MeasuredRun], bool]
+    #: The rough ratio between a value and the real one, the larger over the smaller; or a function of the run and the
+    #: value that gives it. It only selects and orders notes.
+    factor: float | Callable[[MeasuredRun, float], float] = 2.0
 
-    def find_affected(self, run: MeasuredRun) -> list[str]:
-        """Return the names of the run's values that the limitation affects; none if its condition does not hold."""
-        names = [name for name in run.values if any(fnmatchcase(name, pattern) for pattern in self.patterns.split())]
-        return names if names and self.applies(run) else []
+    def find_affected(self, run: MeasuredRun) -> dict[str, float]:
+        """Return the factor of each value of the run that the limitation can change materially, by name."""
+        names = [name for name in select_names(run.values, self.patterns) if not name.endswith((".count", ".open"))]
+        if not names or not self.applies(run):
+            return {}
+        factors = {name: self.factor(run, run.values[name]) if callable(self.factor) else self.factor for name in names}
+        return {name: factor for name, factor in factors.items() if factor >= MATERIAL_FACTOR}
+
+
+def select_names(names: Iterable[str], patterns: str) -> list[str]:
+    """Return the names that match one of the shell ``patterns``, which are separated by spaces."""
+    return [name for name in names if any(fnmatchcase(name, pattern) for pattern in patterns.split())]
+
+
+def weigh_delay(delay_s: float, time_s: float) -> float:
+    """Return the factor by which ``delay_s`` lengthens a measured ``time_s``; 1 if nothing was measured."""
+    return 1 + delay_s / time_s if time_s > 0 else 1.0
+
+
+def _weigh_congestion(run: MeasuredRun, latency_s: float) -> float:
+    return weigh_delay(_RETRANSMISSION_S if run.utilization(*LINKS) > SATURATED else _ERASURE_S, latency_s)
 
 
 def _has_mostly_heartbeats(run: MeasuredRun) -> bool:
@@ -90,15 +123,18 @@ def _has_zones_without_clients(run: MeasuredRun) -> bool:
 GENERAL = (
     Limitation(
         "rpc-threads",
-        "*_latency_s.* *.latency_s.* *operations_per_s kuafu.rpc_per_s nuwa.reads_per_s nuwa.writes_per_s",
+        "*_latency_s.* *.latency_s.* *operations_per_s *.goodput_per_s "
+        "kuafu.rpc_per_s nuwa.reads_per_s nuwa.writes_per_s",
         "requests are optimistic: the cores are busy, but RPC threads do not compete for them",
         lambda run: run.utilization("cpu") > BUSY and run.utilization("proxy", "rpc_server") > BUSY / 2,
+        factor=lambda run, _: 1 + run.utilization("proxy", "rpc_server"),
     ),
     Limitation(
         "congestion",
         "*latency_s.p99* *latency_s.max",
         "tail latency is optimistic: saturated links lose no packets, and SSDs collect no garbage",
         lambda run: run.utilization(*LINKS) > SATURATED or (run.utilization("disk") > SATURATED and run.has_only_ssds),
+        factor=_weigh_congestion,
     ),
     Limitation(
         "heartbeat-traffic",
@@ -111,6 +147,7 @@ GENERAL = (
         "*_latency_s.* *.latency_s.*",
         "latency omits some zones: a load's few clients are in the first (clients_on, first_leader)",
         _has_zones_without_clients,
+        factor=lambda run, latency_s: weigh_delay(run.zone_round_trip_s, latency_s),
     ),
     Limitation(
         "heartbeat-load",
@@ -123,5 +160,6 @@ GENERAL = (
         "*energy_kwh*",
         "energy is too low: GPUs are left out",
         lambda run: any(kind.machine.gpus for kind in run.scenario.cluster.kinds),
+        factor=5,
     ),
 )

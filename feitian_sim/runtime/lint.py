@@ -120,6 +120,9 @@ class LintContext(Protocol):
         A rule must call this for the keys that it reads.
         """
 
+    def can_lose(self, level: str, role: str) -> bool:
+        """Return whether faults or drains can stop ``role`` in a whole machine, rack, power_domain or zone."""
+
     def create_policy(self, key: str) -> Any:
         """Return a new object of the policy at ``key``; None if it is invalid, or a user's class that is not trusted."""
 

@@ -244,6 +244,11 @@ class Subsystem:
     run_warnings: Reference = lambda tables: ()
     #: The known errors of its model that a run can detect.
     limitations: Lazy[tuple[Limitation, ...]] = Lazy(())
+    #: The metrics that measure what the summary's table of loads shows for its loads, as shell patterns separated by
+    #: spaces. A limitation of one of them is noted below that table.
+    load_metrics: str = ""
+    #: Likewise the metric that an event of the timeline stands for, as pairs of the event and the metric.
+    timeline_metrics: tuple[tuple[str, str], ...] = ()
     #: Finds the work that had stopped making progress, in the tables of a finished run.
     stalled: Reference | None = None
     #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.runtime.incident.Incident`.

@@ -17,6 +17,8 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
+from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.outages import can_lose_domain
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kuafu.config import KuafuConfig
@@ -24,6 +26,7 @@ from feitian_sim.runtime.lint import KeyPath, Problem, dotted
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario.chosen_policy import create_policy
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.roles import roles
 from feitian_sim.scenario.source.schema_walk import locate
 from feitian_sim.scenario.source.validation_errors import odd_values, problems_of
 from feitian_sim.scenario.source.yaml_nodes import Source
@@ -87,6 +90,15 @@ class PartialScenario:
     def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
         """Yield every pydantic model in the scenario, at any depth, with its key path."""
         return models_in(self.scenario)
+
+    def can_lose(self, level: str, role: str) -> bool:
+        """Return whether faults or drains can stop ``role`` in a whole machine, rack, power_domain or zone."""
+        scenario = self.scenario
+        if scenario.check is not None:
+            # A check draws faults of its own.
+            return True
+        events = (*scenario.faults, *scenario.operations)
+        return bool(events) and can_lose_domain(events, places(self.cluster, roles(scenario)), level, role)
 
     def create_policy(self, key: str) -> Any:
         """Return a new object of the policy at ``key``; None if it is invalid, or a user's class that is not trusted."""

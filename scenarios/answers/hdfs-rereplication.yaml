@@ -16,4 +16,3 @@ show: [pangu.restore_after_detection_s]
 expect:
   - pangu.restore_after_detection_s >= 20m
   - pangu.restore_after_detection_s <= 34m
-expected_warnings: ["fewer racks (1) than replicas"]

@@ -20,4 +20,3 @@ show: [ecs.migration_s.max]
 expect:
   - ecs.migration_s.max >= 65s
   - ecs.migration_s.max <= 107s
-expected_warnings: [too small to keep 3 replicas apart]

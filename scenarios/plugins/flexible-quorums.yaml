@@ -26,7 +26,6 @@ load:
 show: [nuwa.write_latency_s.p50]
 expect:
   - nuwa.acknowledged_lost_count == 0
-expected_warnings: [cannot elect a leader and commit without zone]
 
 sweep:
   nuwa.log.quorums: [majority, "flexible_quorums.py:Flexible"]

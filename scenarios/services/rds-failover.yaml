@@ -37,7 +37,5 @@ expect:
   - rds.failover_s.max < 20s
 
 expected_warnings:
-  # The machine stays down, and ECS keeps asking Fuxi for a host in its place.
-  - which no machine has free; 1 of 24 machines cannot be used
   # The new primary warms its buffer pool, which is part of the failover.
   - is still rising

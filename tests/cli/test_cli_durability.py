@@ -171,7 +171,7 @@ def test_a_machine_that_never_returns_loses_its_data(answer):
 def test_notes_mention_a_small_dataset_and_no_rack_to_spare(cell: Path):
     small, large, tight = (
         " ".join(Assessment(load(cell, settings)).notes)
-        for settings in ([], ["pangu.dataset.bytes=10TiB"], ["cluster.racks=3"])
+        for settings in ([], ["pangu.dataset.bytes=10TiB"], ["cluster.racks=3", "cluster.machines_per_rack=1"])
     )
     assert "the disks are less than 25 % full" in small
     assert not large

@@ -9,10 +9,11 @@ from pathlib import Path
 import pytest
 
 import feitian_sim
+from feitian_sim.cli.main import invoke
 from feitian_sim.cli.summary import format_notes
-from feitian_sim.experiments.answer.notes import Note, find_notes
+from feitian_sim.experiments.answer.notes import Note, find_notes, list_load_values
 from feitian_sim.kernel.metric import STATISTICS
-from feitian_sim.runtime.limitations import GENERAL
+from feitian_sim.runtime.limitations import GENERAL, select_names
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -23,8 +24,8 @@ BASE = "name: notes\nduration: 100s\ncluster: {racks: 4, machines_per_rack: 2, m
 SSD, BATCHED, ZONES = "cluster.machine.disk.seek=50us", "pangu.model=batched", "cluster.zones=2"
 DATASET, FUXI = "pangu.dataset={bytes: 1GB}", "fuxi={}"
 REPAIRED = {"pangu.time_at_risk_s": 100, "pangu.replicas_repaired_count": 9}
-READS, WRITES = {"pangu.read_latency_s.p99": 0.1}, {"pangu.write_latency_s.mean": 0.1}
-BLOCK_WRITES = {"pangu.block_write_latency_s.count": 1000}
+READS, WRITES = {"pangu.read_latency_s.p99": 0.01}, {"pangu.write_latency_s.mean": 0.001}
+BLOCK_WRITES = {"pangu.block_write_latency_s.count": 1000, "pangu.block_write_latency_s.p50": 0.01}
 FILES, BUSY_DISK = "load=[{kind: write, clients: 4, file_size: %s}]", {"hardware.busiest_disk_ratio": 0.95}
 PUTS = "load=[{kind: nuwa, ratios: {put: 1}, clients: %s}]"
 JOBS, CRASH = {"fuxi.job_completion_s.max": 9}, {"hardware.machine_crashes_count": 1}
@@ -42,6 +43,11 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
      {"hardware.busiest_cpu_ratio": 0.2}),
     ("congestion", [], READS | {"hardware.busiest_uplink_ratio": 0.9}, {"hardware.busiest_uplink_ratio": 0.6}),
     ("congestion", [SSD], READS | {"hardware.busiest_disk_ratio": 0.9}, "cluster.machine.disk.seek=8ms"),
+    ("congestion", [], READS | {"hardware.busiest_uplink_ratio": 0.9}, {"pangu.read_latency_s.p99": 5}),
+    ("client-zone", [ZONES, PUTS % 1], WRITES, {"pangu.write_latency_s.mean": 0.1}),
+    ("coded-later", ["pangu.redundancy=rs-2-1"], WRITES, "pangu.coding.on_write=true"),
+    ("direct-path", [FILES % "1GB"], {"pangu.write_bytes_per_s": 1e8, "hardware.busiest_nic_ratio": 1},
+     "pangu.client.via_primary=true"),
     ("heartbeat-traffic", [ZONES], {"hardware.cross_zone_bytes": 1e4}, {"hardware.cross_zone_bytes": 1e9}),
     ("client-zone", [ZONES, PUTS % 1], WRITES, PUTS % 2),
     ("client-zone", [ZONES, PUTS % 8, "cluster.clients.machines=1"], WRITES, "cluster.clients.machines=2"),
@@ -55,8 +61,6 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("direct-path", ["load=[{kind: write, clients: 1, file_size: 1GB}]"],
      {"pangu.write_bytes_per_s": 1e8, "hardware.busiest_client_nic_ratio": 1},
      {"hardware.busiest_client_nic_ratio": 0.4}),
-    ("shared-log-disk", ["pangu.log.nvram=false"], WRITES | BUSY_DISK, "pangu.log.nvram=true"),
-    ("shared-log-disk", ["pangu.log.nvram=false", "cluster.racks=100"], WRITES | BUSY_DISK, SSD),
     ("file-metadata", [FILES % "500kB"], WRITES | BUSY_DISK, FILES % "64MB"),
     ("file-metadata", [FILES % "500kB"], WRITES | BUSY_DISK, SSD),
     ("file-metadata", [FILES % "500kB"], WRITES | BUSY_DISK, {"hardware.busiest_disk_ratio": 0.1}),
@@ -72,35 +76,26 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("journaled-writes", [SSD, "cluster.machine.disk.queue_gain=8"], BLOCK_WRITES | {"pangu.goodput_per_s": 450_000},
      {"pangu.goodput_per_s": 400_000}),
     ("remote-reads", [SSD], {"pangu.read_latency_s.p50": 0.0002}, {"pangu.read_latency_s.p50": 0.01}),
-    ("repair-share", [], {"pangu.read_bytes_per_s": 1, "pangu.repair_limit_disks_ratio": 0.9},
-     {"pangu.repair_limit_disks_ratio": 0.1}),
-    ("batched-master", [BATCHED], CRASH | {"pangu.requests_simulated_count": 9, "pangu.operations_failed_count": 0},
+    ("batched-master", [BATCHED], CRASH | {"pangu.requests_simulated_count": 9, "pangu.read_latency_s.max": 1},
      "pangu.model=explicit"),
-    ("windows", [BATCHED], READS | {"pangu.read_latency_s.max": 1, "pangu.simulated_time_ratio": 0.1},
-     {"pangu.simulated_time_ratio": 1}),
-    ("batched-links", [BATCHED, DATASET, "load=[{kind: read, clients: 4}]"],
-     {"pangu.read_bytes_per_s": 1, "hardware.busiest_nic_ratio": 1}, {"hardware.busiest_nic_ratio": 0.3}),
-    ("batched-repair", [BATCHED], REPAIRED | {"pangu.repair_limit_nics_ratio": 0.8}, "pangu.model=explicit"),
     ("piecewise-repair", ["pangu.redundancy=rs-4-3"],
      REPAIRED | {"pangu.groups_degraded_max_count": 10, "pangu.replicas_repaired_count": 20},
      {"pangu.replicas_repaired_count": 10}),
-    ("zone-placement", [FUXI, ZONES], JOBS | {"hardware.cross_zone_bytes": 1e9}, "cluster.zones=1"),
-    ("job-masters", ["fuxi={application_master: {cores: 20}}", GANG % "false"],
-     {"fuxi.job_completion_s.mean": 50, "fuxi.makespan_s": 50, "fuxi.jobs_submitted_count": 1}, GANG % "true"),
+    ("zone-placement", [FUXI, "cluster.zones={count: 2, latency: 50ms}"], JOBS | {"hardware.cross_zone_bytes": 1e9},
+     ZONES),
+    ("job-masters", ["fuxi={application_master: {cores: 20}, schedule: {master_share: 0.5}}", GANG % "false"],
+     {"fuxi.job_completion_s.mean": 50, "fuxi.makespan_s": 50, "fuxi.jobs_submitted_count": 3}, GANG % "true"),
     ("retry-delay", [FUXI], JOBS | {"fuxi.attempts_failed_count": 6, "fuxi.attempts_count": 7},
      {"fuxi.attempts_count": 700}),
     ("interference", [FUXI], JOBS | {"fuxi.backups_count": 2, "fuxi.cpu_used_ratio": 0.9}, {"fuxi.backups_count": 0}),
     ("grant-order", [FUXI], JOBS | CRASH | {"fuxi.job_wait_s.max": 5, "fuxi.job_completion_s.p50": 4}, "runs=5"),
     ("known-run-times", ["fuxi={schedule: {fairness: shortest-work}}"], JOBS, FUXI),
-    ("gang-placement", [FUXI, GANG % "true"], JOBS, GANG % "false"),
     ("colocation", [FUXI], READS | {"fuxi.jobs_submitted_count": 3, "fuxi.cpu_used_ratio": 0.9},
      {"fuxi.cpu_used_ratio": 0.1}),
     ("warm-start", [FUXI, "ots={storage: {cache: 8GiB}, tables: [{name: t, partitions: 4}]}"],
      {"ots.cache_hits_ratio": 0.7}, "ots.storage.cache=64MiB"),
     ("warm-start", [FUXI, "ecs={}", DATABASE % "6GiB"], {"rds.cache_hits_ratio": 0.7}, DATABASE % "128MiB"),
-    ("guest-memory", [FUXI, "ecs={}"], {"ecs.migration_s.mean": 3, "ecs.migrations_count": 1},
-     {"ecs.migrations_count": 0}),
-    ("lease-extension", [],
+    ("lease-extension", [PUTS % 1],
      {"nuwa.session_expiry_s.max": 7, "nuwa.sessions_expired_count": 1, "replog.elections_count": 1},
      {"replog.elections_count": 0}),
     ("autoscaler-lag", [FUXI, "ecs={}", APPLICATION], {"ace.instances_count.max": 24}, {"ace.instances_count.max": 1}),
@@ -135,21 +130,86 @@ def test_every_pattern_matches_a_value_and_every_note_fits_a_line():
     names = [metric.id + suffix for metric in declared(SUBSYSTEMS) for suffix in suffixes[metric.statistics]]
     patterns = [pattern for limitation in LIMITATIONS for pattern in limitation.patterns.split()]
     assert [pattern for pattern in patterns if not any(fnmatchcase(name, pattern) for name in names)] == []
-    lines = format_notes([Note(each.name, each.note, (), is_shown=True) for each in LIMITATIONS], everything=True)
+    lines = [format_notes([Note(each.name, each.note, ("value",))], ["value"])[0] for each in LIMITATIONS]
     assert [line for line in lines if len(line) > 100] == []
+    ids = [metric.id for metric in declared(SUBSYSTEMS)]
+    for subsystem in SUBSYSTEMS:
+        for pattern in (*subsystem.load_metrics.split(), *dict(subsystem.timeline_metrics).values()):
+            assert select_names(ids, pattern), pattern
 
 
-def test_a_note_is_shown_only_with_a_value_that_it_affects():
-    values = REPAIRED | READS | {"pangu.fill_ratio": 0.01}
-    for show, is_shown in (("pangu.time_at_risk_s", True), ("pangu.read_latency_s", False)):
-        (note,) = find_notes([(load_text(f"{BASE}show: [{show}]\n"), values)])
-        assert (note.metrics, note.is_shown) == (("pangu.time_at_risk_s",), is_shown)
-        assert len(format_notes([note])) == is_shown
+def test_no_note_or_warning_states_an_error_as_if_it_were_bounded():
+    size = re.compile(r"\d(?!\d* % full)|fold|twice|up to|at most|within")
+    assert [limitation.note for limitation in LIMITATIONS if size.search(limitation.note)] == []
+    bound = re.compile(r'(?m)^ *(?:\w+ = |yield |return )?f?"[^"\n]*(?:off by|up to|can be) \d+ ?(?:%|times).*')
+    files = [path for path in (REPOSITORY / "feitian_sim").rglob("*.py") if "config" not in path.name]
+    assert [line for path in files for line in bound.findall(path.read_text(encoding="utf-8"))] == []
 
 
-def test_a_note_on_the_rate_of_a_load_is_shown_whatever_the_metrics():
-    (note,) = find_notes([(load_text(BASE), BLOCK_WRITES | {"pangu.goodput_per_s": 10})])
-    assert note.is_shown
+@pytest.mark.parametrize(("fill", "first"), [(0.001, "low-fill"), (0.2, "journaled-writes")])
+def test_the_largest_error_comes_first(fill: float, first: str):
+    assert list_notes([], REPAIRED | BLOCK_WRITES | {"pangu.fill_ratio": fill})[0] == first
+
+
+def test_the_table_of_loads_stands_only_for_the_systems_that_have_a_load():
+    names = list_load_values(load_text(BASE, overrides=[PUTS % 1]).scenario, ["p50"])
+    assert "nuwa.write_latency_s.p50" in names
+    assert not select_names(names, "pangu.* nuwa.session*")
+
+
+#: For each note that names a key: a setting that follows it.
+ADVICE = {
+    "client-zone": "load[0].clients_on={zone: z1}",
+    "coded-later": "pangu.coding.on_write=true",
+    "interference": "cluster.variation=shared",
+    "job-masters": "fuxi.application_master={cores: 0, memory: 0B}",
+    "journaled-writes": "pangu.block_file.write_through=true",
+    "lease-extension": "nuwa.extends_sessions=true",
+    "low-fill": "pangu.dataset.bytes=3TB",
+    "nuwa-log-disk": "nuwa.log.nvram=true",
+    "page-cache": "pangu.page_cache=48GiB",
+    "retry-delay": "fuxi.jobs.backoff=10s",
+}
+
+
+def test_following_a_note_brings_no_warning():
+    advising = {each.name for each in LIMITATIONS if re.search(r"\w[._]\w+\)?$", each.note)}
+    assert advising == set(ADVICE)
+    loads = {
+        "journaled-writes": ["load=[{kind: online, clients: 1, mix: {write: 1}}]"],
+        "page-cache": ["load=[{kind: read, clients: 1}]"],
+    }
+    for name, advice in ADVICE.items():
+        settings = next(case[1] for case in CASES if case[0] == name)
+        assert load_text(BASE, overrides=[*settings, *loads.get(name, ()), advice]).warnings == (), name
+
+
+STATEMENTS = REPOSITORY / "tests" / "data" / "statements"
+FAST_SSD = [str(STATEMENTS / "note-hidden-although-latency-is-on-screen.yaml"), "--set=load[0].limit=20"]
+COMPARED = ["compare", *FAST_SSD, "--runs=1", "--vary=pangu.replicas=2,3"]
+LOSS = [BATCHED, DATASET, "load=[]", "duration=1h", "faults=[{kind: machine-loss, at: 1s, target: {machine: r0/m3}}]"]
+LEASES = [str(STATEMENTS / "lease-note-misses-its-metric.yaml"), "--runs=5"]
+LEASES += ["--set=nuwa.log.election_timeout=1s", "--set=nuwa.log.election_spread=1s"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("arguments", "note"),
+    [
+        (["run", *FAST_SSD, "--set=show=[pangu.fill_ratio]"], "latency is pessimistic"),
+        (["run", *FAST_SSD, "--set=show=[pangu.fill_ratio]", *(f"--set={key}" for key in LOSS)], "repair times hold"),
+        ([*COMPARED, "--metric=pangu.block_read_latency_s.p50"], "latency is pessimistic"),
+        ([*COMPARED, "--metric=pangu.fill_ratio"], None),
+        (["run", *LEASES], "sessions expire sooner"),
+    ],
+    ids=["loads", "timeline", "compared", "not-compared", "expired-sessions"],
+)
+def test_a_note_is_printed_with_the_number_that_it_concerns(
+    arguments: list[str], note: str | None, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+):
+    assert invoke([*arguments, "-o", str(tmp_path), "-j", "1", "--no-figures"]) == 0
+    screen = capsys.readouterr().out
+    assert f"\nNote     {note}" in screen if note else "\nNote " not in screen, screen
 
 
 @pytest.mark.slow

@@ -50,7 +50,10 @@ def test_round_trips_of_a_commit(settings: list[str], round_trips: int):
         ([], ""),
         (["cluster.racks=2"], "in other zones"),
         (["cluster.racks=2", "pangu.spread={zone: 2}"], ""),
-        (["cluster.racks=2", "cluster.machines_per_rack=3"], "on one rack"),
+        (
+            ["cluster.racks=2", "cluster.machines_per_rack=3", "faults=[{kind: zone-loss, at: 1s, target: {zone: z0}}]"],
+            "on one rack",
+        ),
     ],
 )
 def test_a_zone_that_is_too_small_gets_a_warning(settings: list[str], phrase: str):

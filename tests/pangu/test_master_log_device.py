@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.answer.notes import find_notes
 from feitian_sim.scenario import build, load_text
 
 WRITES = """
@@ -14,7 +13,7 @@ cluster:
   racks: 10
   machines_per_rack: 6
   machine: {disks: 1, disk: {capacity: 2TB, read_bandwidth: 100MB/s, write_bandwidth: 100MB/s}}
-  machines: [{name: big, per_rack: 1, machine: {disk: {capacity: 8TB}}}, {name: small}]
+  machines: [{name: big, per_rack: 1, machine: {disk: {preset: hdd-2tb, capacity: 8TB}}}, {name: small}]
 pangu: {model: batched, replicas: 2, placement: crush, dataset: {bytes: 10TB}}
 load:
   - {kind: write, file_size: 64MiB, clients: 240}
@@ -29,9 +28,8 @@ def test_other_settings_of_the_log_keep_its_device_and_the_resolved_scenario_kee
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("settings", "bytes_per_s"), [([], 879e6), (["pangu.log.nvram=false"], 592e6)])
-def test_only_a_log_that_shares_a_disk_slows_writes_and_gets_a_note(settings: list[str], bytes_per_s: float):
+def test_only_a_log_that_shares_a_disk_slows_writes(settings: list[str], bytes_per_s: float):
     """Ten large disks take 44 % of the replicas, which bounds writes at 10 x 100 MB/s / 0.44 / 2 = 1,140 MB/s."""
     loaded = load_text(WRITES, overrides=settings)
     metrics = build(loaded).run().metrics
     assert metrics["pangu.write_bytes_per_s"] == pytest.approx(bytes_per_s, rel=0.15)
-    assert ("shared-log-disk" in [note.name for note in find_notes([(loaded, metrics)])]) == bool(settings)

@@ -119,7 +119,7 @@ def test_a_newcomer_has_its_zone():
 
 
 def test_lint_and_plans_know_that_only_one_server_may_be_down():
-    loaded = load(EXAMPLE, ["dayu={}"])
+    loaded = load(EXAMPLE, ["dayu={}", "faults=[{kind: zone-loss, at: 1s, target: {zone: z0}}]"])
     assert any("without zone z0 or z1" in warning.message for warning in loaded.warnings)
     assert {role.name: role.quorum for role in dayu_roles(loaded.scenario, loaded.policies)}["nuwa.server"] == 4
     assert tolerated_failures(loaded.scenario, loaded.policies) == {"Nuwa server failures": 1}

@@ -61,9 +61,10 @@ def test_lint_and_the_run_place_servers_alike():
     [(2, 5, "3 of its 5 servers in zone z0"), (3, 4, "2 of its 4"), (3, 1, "1 of its 1"), (3, 5, ""), (1, 3, "")],
 )
 def test_a_quorum_that_needs_one_zone_gets_a_warning(zones: int, servers: int, phrase: str):
+    fault = "{kind: zone-loss, at: 1s, target: {zone: z0}}"
     warnings = [
         warning.message
-        for warning in _loaded(f"nuwa: {{servers: {servers}}}", zones).warnings
+        for warning in _loaded(f"nuwa: {{servers: {servers}}}\nfaults: [{fault}]", zones).warnings
         if "majority" in warning.message
     ]
     assert [phrase in message for message in warnings] == [True] * bool(phrase)

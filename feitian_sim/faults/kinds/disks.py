@@ -101,6 +101,7 @@ class DiskFull(DiskFault):
 class DiskHang(DiskFault):
     """While the fault lasts, disk IO hangs: it neither completes nor fails."""
 
+    isolates: ClassVar[bool] = True
     kind: Literal["disk-hang"]
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 

@@ -24,6 +24,7 @@ class NetworkClog(Fault):
     """A link holds back all traffic without losing any, and releases it when the fault ends."""
 
     unit: ClassVar[Unit] = "link"
+    isolates: ClassVar[bool] = True
     kind: Literal["network-clog"]
     target: Target = Field(description=LINKS)
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -76,6 +77,7 @@ class NetworkFlap(Fault):
     """A link goes down and up again and again."""
 
     unit: ClassVar[Unit] = "link"
+    isolates: ClassVar[bool] = True
     kind: Literal["network-flap"]
     target: Target = Field(description=LINKS)
     period: Duration = Field(gt=0, description="From one loss of the link to the next.")

@@ -20,6 +20,7 @@ class SwitchLoss(Fault):
     """A switch stops forwarding; machines behind it run on, unreachable."""
 
     unit: ClassVar[Unit] = "switch"
+    isolates: ClassVar[bool] = True
     kind: Literal["switch-loss"]
     target: Target = Field(description="Which switches: switch, or rack for its top-of-rack switch.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -34,6 +35,7 @@ class LinkLoss(Fault):
     """A link goes down."""
 
     unit: ClassVar[Unit] = "link"
+    isolates: ClassVar[bool] = True
     kind: Literal["link-loss"]
     target: Target = Field(description=LINKS)
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)

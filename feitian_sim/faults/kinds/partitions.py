@@ -26,6 +26,7 @@ class NetworkPartition(Fault):
     """Splits the machines into sides that cannot reach each other; traffic within a side is unaffected."""
 
     unit: ClassVar[Unit] = "groups"
+    isolates: ClassVar[bool] = True
     kind: Literal["network-partition"]
     split: Literal["one", "majority", "racks", "ring", "bridge", "link"] | None = Field(
         default=None,
@@ -164,6 +165,7 @@ class ZonePartition(Fault):
     """A zone, with its client machines, is cut off from all other zones; traffic within it is unaffected."""
 
     unit: ClassVar[Unit] = "zone"
+    isolates: ClassVar[bool] = True
     kind: Literal["zone-partition"]
     target: Target = Field(description="Which zones: zone. Each is cut off by itself.")
     direction: Literal["both", "out", "in"] = Field(

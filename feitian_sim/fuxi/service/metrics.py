@@ -10,6 +10,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables, count, rows
+from feitian_sim.kernel.stalled import silent_since_s
 from feitian_sim.runtime.health import Degraded
 from feitian_sim.runtime.incident import counted
 
@@ -282,7 +283,11 @@ SERVICE_METRICS: tuple[Metric, ...] = (
 
 
 def find_degraded(tables: Tables) -> Iterator[Degraded]:
-    """Yield the services, OTS included, that end the run with unserved partitions; a check requires them by FX7L."""
+    """Yield the services, OTS included, that end the run short of workers, or with unserved partitions (FX7L)."""
     for app in wanted_services(tables):
         if gaps := unserved(tables, app):
             yield Degraded("fuxi", f"service {app}", f"has {counted(len(gaps), 'unserved key range')}")
+        wanted = rows(tables.columns("fuxi.units_wanted"), app=app, awaits_machines=True)
+        if wanted and (wanted["since_s"] < silent_since_s(tables)).any():
+            workers = counted(int(wanted["count"].sum()), "worker")
+            yield Degraded("fuxi", f"service {app}", f"lacks {workers} while a machine is down")

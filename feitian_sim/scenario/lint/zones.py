@@ -13,7 +13,7 @@ from feitian_sim.scenario.roles import roles
 
 
 def quorums_survive_a_zone(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Warn if the servers of a replicated log that are outside some zone form no quorums."""
+    """Warn if the servers of a replicated log that are outside some zone form no quorums, and faults can take a zone."""
     scenario = partial_scenario.scenario
     cluster, names = scenario.cluster, scenario.cluster.zone_names
     if len(names) < 2 or (scenario.pangu is not None and scenario.pangu.model == "batched"):
@@ -22,6 +22,8 @@ def quorums_survive_a_zone(partial_scenario: PartialScenario) -> Iterator[Proble
     custom = custom_logs(scenario, partial_scenario.policies)
     for subsystem in scenario.subsystems:
         for role in filter(hosted.__contains__, subsystem.quorums):
+            if not partial_scenario.can_lose("zone", role):
+                continue
             size = len(hosted[role])
             if role in custom:
                 members, quorums = tuple(range(size)), custom[role].quorums

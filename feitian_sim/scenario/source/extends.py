@@ -2,7 +2,7 @@
 
 The name is relative to the extending file, or that of a preset: a fragment that makes Pangu behave like another system.
 Mappings merge key by key; lists and scalars are replaced. A mapping whose ``kind`` or ``preset`` changes is also
-replaced, since each has its own options. A mapping over a name, such as that of a disk, changes only the keys that it has.
+replaced, since each has its own options. A mapping over a name, such as that of a disk, changes only its own keys.
 Source positions keep pointing to the file in which a value is written.
 """
 

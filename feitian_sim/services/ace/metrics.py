@@ -256,5 +256,6 @@ LIMITATIONS = (
         "ace.instances_count.* ace.page_latency_s.* ace.errors_ratio",
         "scale-out is faster than in Kubernetes, whose autoscaler sees a pod's CPU only after a lag",
         _has_scaled_out,
+        factor=3,
     ),
 )

@@ -34,6 +34,7 @@ ACE = Subsystem(
     thread_pools=(ResourceType("application", "app threads", "ace.applications.threads"),),
     metrics="feitian_sim.services.ace.metrics:METRICS",
     limitations="feitian_sim.services.ace.metrics:LIMITATIONS",
+    load_metrics="ace.page_latency_s ace.goodput_per_s ace.errors_ratio",
     loads=(
         LoadKind(
             "feitian_sim.services.ace.loads.config:WebLoad",

@@ -9,6 +9,7 @@ from typing import Protocol, runtime_checkable
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.kernel.units import rounded_size
+from feitian_sim.pangu.lint import warn_of_uncoded_blocks
 from feitian_sim.pangu.spread_lint import zonal_disks_fit
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, suggestion
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
@@ -186,6 +187,7 @@ ERRORS: tuple[LintRule, ...] = (
 )
 WARNINGS: tuple[LintRule, ...] = (
     instances_have_quota_and_room,
+    lambda scenario: warn_of_uncoded_blocks(scenario, "the disks of VMs") if scenario.config(EcsConfig) else iter(()),
     lambda scenario: zonal_disks_fit(scenario) if scenario.config(EcsConfig) else iter(()),
     lambda scenario: ineffective_keys(scenario, OPTION_RULES, scenario),
 )

@@ -15,7 +15,6 @@ from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, l
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.health import Degraded
 from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
-from feitian_sim.runtime.limitations import Limitation
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, THROTTLING, TIMEOUT
 
@@ -392,13 +391,3 @@ def find_degraded(tables: Tables) -> Iterator[Degraded]:
     """Yield the instances that end the run in an outage; a check requires them to run by EC6."""
     if count := int(np.isinf(outages(tables)[1]).sum()):
         yield Degraded("ecs", counted(count, "ECS instance"), "down")
-
-
-LIMITATIONS = (
-    Limitation(
-        "guest-memory",
-        "ecs.migration_s.* ecs.migration_downtime_s.*",
-        "migration times follow the configured dirty rate: there is no guest operating system",
-        lambda run: run.value("ecs.migrations_count") > 0,
-    ),
-)

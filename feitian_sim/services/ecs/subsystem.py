@@ -16,7 +16,6 @@ ECS = Subsystem(
     roles={MASTER_ROLE: one_per_rack("servers", place=5, has_first_leader=True), HOST_ROLE: every_server},
     elected=(MASTER_ROLE,),
     health=lambda cell: cell.active_master.inspect_health(cell.drains.machines),
-    limitations="feitian_sim.services.ecs.metrics:LIMITATIONS",
     degraded="feitian_sim.services.ecs.metrics:find_degraded",
     choices=(
         Choice(

@@ -26,6 +26,7 @@ ODPS = Subsystem(
     ),
     thread_pools=(ResourceType("odps_master", "ODPS threads", "odps.admission.threads"),),
     metrics="feitian_sim.services.odps.metrics:METRICS",
+    load_metrics="odps.statement_s",
     loads=(
         LoadKind(
             "feitian_sim.services.odps.loads.config:OdpsQueriesLoad",

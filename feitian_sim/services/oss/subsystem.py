@@ -15,6 +15,7 @@ OSS = Subsystem(
     roles={"oss.server": one_per_rack("servers", place=4)},
     thread_pools=(ResourceType("oss_server", "OSS threads", "oss.admission.threads"),),
     metrics="feitian_sim.services.oss.metrics:METRICS",
+    load_metrics="oss.latency_s oss.goodput_per_s",
     loads=(
         LoadKind(
             "feitian_sim.services.oss.loads.config:ObjectHistoryLoad",

@@ -24,6 +24,7 @@ OTS = Subsystem(
     metrics="feitian_sim.services.ots.metrics:METRICS",
     limitations="feitian_sim.services.ots.storage_metrics:LIMITATIONS",
     run_warnings="feitian_sim.services.ots.storage_metrics:warn_of_cold_caches",
+    load_metrics="ots.latency_s ots.goodput_per_s",
     loads=(
         LoadKind(
             "feitian_sim.services.ots.loads.config:TableHistoryLoad",

@@ -33,6 +33,7 @@ RDS = Subsystem(
     metrics="feitian_sim.services.rds.metrics:METRICS",
     limitations="feitian_sim.services.rds.metrics:LIMITATIONS",
     run_warnings="feitian_sim.services.rds.metrics:warn_of_cold_caches",
+    load_metrics="rds.transaction_latency_s rds.goodput_per_s",
     loads=(
         LoadKind(
             "feitian_sim.services.rds.loads.config:RdsOltpLoad",

@@ -110,13 +110,13 @@ def test_weighted_rows_leave_the_hit_rate_as_it_is():
     ("pangu", "popularity", "warning"),
     [
         ("", ZIPF, "set pangu.page_cache"),
-        ("page_cache: 2GB", "", "scale pangu.page_cache down"),
+        ("page_cache: 2GB", "", None),
         ("page_cache: 0B", ZIPF, None),
         ("page_cache: 100MB", ZIPF, None),
         ("", "", None),
     ],
 )
-def test_lint_advises_a_cache_for_skewed_reads_and_warns_of_one_that_holds_everything(pangu, popularity, warning):
+def test_lint_advises_a_cache_for_skewed_reads(pangu, popularity, warning):
     warnings = [str(problem) for problem in load_text(describe(pangu, f"{{{READS}, {popularity}}}")).warnings]
     assert [warning in text for text in warnings if "cache" in text] == ([True] if warning else [])
 

@@ -170,7 +170,8 @@ def test_pieces_on_one_server_get_distinct_disks_and_every_pair_of_disks_is_used
 def loaded(tmp_path, pangu, zones=""):
     path = tmp_path / "spread.yaml"
     machines = f"{{racks: 3, machines_per_rack: 1, machine: {{disks: 6}}{zones}}}"
-    path.write_text(f"name: spread\nduration: 1m\ncluster: {machines}\npangu: {{{pangu}}}\n")
+    fault = "{kind: machine-loss, at: 1s, target: {machine: r0/m0}}"
+    path.write_text(f"name: spread\nduration: 1m\ncluster: {machines}\nfaults: [{fault}]\npangu: {{{pangu}}}\n")
     return load(path)
 
 
