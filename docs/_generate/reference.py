@@ -54,7 +54,7 @@ def _entry(key: Explanation) -> str:
 @cache
 def _children(key: Explanation) -> list[Explanation]:
     """The keys or kinds directly below a key. ``NAME`` stands for the names that the user gives in a mapping."""
-    if key.inside or "a mapping" not in key.type:
+    if any(not name.startswith("NAME.") for name, _ in key.inside) or "a mapping" not in key.type:
         return [_explain_key(f"{key.key}.{name}") for name, _ in key.inside]
     try:
         item = _explain_key(f"{key.key}.NAME")

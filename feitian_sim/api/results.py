@@ -24,7 +24,7 @@ from feitian_sim.experiments.planning.document import read_decision
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.summary import read_verdict
 from feitian_sim.experiments.sweep import text as sweep_text
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import counted, format_quantity
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -99,10 +99,13 @@ class Results(_Plotted, reader.Results):
     def answer(self) -> str:
         """Whether the expectations held, what happened, its effect on the loads, and the bottleneck."""
         if not self._summary:
-            return f"{self.name} was interrupted after {len(self.digests)} runs."
+            return f"{self.name} was interrupted after {counted(len(self.digests), 'run')}."
         if "points" in self._summary:
             points, failed = len(self._summary["points"]), len(self._summary["failed"])
-            opening = f"A sweep of {self.name}: {points} points have results, {failed} runs failed. See .summary."
+            opening = (
+                f"A sweep of {self.name}: {counted(points, 'point')} have results, "
+                f"{counted(failed, 'run')} failed. See .summary."
+            )
             return "\n".join([opening, *sweep_text.answer_lines(self._summary)])
         verdicts = list(map(read_verdict, self.expectations))
         lines = [": ".join(verdict_sentence(verdicts))] if verdicts else []
@@ -365,9 +368,9 @@ class CheckResults(Displayed):
         found = self._checked.found
         if found.failed:
             labels = ", ".join(dict.fromkeys(finding.label for finding in found.failed))
-            first = f"{len(found.failed)} of {self.seeds} seeds violate {labels}."
+            first = f"{len(found.failed)} of {counted(self.seeds, 'seed')} violate {labels}."
         else:
-            first = f"no invariant was violated in {self.seeds} seeds."
+            first = f"no invariant was violated in {counted(self.seeds, 'seed')}."
         leaks = [f"Not repeatable: {leak}" for leak in self._checked.leaks]
         idle = [f"Never evaluated: {', '.join(found.unevaluated)}."] if found.unevaluated else []
         return "\n".join([f"{'Passed' if self.ok else 'FAILED'}: {first}", *leaks, *idle])
@@ -379,7 +382,8 @@ class CheckResults(Displayed):
 
     def _details(self) -> tuple[pd.DataFrame, list[str]]:
         notes = [
-            f"Seed {saved.finding.seed}, shrunk to {saved.shrunk.faults} faults: {saved.path}" for saved in self.shrunk
+            f"Seed {saved.finding.seed}, shrunk to {counted(saved.shrunk.faults, 'fault')}: {saved.path}"
+            for saved in self.shrunk
         ]
         about = f"{self.document['scenario']}, profile {self.document['profile']}, digest {self.document['digest'][:12]}"
         return self.failures.set_index("seed"), [*notes, *filter(None, [self.document["note"]]), about]

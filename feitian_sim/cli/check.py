@@ -11,7 +11,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_json, print_table, quantity
+from feitian_sim.cli.output import counted, print_json, print_table, quantity
 from feitian_sim.cli.progress import progress_listener
 
 if TYPE_CHECKING:
@@ -156,7 +156,7 @@ def _finish(results: list[Checked], with_coverage: bool, as_json: bool) -> None:
     if len(results) > 1:
         failed = ", ".join(str(checked.generator.loaded.path) for checked in results if checked.failed)
         click.echo(
-            f"\n{len(results)} checks, {sum(checked.found.seeds for checked in results):,} seeds; "
+            f"\n{counted(len(results), 'check')}, {counted(sum(checked.found.seeds for checked in results), 'seed')}; "
             f"failed: {failed or 'none'}"
         )
 
@@ -198,7 +198,10 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         shrunk = saved.shrunk
         click.echo(f"\nseed {saved.finding.seed} violates {saved.finding.label}: {saved.finding.claim}")
         click.echo(f"  at {shrunk.finding.time_ns / 1e9:.6f} s: {shrunk.finding.text}")
-        click.echo(f"  shrunk in {shrunk.runs} runs to {shrunk.faults} faults and {shrunk.operations} operations")
+        click.echo(
+            f"  shrunk in {counted(shrunk.runs, 'run')} to {counted(shrunk.faults, 'fault')} and "
+            f"{counted(shrunk.operations, 'operation')}"
+        )
         for fault in shrunk.trial.faults[:_LINES]:
             click.echo(f"    fault: {json.dumps(fault)[:150]}")
         click.echo("  the last events:")
@@ -229,20 +232,20 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         click.echo(f"{'always excused' if found.excuses_of(name) else 'never evaluated'}: {name}: {claim}")
         click.echo(f"  to have it evaluated: {'' if checked.unevaluated else 'run more seeds, or '}{remedy}")
     for name, uses in sorted(found.excused.items()):
-        click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {found.seeds} seeds")
+        click.echo(f"excused: {name}: {uses:,} in {found.excused_seeds[name]} of {counted(found.seeds, 'seed')}")
     if unreached := found.unreached:
         more = f"; {len(unreached) - _LINES} more with --json" if len(unreached) > _LINES else ""
         click.echo(f"never reached (situations that no seed met): {'; '.join(unreached[:_LINES])}{more}")
     rows = [
         ("seeds run", str(found.seeds), f"from {first}, profile {generator.profile}"),
         ("seeds that failed", str(len(found.failed)), ""),
-        ("checks", f"{sum(found.evaluated.values()):,}", f"by {len(found.evaluated)} invariants"),
+        ("checks", f"{sum(found.evaluated.values()):,}", f"by {counted(len(found.evaluated), 'invariant')}"),
         ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
         ("behaviours", f"{len(found.behaviours):,}", _growth(found)),
     ]
     if unevaluated := checked.unevaluated:
         label = "never evaluated" + (" or always excused" if any(map(found.excuses_of, unevaluated)) else "")
-        rows.append((label, str(len(unevaluated)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
+        rows.append((label, str(len(unevaluated)), f"fails a check of {counted(ENOUGH_SEEDS, 'seed')} or more"))
     click.echo("")
     print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
     for warning in generator.warnings:

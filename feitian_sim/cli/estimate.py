@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from feitian_sim.cli import options
-from feitian_sim.cli.output import print_json, print_table, quantity
+from feitian_sim.cli.output import counted, print_json, print_table, quantity
 
 
 @click.command("estimate", short_help="Estimate run time and memory roughly.")
@@ -33,7 +33,7 @@ def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], d
         print_json({"schema_version": 1, "scenario": loaded.scenario.name, **asdict(found)})
         return
     points = len(points_of(axes_of(loaded, {}))) if loaded.scenario.sweep else 1
-    all_points = f"{points * found.runs} runs, {quantity(points * found.cpu_seconds, 's')}"
+    all_points = f"{counted(points * found.runs, 'run')}, {quantity(points * found.cpu_seconds, 's')}"
     print_table(
         ("what", "rough estimate"),
         [

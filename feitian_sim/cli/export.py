@@ -9,6 +9,7 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.explore import run_and_span
+from feitian_sim.cli.output import counted
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
@@ -82,7 +83,8 @@ def perfetto_command(
         return
     slices = ", ".join(f"{category} {count:,}" for category, count in sorted(done.slices.items())) or "none"
     click.echo(
-        f"{done.machines:,} machines, {done.flows:,} flows, {done.counter_values:,} values of counters; slices: {slices}",
+        f"{counted(done.machines, 'machine')}, {counted(done.flows, 'flow')}, {done.counter_values:,} values of "
+        f"counters; slices: {slices}",
         err=True,
     )
     click.echo(shown_path(done.path))

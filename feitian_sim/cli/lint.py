@@ -27,7 +27,7 @@ def lint_command(files: tuple[Path, ...], overrides: tuple[str, ...], data: Path
 
     Python code that a scenario names (file.py:Class) is not executed without --trust; a note marks each such class.
     """
-    from feitian_sim.runtime.incident import counted
+    from feitian_sim.kernel.number_format import counted
     from feitian_sim.runtime.lint import ScenarioProblems
     from feitian_sim.scenario import load
     from feitian_sim.scenario.lint.batched_limits import memory_problems

@@ -63,3 +63,10 @@ def quantity(value: float | None, unit: str = "") -> str:
     from feitian_sim.kernel.number_format import format_quantity
 
     return format_quantity(value, unit)
+
+
+def counted(count: int, noun: str) -> str:
+    """A count with its noun. The import is deferred, so that ``--help`` does not load the kernel."""
+    from feitian_sim.kernel import number_format
+
+    return number_format.counted(count, noun)

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.shipped_scenarios import ShippedScenario
     from feitian_sim.scenario.explain import Explanation
 
-KINDS = ("scenarios", "faults", "policies", "workloads", "roles", "metrics", "gauges", "invariants")
+KINDS = ("scenarios", "presets", "faults", "policies", "workloads", "roles", "metrics", "gauges", "invariants")
 #: The number of search results that are printed.
 _MATCHES = 12
 
@@ -22,7 +22,7 @@ _MATCHES = 12
 @click.argument("kind", type=click.Choice(KINDS), metavar="|".join(KINDS))
 @options.as_json
 def list_command(kind: str, as_json: bool) -> None:
-    """List all scenarios, faults, policies, workloads, roles, metrics, gauges or invariants.
+    """List all scenarios, presets, faults, policies, workloads, roles, metrics, gauges or invariants.
 
     Roles are the processes that faults can target, and gauges are the metrics for alarm rules. `feitian explain NAME`
     explains each entry, and `feitian init --example NAME` copies a scenario.
@@ -35,6 +35,8 @@ def list_command(kind: str, as_json: bool) -> None:
 
 
 def _columns(kind: str) -> tuple[str, ...]:
+    if kind == "presets":
+        return ("name", "key", "meaning")
     if kind == "invariants":
         return ("id", "name", "meaning")
     return ("name", "unit", "meaning") if kind in ("metrics", "gauges") else ("name", "meaning")
@@ -45,6 +47,10 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
         from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
 
         return [(found.id, _summary(found)) for found in shipped_scenarios()]
+    if kind == "presets":
+        from feitian_sim.scenario.preset_list import list_presets
+
+        return [(preset.name, preset.key, preset.meaning) for preset in list_presets()]
     if kind == "roles":
         from feitian_sim.scenario.glossary import ROLES
 

@@ -10,10 +10,9 @@ import numpy as np
 from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.dayu.stalls import find_open_wait
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.kernel.phrases import format_list, format_period
 from feitian_sim.runtime.decisions import describe_log_catch_ups, iterate_facts
-from feitian_sim.runtime.incident import counted
 
 
 def describe_decisions(tables: Tables) -> Iterator[str]:

@@ -16,6 +16,7 @@ from feitian_sim.dayu.config import PackageConfig, StrategyConfig
 from feitian_sim.dayu.ports import PACKAGE as PACKAGE
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, WORKER_ROLE
 from feitian_sim.kernel import record
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.versions import version_numbers
 
 #: Dayu's own module.
@@ -227,7 +228,8 @@ def role_batches(
             needed = needed if role.tolerated is None else f"its quorums need {role.quorum}"
             raise PlanRejected(
                 ("strategy", "max_unavailable", role.name),
-                f"{at_once} of the {count} servers of {role.name} at once leave {max(0, count - at_once)}, and {needed}: "
+                f"{at_once} of the {counted(count, 'server')} of {role.name} at once leave "
+                f"{max(0, count - at_once)}, and {needed}: "
                 "restart fewer at once, run more of them, or set dayu.strategy.allow_outage",
             )
         for first in range(0, count, at_once):

@@ -6,9 +6,9 @@ from collections import Counter
 from collections.abc import Iterator
 
 from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.phrases import format_list, format_period
 from feitian_sim.runtime.decisions import iterate_facts
-from feitian_sim.runtime.incident import counted
 
 #: By the scheduler's reason for a revocation.
 _ACTIONS = {

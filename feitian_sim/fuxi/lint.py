@@ -31,6 +31,7 @@ from feitian_sim.fuxi.scheduler.config import ScheduleConfig
 from feitian_sim.fuxi.service.description import HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.distributions import Constant
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, nearest
@@ -308,7 +309,8 @@ def bundles_keep_disks_busy(scenario: LintContext) -> Iterator[Problem]:
             is_bundled = min(producers, cluster.server_count) * consumers > shuffle.bundle_above
             if is_bundled and fetches / (fetches + disks - 1) < 0.85:
                 message = (
-                    f"a bundled shuffle has only {fetches} fetches for {disks} disks; if disks limit it, the job can end "
+                    f"a bundled shuffle has only {fetches} fetches for {counted(disks, 'disk')}; if disks limit "
+                    f"it, the job can end "
                     "earlier than with single transfers: raise fuxi.jobs.shuffle.bundle_above to compare"
                 )
                 yield scenario.problem((*path, "jobs"), message)
@@ -365,7 +367,7 @@ def services_fit(scenario: LintContext) -> Iterator[Problem]:
             room = count_slots(vector, offered)
             short = [name for name, sum_, maximum in zip(dimensions.names, wanted, total, strict=True) if sum_ > maximum]
             if room < role.instances or short:
-                reason = f"{cluster.server_count} machines have room for {room} of them"
+                reason = f"there is room for {room} of them on {counted(cluster.server_count, 'machine')}"
                 if room >= role.instances:
                     reason = f"with the service's master and the roles before it there is not enough {short[0]}"
                 message = f"not all {role.instances} workers can ever run: {reason}"

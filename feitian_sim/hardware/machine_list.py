@@ -23,6 +23,7 @@ from feitian_sim.hardware.config import FAT_TREE_WITH_ZONES, ClusterConfig, Disk
 from feitian_sim.hardware.inventory import ListedMachine, ListedMachines
 from feitian_sim.kernel import Ratio, ScenarioError
 from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_size, rounded_size
 from feitian_sim.kernel.value_errors import format_value_error
 
@@ -91,7 +92,7 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
     found = read_machines(path, cluster.machine)
     if requested.take is not None:
         if requested.take > len(found):
-            raise ScenarioError(f"machine_list.take: {path} has {len(found)} machines, not {requested.take}")
+            raise ScenarioError(f"machine_list.take: {path} has {counted(len(found), 'machine')}, not {requested.take}")
         found = [found[place * len(found) // requested.take] for place in range(requested.take)]
     has_racks = any(row.rack for row in found)
     if not has_racks and not cluster.machines_per_rack:
@@ -106,15 +107,16 @@ def install_listed(cluster: ClusterConfig, base_dir: Path, data_dirs: Sequence[P
         raise ScenarioError("\n".join(wrong[:_SHOWN]))
     if cluster.racks not in (0, len(racks)):
         raise ScenarioError(
-            f"{path} names {len(racks)} racks, and cluster.racks is {cluster.racks}: leave cluster.racks out"
+            f"{path} names {counted(len(racks), 'rack')}, and cluster.racks is {cluster.racks}: leave cluster.racks out"
             if has_racks
-            else f"{len(found)} machines of {path} fill {len(racks)} racks of {cluster.machines_per_rack}, and there are "
+            else f"{counted(len(found), 'machine')} of {path} fill {counted(len(racks), 'rack')} of "
+            f"{cluster.machines_per_rack}, and there are "
             f"{cluster.racks}: write racks: {len(racks)}, or machine_list.take for fewer machines"
         )
     largest = max(racks, key=lambda rack: len(racks[rack]))
     if 0 < cluster.machines_per_rack < len(racks[largest]):
         raise ScenarioError(
-            f"rack {largest} of {path} has {len(racks[largest])} machines, and cluster.machines_per_rack is "
+            f"rack {largest} of {path} has {counted(len(racks[largest]), 'machine')}, and cluster.machines_per_rack is "
             f"{cluster.machines_per_rack}: leave cluster.machines_per_rack out"
         )
     cluster.install(ListedMachines(tuple(rows)))
@@ -163,9 +165,14 @@ def problem_of_zones(cluster: ClusterConfig) -> str:
     if not names:
         return "there are no zones: write count, or add the column zone to cluster.machine_list"
     if count not in (None, len(names)):
-        return f"cluster.machine_list names {len(names)} zones ({', '.join(names)}), not {count}: leave count out"
+        return (
+            f"cluster.machine_list names {counted(len(names), 'zone')} ({', '.join(names)}), not {count}: leave count out"
+        )
     if len(names) > cluster.racks:
-        return f"{len(names)} zones need as many racks, and there are {cluster.racks}: write more racks or fewer zones"
+        return (
+            f"{counted(len(names), 'zone')} need as many racks, and there are {cluster.racks}: write more "
+            f"racks or fewer zones"
+        )
     if both := sorted({*names} & {*cluster.rack_names}):
         return f"a zone and a rack are both called {both[0]}, and so would their uplinks be: rename one of them"
     if isinstance(cluster.network, FatTreeNetwork):
@@ -250,7 +257,8 @@ def _mean_fill(fills: Sequence[float], machine: MachineConfig) -> float | None:
         return fills[0] if fills else None
     if len(fills) != machine.disk_count:
         raise ValueError(
-            f"column fill: has {len(fills)} ratios, and the machine has {machine.disk_count} disks: write one for each "
+            f"column fill: has {len(fills)} ratios, and the machine has {counted(machine.disk_count, 'disk')}: "
+            f"write one for each "
             "disk, or one for the machine"
         )
     return (

@@ -77,3 +77,8 @@ def _percentage(share: float) -> str:
         return _digits(100 * share)
     decimals = 1 - math.floor(math.log10(100 * remainder))
     return f"{100 * share:.{decimals}f}".rstrip("0").rstrip(".")
+
+
+def counted(count: int, noun: str) -> str:
+    """A count with its noun, such as ``3 replicas`` or ``1 rack``."""
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"

@@ -10,6 +10,7 @@ import numpy as np
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Distribution
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.cache_model import SteadyCaches
@@ -87,7 +88,7 @@ def dataset_fits(scenario: LintContext) -> Iterator[Problem]:
         return
     scheme = pangu.scheme
     needed, there = pangu.dataset.bytes * scheme.width // scheme.data_count, cluster.capacity_bytes
-    kept_as = f"stripes of {scheme.name}" if scheme.is_code else f"{scheme.width} replicas"
+    kept_as = f"stripes of {scheme.name}" if scheme.is_code else counted(scheme.width, "replica")
     if needed > there:
         yield scenario.problem(
             ("pangu", "dataset", "bytes"),
@@ -254,10 +255,10 @@ def minimum_applies(scenario: LintContext) -> Iterator[Problem]:
         if (has_logs or has_blocks) and not can_lose(scenario, "machine"):
             return
         if has_logs:
-            message = f"a log is replicated, and continues only while there are servers for all {pangu.replicas} replicas"
+            message = f"a log is replicated, and needs servers for all {counted(pangu.replicas, 'replica')}"
             yield scenario.problem(path, f"{message}: pangu.min_pieces does not apply to it")
         if has_blocks and pangu.code is None and pangu.min_block_replicas != pangu.min_replicas:
-            message = f"block writes continue with {pangu.min_block_replicas} of {pangu.replicas} replicas"
+            message = f"block writes continue with {pangu.min_block_replicas} of {counted(pangu.replicas, 'replica')}"
             yield scenario.problem(path, f"{message}: pangu.min_pieces does not apply to them")
 
 

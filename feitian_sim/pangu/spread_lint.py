@@ -10,6 +10,7 @@ import numpy as np
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.config import MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.placement import PlacementPolicy
@@ -43,7 +44,8 @@ def zonal_disks_fit(scenario: LintContext) -> Iterator[Problem]:
     rules = home_rules(policy, pangu, view)
     if regional := [name for zone, name in enumerate(names) if zone not in rules]:
         why = policy.keeps_no_rule or (
-            f"add machines or racks for {pangu.replicas} replicas in each zone, or choose this with pangu.spread.zone"
+            f"add machines or racks for {counted(pangu.replicas, 'replica')} in each zone, or choose this with "
+            f"pangu.spread.zone"
         )
         message = f"the disks of VMs in {', '.join(regional)} have replicas in other zones, which slows every write"
         yield scenario.problem(("cluster", "zones"), f"{message}: {why}")
@@ -67,7 +69,7 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
     elif pangu.replicas > machines and (user := _find_user_of_replicas(scenario, pangu)) is not None:
         path = ("pangu", "redundancy" if pangu.redundancy and pangu.code is None else "replicas")
         having = " with disks" if machines < cluster.server_count else ""
-        message = f"{pangu.replicas} replicas need as many machines; the cluster has {machines}{having}"
+        message = f"{counted(pangu.replicas, 'replica')} need as many machines; the cluster has {machines}{having}"
         yield scenario.problem(path, message + user)
     elif pangu.spread is not None and pangu.spread.zone is not None and not cluster.zone_names:
         message = "the cluster has no zones: add cluster.zones or a zone column to its machine list, or limit racks"
@@ -177,7 +179,7 @@ def _schemes(pangu: PanguConfig) -> list[Redundancy]:
 
 
 def _named(scheme: Redundancy) -> str:
-    return f"the {scheme.width} pieces of {scheme.name}" if scheme.is_code else f"{scheme.width} replicas"
+    return f"the {scheme.width} pieces of {scheme.name}" if scheme.is_code else counted(scheme.width, "replica")
 
 
 def _word(level: str) -> str:
@@ -211,7 +213,8 @@ def racks_are_to_spare(scenario: LintContext) -> Iterator[Problem]:
     if racks == width:
         yield scenario.problem(
             ("cluster", "racks"),
-            f"no spare failure domain: {racks} racks for {racks} {pieces}; after the loss of one no chunk can have "
+            f"no spare failure domain: {counted(racks, 'rack')} for {racks} {pieces}; after the loss of one no "
+            f"chunk can have "
             f"its {pieces} on different racks; add a rack",
         )
     elif racks < width and "rack" not in _policy(scenario).even_levels and not scenario.cluster.zone_names:

@@ -7,9 +7,8 @@ from dataclasses import dataclass
 from types import SimpleNamespace
 
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.kernel.number_format import format_quantity, format_seconds
+from feitian_sim.kernel.number_format import counted, format_quantity, format_seconds
 from feitian_sim.kernel.phrases import format_list
-from feitian_sim.runtime.incident import counted
 
 
 def iterate_facts(tables: Tables, kind: str, /, **values: object) -> Iterator[SimpleNamespace]:

@@ -9,7 +9,7 @@ import numpy as np
 
 from feitian_sim.kernel.columns import peek, select
 from feitian_sim.kernel.metric import Column, Floats, Tables, rows
-from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.number_format import counted, format_seconds
 
 #: A wave of failed or slow requests ends after this many seconds without another one.
 _QUIET_S = 30.0
@@ -59,13 +59,10 @@ def overall_span(what: str, start_s: Floats, end_s: Floats, cause: str) -> Span:
     gaps_s = start_s[1:] - end_s[:-1]
     if len(gaps_s := gaps_s[gaps_s > _QUIET_S]):
         total_s = float(end_s[-1] - start_s[0] - gaps_s.sum())
-        cause += f"; in {len(gaps_s) + 1:,} periods" + (f", {format_seconds(total_s)} in all" if total_s < np.inf else "")
+        cause += f"; in {counted(len(gaps_s) + 1, 'period')}" + (
+            f", {format_seconds(total_s)} in all" if total_s < np.inf else ""
+        )
     return what, float(start_s.min()), float(end_s.max()) if np.isfinite(end_s).all() else None, cause
-
-
-def counted(count: int, noun: str) -> str:
-    """A count with its noun, such as ``3 replicas``."""
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"
 
 
 def waves(

@@ -24,6 +24,8 @@ from feitian_sim.scenario.renamed import new_name, renamed_metric
 from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names, inner
 
+#: Stands for a name that the user chooses, such as that of a task.
+NAME = "NAME"
 _PLAIN = {int: "a whole number", float: "a number", str: "text", bool: "true or false"}
 #: The page of docs/explanation/systems that lists the requirements with each initial.
 REQUIREMENT_PAGES = {"D": "dayu", "F": "fuxi", "K": "kuafu", "N": "nuwa", "P": "pangu", "S": "shennong", "Z": "zhongkui"}
@@ -128,6 +130,11 @@ def _explain_key(key: str) -> Explanation:
             continue
         # A kind hides the keys of the same name in other kinds: ``load.read`` is the load, not the weight of reads.
         items = [branch for branch in _items(found) if branch.tag == part] or _items(found)
+        named_values = _list_named_values(items)
+        value_keys = [name for branch in named_values if branch.model for name in field_names(branch.model)]
+        if part in value_keys and not any(following in value_keys for following in path[depth + 1 : depth + 2]):
+            # The name is left out, as in ``statistics.low``.
+            items = named_values
         steps = [(step, at) for branch in items for step, at in _named(branch, part, chosen)]
         if not steps and depth + 1 < len(path) and _is_name_of_item(found, part):
             continue
@@ -188,6 +195,11 @@ def _items(found: Iterable[Branch]) -> list[Branch]:
     return result
 
 
+def _list_named_values(mappings: Iterable[Branch]) -> list[Branch]:
+    """Return the types of the values of those ``mappings`` whose keys are names that the user chooses."""
+    return [step for branch in mappings if not branch.model for value in inner(branch, NAME) for step in branches(value)]
+
+
 def _is_name_of_item(found: list[Branch], part: str) -> bool:
     """Return whether ``part`` could be the name of a list item, like ``etl`` in ``load.etl.clients``."""
     names = [name for name, _ in _inside(found)]
@@ -199,7 +211,11 @@ def _named(branch: Branch, part: str, chosen: bool) -> list[tuple[Branch, FieldI
     if branch.tag == part and not chosen:
         return [(branch, None)]
     if branch.model is not None:
-        field = field_names(branch.model).get(part)
+        fields = field_names(branch.model)
+        field = fields.get(part)
+        if field is None and (wrapped := getattr(branch.model, "short_for", None)):
+            # The wrapped value may be written directly.
+            return [step for kind in branches(annotation_of(fields[wrapped])) for step in _named(kind, part, chosen)]
         return [(step, field) for step in branches(annotation_of(field))] if field is not None else []
     return [(step, None) for annotation in inner(branch, part) for step in branches(annotation)]
 
@@ -212,7 +228,8 @@ def _explanation(key: str, found: list[Branch], field: FieldInfo | None) -> Expl
         description = _doc(models[0]) if models else description
     default = "" if field is None or field.is_required() else _default(field)
     kinds = dict.fromkeys(kind for branch in values for kind in _types(branch))
-    return Explanation(key, " or ".join(kinds), "", default, _allowed(values, field), description, _inside(values))
+    inside = _inside(values) or tuple((f"{NAME}.{name}", text) for name, text in _inside(_list_named_values(values)))
+    return Explanation(key, " or ".join(kinds), "", default, _allowed(values, field), description, inside)
 
 
 def _default(field: FieldInfo) -> str:
@@ -269,7 +286,7 @@ def _allowed(values: list[Branch], field: FieldInfo | None) -> str:
 def _inside(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:
     """The names below a key: the kinds of a tagged union, or the keys of a mapping."""
     items = {(branch.tag, branch.model): branch for branch in _items(found) if branch.model is not None}
-    if len(items) > 1 and all(tag for tag, _ in items):
+    if len(items) > 1 and all(tag for tag, _ in items) and any("kind" in model.model_fields for _, model in items):
         named = [(tag or "", _doc(model)) for tag, model in items]
     else:
         every = [

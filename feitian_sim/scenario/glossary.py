@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import fields
+from dataclasses import fields, replace
 from functools import cache
 from importlib import import_module
 from pathlib import Path
@@ -17,12 +17,12 @@ from typing import get_type_hints
 from pydantic import BaseModel
 
 from feitian_sim.faults.triggers import declared_records
-from feitian_sim.hardware.disk.models import DISKS
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.runtime.lint import nearest
-from feitian_sim.scenario.explain import Explanation, explain, explain_model, format_text, keys
+from feitian_sim.scenario.explain import Explanation, explain, explain_model, explain_options, format_text, keys
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.preset_list import list_presets
 from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
 from feitian_sim.shennong.metric_catalogue import METRICS, subject_of
 
@@ -87,6 +87,8 @@ def meanings(name: str) -> tuple[Explanation, ...]:
 
     If there is none, raises ScenarioError with the closest known name.
     """
+    if options := _explain_policy_key(name):
+        return options
     found: list[Explanation] = []
     rejection: ScenarioError | None = None
     try:
@@ -111,11 +113,11 @@ def meanings(name: str) -> tuple[Explanation, ...]:
     for key, table in CHOICES.items():
         if name in table:
             found.append(explain_model(name, table[name], f"a policy, as in {key}: {name}"))
-    if name in DISKS:
-        settings = DISKS[name].model_dump(mode="json", exclude_none=True)
-        values = tuple((key, json.dumps(value).strip('"')) for key, value in settings.items())
-        advice = f"To change a value, write for example {{preset: {name}, capacity: 6TB}}."
-        found.append(Explanation(name, f"a disk, as in cluster.machine.disk: {name}", "", "", "", advice, values))
+    for preset in list_presets():
+        if name == preset.name:
+            values = tuple((key, json.dumps(value).strip('"')) for key, value in preset.values.items())
+            text = preset.meaning + "." + f" To change a value, write {{preset: {name}, KEY: VALUE}}." * bool(values)
+            found.append(Explanation(name, f"{preset.noun}, as in {preset.key}: {name}", "", "", "", text, values))
     head = name.partition(".")[0]
     found += [explain(f"{section}.{name}") for section in _LISTS if head in keys(section) and _is_key(section, name)]
     if not found and (module := declared_records(head).get(name)):
@@ -123,6 +125,20 @@ def meanings(name: str) -> tuple[Explanation, ...]:
     if rejection is not None and not found:
         raise ScenarioError(_with_nearest(name, str(rejection))) from None
     return tuple(found)
+
+
+def _explain_policy_key(name: str) -> tuple[Explanation, ...]:
+    """Explain a policy or an option below the key that chooses it, as ``pangu.placement.copyset.scatter_width``."""
+    explanations = []
+    for key, table in CHOICES.items():
+        for kind, model in table.items() if name.startswith(f"{key}.") else ():
+            if name == f"{key}.{kind}":
+                explanations.append(explain_model(name, model, f"a policy, as in {key}: {kind}"))
+            for option in explain_options(model):
+                full_name = f"{key}.{kind}.{option.key}"
+                if name in (full_name, f"{key}.{option.key}"):
+                    explanations.append(replace(option, key=full_name))
+    return tuple(explanations)
 
 
 def _is_key(section: str, name: str) -> bool:

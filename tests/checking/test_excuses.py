@@ -234,4 +234,4 @@ def test_the_reports_count_the_excuses_of_a_cell_whose_disks_rot(capsys: pytest.
     used = json.loads(capsys.readouterr().out)["excused"]["PG1/chunk-damaged"]
     assert used["seeds"] == 1
     assert invoke(command) == ExitCode.DONE
-    assert f"excused: PG1/chunk-damaged: {used['uses']} in 1 of 1 seeds" in capsys.readouterr().out
+    assert f"excused: PG1/chunk-damaged: {used['uses']} in 1 of 1 seed" in capsys.readouterr().out

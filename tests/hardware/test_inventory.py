@@ -107,7 +107,7 @@ def test_a_published_node_list_fills_the_racks_as_it_is(tmp_path: Path) -> None:
 def test_a_list_that_does_not_fit_the_racks_says_how_many_it_needs(tmp_path: Path) -> None:
     (tmp_path / "nodes.csv").write_text(OPENB)
     config = cluster(racks=2, machines_per_rack=3, machine_list={"file": "nodes.csv"})
-    with pytest.raises(ScenarioError, match=r"3 machines of .* fill 1 racks of 3, and there are 2: write racks: 1"):
+    with pytest.raises(ScenarioError, match=r"3 machines of .* fill 1 rack of 3, and there are 2: write racks: 1"):
         install_listed(config, tmp_path, ())
 
 

@@ -77,7 +77,7 @@ def service(count: int, cpu: float, more: str = "") -> str:
 
 def test_a_service_whose_workers_do_not_fit_is_warned_of() -> None:
     """Two thirds of a core go once on each of four machines; together with the master half cores are too many."""
-    assert ["4 machines have room for 4 of them" in warning for warning in warned(service(5, 0.6))] == [True]
+    assert ["room for 4 of them on 4 machines" in warning for warning in warned(service(5, 0.6))] == [True]
     assert ["there is not enough cpu" in warning for warning in warned(service(8, 0.5))] == [True]
     assert warned(service(4, 0.5)) == []
     with pytest.raises(ScenarioError, match="a worker needs 2 cores, and a machine offers 1"):
@@ -102,7 +102,7 @@ def test_too_few_machines_until_others_are_added_are_warned_of() -> None:
     pangu = "pangu: {{masters: 1, replicas: 3, placement: random}}\n"
     rest = f"{pangu}operations:\n  - {{{{kind: machine-add, at: 5m, target: {{}}}}}}\n"
     later = warned(rest.format('{machine: "*/m1", role: pangu.chunkserver, mode: all}'))
-    assert ["until some are added there are 2 machines for 3 replicas: nothing" in warning for warning in later].count(
+    assert ["are added the cluster has 2 machines for 3 replicas: nothing" in warning for warning in later].count(
         True
     ) == 1
     assert not [warning for warning in warned(rest.format("{machine: r1/m1}")) if "until" in warning]

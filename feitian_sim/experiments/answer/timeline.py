@@ -15,9 +15,9 @@ from feitian_sim.experiments.answer.phases import fault_windows, missing_over_ti
 from feitian_sim.experiments.bottleneck import MAX_ELECTION_S
 from feitian_sim.experiments.results.rollout_history import rollouts_of
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
-from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.pangu.metrics.moves import summarize_moves
-from feitian_sim.runtime.incident import Incident, Span, counted, first_time, last_time, overall_span, waves
+from feitian_sim.runtime.incident import Incident, Span, first_time, last_time, overall_span, waves
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.scenario.subsystems import SUBSYSTEMS

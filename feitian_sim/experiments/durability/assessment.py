@@ -28,6 +28,7 @@ from feitian_sim.faults.kinds.disks import DiskFail
 from feitian_sim.faults.kinds.machines import MachineLoss
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation, Stream, portable_math
 from feitian_sim.kernel.distributions import Exponential
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.weights import count_repair_rows
 from feitian_sim.pangu.durability.blocked import BlockedRepair, Spares
@@ -367,7 +368,8 @@ class Assessment:
         assert self._blocked is not None
         spares = self._spares
         return (
-            f"the data needs {spares.needed} of the {len(spares.servers)} servers. With fewer, repairs wait for a "
+            f"the data needs {spares.needed} of the {counted(len(spares.servers), 'server')}. With fewer, "
+            f"repairs wait for a "
             f"replacement (replace_after): that is {self._blocked.blocked_ratio:.2g} of the time, and causes "
             f"{self._blocked_share:.0%} of the incidents"
         )
@@ -445,7 +447,7 @@ class Assessment:
             or count == len(self._spares.servers)
         ):
             return ""
-        return f"that repairs put two pieces on one rack while fewer than {width} racks are left"
+        return f"that repairs put two pieces on one rack while fewer than {counted(width, 'rack')} are left"
 
     def _unfollowed_displacement(self) -> str:
         """Return a caveat for sources that repeatedly destroy whole zones or racks in a way that no model follows."""

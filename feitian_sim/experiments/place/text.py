@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import TypeVar
 
 from feitian_sim.experiments.place.place import Placed, cheapest, deciding_burst, distinct_levels, safest
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import counted, format_quantity
 from feitian_sim.pangu.survey.bursts import BurstRisk
 from feitian_sim.pangu.survey.levels import Level
 from feitian_sim.pangu.survey.measures import Movement, Spread
@@ -126,7 +126,10 @@ def _ranking(found: Sequence[Placed]) -> list[str]:
         ]
     risks = {label: survey.burst_of(failures) for label, survey in by_label.items()}
     chances = {label: _percent(risk.any_loss_ratio) for label, risk in risks.items() if risk is not None}
-    return [cost, _answer(f"P(any loss) when {failures} servers fail, at {fill} fill", safest(found, failures), chances)]
+    return [
+        cost,
+        _answer(f"P(any loss) when {_servers_do(failures, 'fail')}, at {fill} fill", safest(found, failures), chances),
+    ]
 
 
 def _answer(question: str, best: list[str], values: dict[str, str]) -> str:
@@ -142,7 +145,7 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
     """Return the table of layouts as text: a row per measure, with its name and a cell per variant."""
     surveys, failures = list({variant.label: variant.survey for variant in found}.values()), deciding_burst(found)
     first = surveys[0]
-    leave = "1 server leaves" if first.shrunk.servers == -1 else f"{-first.shrunk.servers} servers leave"
+    leave = _servers_do(-first.shrunk.servers, "leave")
 
     def row(name: str, cell: Callable[[Survey], str] = lambda _: "") -> tuple[str, ...]:
         return (name, *map(cell, surveys))
@@ -167,7 +170,7 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
     ]
     sizes = {risk.failures for risk in first.bursts[:4]} | ({failures} if failures else set())
     for size in sorted(sizes):
-        rows.append(burst_row(f"  P(any loss), {size} {'server fails' if size == 1 else 'servers fail'}", size, _chance))
+        rows.append(burst_row(f"  P(any loss), {_servers_do(size, 'fail')}", size, _chance))
         if size == failures:
             rows += [
                 burst_row(
@@ -188,7 +191,7 @@ def table_rows(found: Sequence[Placed]) -> list[tuple[str, ...]]:
         row("  fill of power domains, min p50 max", lambda survey: _spread(survey.power_domains)),
         row("at any fill"),
         row("  chunks or stripes on distinct racks", lambda survey: format_quantity(survey.rack_apart_ratio, "ratio")),
-        row(f"  moved if {first.grown.servers} servers join (optimum)", lambda survey: _moved(survey.grown)),
+        row(f"  moved if {_servers_do(first.grown.servers, 'join')} (optimum)", lambda survey: _moved(survey.grown)),
         *[row(f"  moved if {leave} (optimum)", lambda survey: _moved(survey.shrunk))]
         * (first.levels["machine"].domains > 1),
         row("  spare racks", lambda survey: str(survey.spare_racks)),
@@ -200,7 +203,13 @@ def _cost(survey: Survey) -> str:
     return f"{usd:.2f} ± {usd * survey.capacity_margin_ratio:.2f}"
 
 
+def _servers_do(count: int, verb: str) -> str:
+    return f"{counted(count, 'server')} {verb}{'s' * (count == 1)}"
+
+
 def _moved(movement: Movement) -> str:
+    if not movement.has_legal_place:
+        return "no legal place"
     return f"{_percent(movement.moved_ratio)} ({_percent(movement.optimum_ratio)})"
 
 

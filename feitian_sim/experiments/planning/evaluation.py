@@ -29,6 +29,7 @@ from feitian_sim.experiments.runs.task import ScenarioSpec, Task
 from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
 from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.batched.table.weights import count_repair_rows
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.durability.config import DurabilityConfig
@@ -307,7 +308,9 @@ class Evaluator:
 
     def _fail(self, evaluation: Evaluation, stage: Stage, reason: str) -> None:
         evaluation.notes[stage] = reason
-        evaluation.warnings.append(f"no result on {stage} with {evaluation.units} more {self.plan.buy.unit}s: {reason}")
+        evaluation.warnings.append(
+            f"no result on {stage} with {counted(evaluation.units, 'more ' + self.plan.buy.unit)}: {reason}"
+        )
         evaluation.checks += [RequirementCheck(line, Result.UNCERTAIN, None, None) for line in self.requirements(stage)]
 
     def _durability(self, evaluation: Evaluation, precision: float, cycles: int, runs: int) -> Steps[None]:
@@ -381,7 +384,7 @@ class Evaluator:
             evaluation.figures["is_restored"] = False
             evaluation.notes["incident"] = "full redundancy did not return after the incident"
             evaluation.warnings.append(
-                f"with {evaluation.units} more {self.plan.buy.unit}s, {evaluation.notes['incident']}"
+                f"with {counted(evaluation.units, 'more ' + self.plan.buy.unit)}, {evaluation.notes['incident']}"
             )
         self._check_incident(evaluation, [_during_repair(metrics) for metrics in runs])
         return None
@@ -471,7 +474,7 @@ def together(parts: Iterable[Steps[_T]]) -> Steps[list[_T]]:
 
 def _label(loaded: Loaded) -> str:
     assert loaded.scenario.pangu is not None
-    return f"{loaded.scenario.pangu.scheme.name} on {loaded.scenario.cluster.server_count} machines"
+    return f"{loaded.scenario.pangu.scheme.name} on {counted(loaded.scenario.cluster.server_count, 'machine')}"
 
 
 def _is_unfinished(metrics: Mapping[str, float]) -> bool:

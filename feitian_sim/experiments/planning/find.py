@@ -32,7 +32,7 @@ from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study, study_of
 from feitian_sim.experiments.sweep.sweep import Outcomes, run_points, write_results
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import counted, format_quantity
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario import load
 
@@ -217,7 +217,7 @@ class _Finder:
         study = self._study
         folder = confined(study.folder_of(self._context.folder, point), f"durability-{runs}")
         spec = ScenarioSpec.of(study.variants[point], runs)
-        label = f"{point.label}, durability of {runs} runs"
+        label = f"{point.label}, durability of {counted(runs, 'run')}"
         outcome: dict[str, Any] | str = (yield [assessment_task(spec, folder, label)])[0]
         required = [line.metric for line in study.base.requirements if line.needs_study]
         if isinstance(outcome, str) or all(metric in outcome["figures"] for metric in required):

@@ -18,6 +18,7 @@ from feitian_sim.experiments.planning.requirements import Result, overall, tight
 from feitian_sim.experiments.planning.screening import checks_of, may_meet
 from feitian_sim.experiments.planning.search import Answer, Query, drive, search
 from feitian_sim.experiments.studies.result import Steps
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.scenario import Loaded
 
 #: How much more evenly than measured for one scheme a placement may fill the disks under another.
@@ -233,7 +234,7 @@ class Option:
             accepted=self.is_accepted,
             candidate=evaluator.candidate(evaluation, predicting=bool(evaluation.usable_bytes)),
             binding=binding,
-            reason=f"No purchase of up to {buy.max} {buy.unit}s (plan.buy.max) is enough." * is_rejected,
+            reason=f"No purchase of up to {counted(buy.max, buy.unit)} (plan.buy.max) is enough." * is_rejected,
             monotonic=self._result is None or self._result.is_monotonic,
             evaluated=tuple(evaluator.candidate(known) for _, known in sorted(evaluator.evaluations.items())),
             is_today=self.is_today,

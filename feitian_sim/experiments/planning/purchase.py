@@ -15,6 +15,7 @@ from feitian_sim.experiments.place.place import distinct_levels, survey_of
 from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.config import AddedMachines, ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, SimulatedError
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import bytes_per_s, format_frequency, rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.config import WriteLoad
@@ -231,7 +232,7 @@ def assumptions(loaded: Loaded) -> tuple[str, ...]:
     found = [
         f"A new machine has {' and '.join(disks) or 'no'} disks and costs "
         f"{one.purchase_usd / one.machines:,.0f} USD, without switches."
-        + f" A rack holds {cluster.machines_per_rack} machines; when the racks are full, a new one is started."
+        + f" A rack holds {counted(cluster.machines_per_rack, 'machine')}; when the racks are full, a new one is started."
         * (cluster.machines_per_rack > 1),
         f"No disk is more than {loaded.scenario.fill_limit:.0%} full, even after one failure domain is rebuilt.",
         "Data is rebalanced after each expansion, and converted to a new policy with the first. The requirements are not "

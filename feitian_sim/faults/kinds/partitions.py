@@ -16,6 +16,7 @@ from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
 from feitian_sim.kernel.config_types import Names
+from feitian_sim.kernel.number_format import counted
 
 _SIDES = " | "
 #: The minimum number of machines for each of these splits.
@@ -96,7 +97,7 @@ class NetworkPartition(Fault):
             return []
         fewest = _FEWEST.get(self.split or "", 0)
         if names and len(names) < fewest:
-            return [f"split: {self.split} cuts no machine off among {len(names)}: it needs {fewest} machines"]
+            return [f"split: {self.split} cuts no machine off among {len(names)}: it needs {counted(fewest, 'machine')}"]
         return []
 
     @property

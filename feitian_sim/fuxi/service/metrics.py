@@ -10,9 +10,9 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables, count, rows
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.stalled import silent_since_s
 from feitian_sim.runtime.health import Degraded
-from feitian_sim.runtime.incident import counted
 
 _LOADED, _UNLOADED, _MOVED = "fuxi.partition_loaded", "fuxi.partition_unloaded", "fuxi.partition_moved"
 _STARTED = "fuxi.service_started"

@@ -20,6 +20,7 @@ from feitian_sim.kernel.metric import (
     largest,
     rows,
 )
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_bins import BIN_SUFFIX, request_count, weights, with_bins
 from feitian_sim.kernel.request_latency import (
     FAILURES_COUNT,
@@ -33,7 +34,6 @@ from feitian_sim.kernel.request_latency import (
 from feitian_sim.pangu.facts import REPAIR, SERVICES
 from feitian_sim.pangu.metrics.moves import find_blocked_drains
 from feitian_sim.runtime.health import Degraded
-from feitian_sim.runtime.incident import counted
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.runtime.warm_cache import measure_hit_ratio, warn_of_rising_hits
 

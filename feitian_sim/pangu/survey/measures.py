@@ -98,6 +98,8 @@ class Movement:
     servers: int
     moved_ratio: float
     optimum_ratio: float
+    #: False if the other servers have no legal place for a whole chunk or stripe, so that nothing can move.
+    has_legal_place: bool = True
 
 
 def moved_ratio(before: npt.NDArray[np.integer], after: npt.NDArray[np.integer], *, by_position: bool = False) -> float:

@@ -18,10 +18,11 @@ from feitian_sim.pangu.dataset import Dataset, dealt_disks, group_lengths, laid_
 from feitian_sim.pangu.facts import BurstSurveyed, LayoutSurveyed
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, Servers
+from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
 from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of
+from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of, limits_of
 from feitian_sim.pangu.survey.measures import (
     Movement,
     Spread,
@@ -248,14 +249,15 @@ def _shrunk(layout: Layout, policy: PlacementPolicy, config: PanguConfig) -> Mov
     smaller.alive[gone] = False
     optimum = removal_optimum(layout, gone)
     width = layout.replicas
-    if policy.rule is not None and policy.rule.room(smaller, smaller.alive * width, width) < width:
+    rule = policy.rule or SpreadRule(**limits_of(policy, view, width))
+    if rule.room(smaller, smaller.alive * smaller.disks, width) < width:
         # No legal place is left. The policy would misplace every chunk of the sample, one by one.
-        return Movement(-len(gone), optimum, optimum)
+        return Movement(-len(gone), optimum, optimum, has_legal_place=False)
     try:
         moved = max(optimum, _recomputed(policy, view, smaller, config))
     except PlacementImpossible:
         # Too few servers or racks are left to place a chunk again: the remaining replicas stay where they are.
-        moved = optimum
+        return Movement(-len(gone), optimum, optimum, has_legal_place=False)
     return Movement(-len(gone), moved, optimum)
 
 

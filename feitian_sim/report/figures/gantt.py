@@ -7,6 +7,7 @@ from matplotlib.collections import LineCollection
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FixedLocator, NullFormatter
 
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
@@ -161,7 +162,8 @@ def _machine_names(panel: Panel, starts: list[tuple[str, int, int]]) -> None:
 def _caption(job: str, attempts: int, machines: int, step: int) -> str:
     some = "" if step == 1 else f" (one in {step} of them all)"
     return (
-        f"The {attempts:,} attempts of the instances of {job} on {machines:,} machines{some} in run 0; what a machine "
+        f"The {attempts:,} attempts of the instances of {job} on {counted(machines, 'machine')}{some} in run 0; "
+        f"what a machine "
         "ran at the same time lies in rows of its own. A retry is a further attempt of an instance whose earlier one "
         "ended without success; a backup runs beside the first. The job is the one with the most failures and backups."
     )

@@ -8,6 +8,7 @@ from difflib import get_close_matches
 from feitian_sim.checking.config import BudgetConfig
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.swarm.swarm import PROFILES
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
 from feitian_sim.scenario.lint.loads import load_names
@@ -83,7 +84,7 @@ def check_is_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
         key = "disks_lost" if budget.disks_lost > pangu.tolerated_losses else "disk_loss_probability"
         yield partial_scenario.problem(
             ("check", "budget", key),
-            f"the budget loses the disks of {budget.disks_lost + traded} machines, and pangu.replicas and "
+            f"the budget loses the disks of {counted(budget.disks_lost + traded, 'machine')}, and pangu.replicas and "
             f"pangu.redundancy promise to survive {pangu.tolerated_losses}: lower it, or add redundancy",
         )
 

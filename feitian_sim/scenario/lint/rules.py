@@ -19,6 +19,7 @@ from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Metric, kind_of, without_kind
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left, removed_servers
 from feitian_sim.pangu.spread_lint import rule_of, wants_racks, widest_group
@@ -345,8 +346,8 @@ def drains_can_end(partial_scenario: PartialScenario) -> Iterator[Problem]:
     on_machine, on_rack = (rule.machine, rule.rack or width) if rule else (1, 1 if needs_racks else width)
     few_machines = machines * on_machine < width or (machines < pangu.replicas and not pangu.codes_on_write)
     if operations and (few_machines or racks * on_rack < width):
-        found, what = (machines, "machines") if few_machines else (racks, "racks")
-        message = f"drains leave {found} {what}, too few for {width} {pieces}: they cannot end"
+        found, what = (machines, "machine") if few_machines else (racks, "rack")
+        message = f"drains leave {counted(found, what)}, too few for {width} {pieces}: they cannot end"
         yield partial_scenario.problem(("operations",), message)
 
 

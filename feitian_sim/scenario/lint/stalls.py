@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.operations.rules import machines_at_first
 from feitian_sim.pangu.redundancy import Replication
@@ -52,6 +53,6 @@ def first_machines_hold_replicas(partial_scenario: PartialScenario) -> Iterator[
     # Under a spread rule, new replicas take the most even places while racks are missing.
     apart = wants_racks(partial_scenario) and rule_of(partial_scenario, pangu, Replication(pangu.replicas)) is None
     if machines < (needed := pangu.min_replicas) or (apart and racks < needed):
-        found, what = (machines, "machines") if machines < needed else (racks, "racks")
-        message = f"until some are added there are {found} {what} for {needed} replicas: nothing can be written"
-        yield partial_scenario.problem(("operations",), message)
+        found, what = (machines, "machine") if machines < needed else (racks, "rack")
+        message = f"until some are added the cluster has {counted(found, what)} for {counted(needed, 'replica')}"
+        yield partial_scenario.problem(("operations",), f"{message}: nothing can be written")

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.quorums import custom_logs
@@ -43,6 +44,7 @@ def quorums_survive_a_zone(partial_scenario: PartialScenario) -> Iterator[Proble
                 remedy = "run 3 or 5 servers, with enough machines with disks in each of three zones"
             yield partial_scenario.problem(
                 ("cluster", "zones"),
-                f"{role} has {count} of its {size} servers in zone {names[zone]}, and stops without a majority if that "
+                f"{role} has {count} of its {counted(size, 'server')} in zone {names[zone]}, and stops without "
+                f"a majority if that "
                 f"zone is lost: {remedy}",
             )

@@ -12,7 +12,7 @@ import numpy as np
 from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.columns import peek
 from feitian_sim.kernel.metric import Column, Tables, rows
-from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.kernel.request_bins import binned_kinds, request_count, weights, with_bins
 from feitian_sim.kernel.request_latency import dropped_arrivals, has_requests, loads_of
 from feitian_sim.runtime.load_requests import NOT_REQUESTS
@@ -168,4 +168,4 @@ def _commonest(errors: Counter[str]) -> str:
         counts[pattern] += count
         examples.setdefault(pattern, error)
     pattern, count = counts.most_common(1)[0]
-    return f"; the commonest error ({count:,} times): {examples[pattern]}" if pattern else ""
+    return f"; the commonest error ({counted(count, 'time')}): {examples[pattern]}" if pattern else ""

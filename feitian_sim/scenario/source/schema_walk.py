@@ -138,7 +138,9 @@ def _is_left_out(allowed: Sequence[Branch], part: str | int) -> bool:
 
 def _is_type_name(part: str | int) -> bool:
     # In a plain union pydantic puts the name of the tried type into the loc: "str", "function-before[...]".
-    return isinstance(part, str) and (part[:1].isupper() or "[" in part or part in {"str", "int", "float", "bool"})
+    return isinstance(part, str) and (
+        part[:1].isupper() or "[" in part or part in {"str", "int", "float", "bool", "date"}
+    )
 
 
 def default_at(model: type[BaseModel], path: KeyPath, name: str | None = None) -> Any:

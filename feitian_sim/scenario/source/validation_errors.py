@@ -20,6 +20,9 @@ from feitian_sim.scenario.renamed import new_name, rename_or_suggestion
 from feitian_sim.scenario.source.schema_walk import Branch, Place, annotation_of, branches, field_names, locate
 from feitian_sim.scenario.source.yaml_nodes import Source
 
+#: The keys with which the kinds of faults say how long they last.
+_ENDING_KEYS = ("duration", "restart_after", "replace_after")
+
 
 def problems_of(source: Source, model: type[BaseModel], errors: Iterable[ErrorDetails]) -> list[Problem]:
     """Convert pydantic errors to problems, dropping errors that are only side effects of other errors."""
@@ -39,6 +42,10 @@ def _is_other_shape(place: Place, error: ErrorDetails, placed: Sequence[tuple[Pl
     That is assumed if another error concerns the content of the same value, or a value inside it.
     """
     depth = len(place.path)
+    is_no_date = any(where.path == place.path and other["type"].startswith("date_") for where, other in placed)
+    if is_no_date and error["type"].startswith("float_"):
+        # The error of the date names both alternatives.
+        return True
     return _is_mismatch(error) and any(
         where.path[:depth] == place.path and (len(where.path) > depth or not _is_mismatch(other))
         for where, other in placed
@@ -102,6 +109,10 @@ def _unknown_key(place: Place) -> str:
     key = str(place.path[-1])
     names = _names(place.parents)
     parent = dotted(place.path[:-1])
+    if place.path[0] == "faults" and isinstance(place.path[-2], int) and key in _ENDING_KEYS:
+        own = [name for name in _ENDING_KEYS if name in names]
+        hint = f"did you mean {own[0]!r}?" if own else "this kind of fault has no duration"
+        return f"unknown key {key!r} in {parent}; {hint} (allowed: {shortened(sorted(names))})"
     near = rename_or_suggestion(key, names, parent)
     if not _intended(key, names) and (home := _home(key, place.parents)):
         near = f"; did you mean {parent + '.' if parent else ''}{home}.{key}?{near}"
@@ -156,6 +167,9 @@ def _value_message(place: Place, error: ErrorDetails, written: str) -> str:
         hint = rename_or_suggestion(str(error["input"]), allowed)
         keys = f"; or a mapping with {shortened(names)}" if (names := _names(place.allowed)) else ""
         return f"{describe(error['input'])} is not allowed here{hint}{keys}"
+    if kind.startswith("date_"):
+        number = "a number or " if any(branch.annotation is float for branch in place.allowed) else ""
+        return f"must be {number}a date that exists, such as 2024-01-31; found {describe(error['input'])}"
     if kind == "model_type" and (names := _names(place.allowed)):
         return f"{format_value_error(error, written)} (keys: {shortened(names)})"
     if kind == "string_pattern_mismatch" and (meaning := _meaning(place, str(place.path[-1]))):

@@ -19,8 +19,9 @@ from feitian_sim.kernel.metric import (
     ratio,
     rows,
 )
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
-from feitian_sim.runtime.incident import Incident, Span, counted, waves
+from feitian_sim.runtime.incident import Incident, Span, waves
 from feitian_sim.runtime.limitations import Limitation, MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 

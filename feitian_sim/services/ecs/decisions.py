@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.phrases import format_list, format_period
 from feitian_sim.runtime.decisions import iterate_facts
-from feitian_sim.runtime.incident import counted
 
 #: By the reason of a placement.
 _ACTIONS = {

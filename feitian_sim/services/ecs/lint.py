@@ -48,7 +48,7 @@ def hosts_are_machines(scenario: LintContext) -> Iterator[Problem]:
     if fit < count:
         cores, memory_bytes = max((has[0], has[1]) for _, has in offered)
         message = (
-            f"{f'only {fit} machines offer' if fit else 'no machine offers'} a host {wanted.cpu:g} cores and "
+            f"{f'only {fit} of the machines can offer' if fit else 'no machine offers'} a host {wanted.cpu:g} cores and "
             f"{rounded_size(wanted.memory)}; the largest has {cores // MILLICORES} and {rounded_size(memory_bytes)}"
         )
         yield scenario.problem((*_HOSTS, "resources" if fit == 0 else "count"), message)

@@ -12,9 +12,10 @@ from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
 from feitian_sim.kernel.columns import select
 from feitian_sim.kernel.intervals import Interval, lengths, merged
 from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, request_latencies
 from feitian_sim.runtime.health import Degraded
-from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
+from feitian_sim.runtime.incident import Incident, Span, overall_span
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, THROTTLING, TIMEOUT
 

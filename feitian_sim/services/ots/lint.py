@@ -7,6 +7,7 @@ from itertools import zip_longest
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import has_size_limits, log_record_limit
@@ -75,10 +76,11 @@ def workers_have_room(scenario: LintContext) -> Iterator[Problem]:
         displaced.append(count_workers(offered) - count_workers(left))
     if room < ots.workers:
         yield scenario.problem(
-            ("ots", "workers"), f"the machines have room for {room} workers with ots.resources, not for {ots.workers}"
+            ("ots", "workers"),
+            f"the machines have room for {counted(room, 'worker')} with ots.resources, not for {ots.workers}",
         )
     elif room - min(displaced) < ots.workers:
-        message = f"beside the service's master the machines have room for {room - min(displaced)} workers"
+        message = f"beside the service's master the machines have room for {counted(room - min(displaced), 'worker')}"
         yield scenario.problem(("ots", "workers"), f"{message}, not for {ots.workers}: lower ots.resources")
 
 

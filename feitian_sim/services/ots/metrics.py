@@ -7,7 +7,8 @@ from collections.abc import Iterator, Mapping
 import numpy as np
 
 from feitian_sim.kernel.metric import Column, Measured, Metric, Tables, total
-from feitian_sim.runtime.incident import Incident, Span, counted, first_time
+from feitian_sim.kernel.number_format import counted
+from feitian_sim.runtime.incident import Incident, Span, first_time
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ots import storage_metrics
 from feitian_sim.services.ots.errors import ALREADY_EXIST

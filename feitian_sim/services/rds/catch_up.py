@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.runtime.decisions import CatchUp, describe_catch_ups, iterate_facts
-from feitian_sim.runtime.incident import counted
 from feitian_sim.services.rds.facts import CatchUpStarted, CaughtUp
 
 

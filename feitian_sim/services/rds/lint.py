@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import has_size_limits
@@ -49,7 +50,8 @@ def databases_are_possible(scenario: LintContext) -> Iterator[Problem]:
             stored_bytes += size_bytes * len(database.members) * pangu.replicas
             if stored_bytes > scenario.cluster.capacity_bytes:
                 message = (
-                    f"the datasets of all members in {pangu.replicas} replicas need {rounded_size(stored_bytes)}, the "
+                    f"the datasets of all members in {counted(pangu.replicas, 'replica')} need "
+                    f"{rounded_size(stored_bytes)}, the "
                     f"disks hold {rounded_size(scenario.cluster.capacity_bytes)}: add disks, or make the dataset smaller"
                 )
                 yield scenario.problem((*path, "dataset"), message)

@@ -11,8 +11,9 @@ import numpy as np
 from feitian_sim.kernel.columns import among, select
 from feitian_sim.kernel.intervals import Interval, lengths, longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
-from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
+from feitian_sim.runtime.incident import Incident, Span, overall_span
 from feitian_sim.runtime.limitations import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.runtime.warm_cache import declare_sample_limit, measure_hit_ratio, warn_of_rising_hits

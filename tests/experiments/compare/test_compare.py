@@ -207,7 +207,7 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
         ("raise ValueError('no idea')", "no idea"),
         ("return tuple([0] * replicas)", "twice"),
         ("return tuple(range(100, 100 + replicas))", "is no server"),
-        ("return (0,)", "1 servers where 3"),
+        ("return (0,)", "1 server where 3"),
     ],
 )
 def test_a_policy_that_is_wrong_is_named(

@@ -105,7 +105,7 @@ def test_an_uplink_of_a_fat_tree_is_all_links_of_its_rack(sim):
 
 
 def test_a_fat_tree_that_is_too_small_is_rejected_with_the_right_size(sim):
-    with pytest.raises(ScenarioError, match=r"k: 2 holds 2 racks of 1 machines, but there are 8 of 2: write k: 4"):
+    with pytest.raises(ScenarioError, match=r"k: 2 holds 2 racks of 1 machine, but there are 8 of 2: write k: 4"):
         fat_tree(sim, k=2)
 
 

@@ -183,7 +183,7 @@ def test_movement_of_a_strawman_and_the_optimum():
 
 
 @pytest.mark.parametrize("kind", ["crush", "rendezvous"])
-def test_without_a_spare_rack_only_what_lay_on_the_removed_rack_moves(kind: str):
+def test_without_a_spare_rack_the_replicas_of_a_removed_rack_have_no_legal_place(kind: str):
     """By hand: with as many racks as replicas, each rack has a third of all replicas."""
     found = survey_of(
         load_text(
@@ -191,7 +191,7 @@ def test_without_a_spare_rack_only_what_lay_on_the_removed_rack_moves(kind: str)
             f"pangu: {{placement: {kind}, dataset: {{bytes: 60GB, file_size: 1GiB}}, survey: {{bursts: [2]}}}}}}"
         )
     )
-    assert found.shrunk == Movement(-2, pytest.approx(1 / 3), pytest.approx(1 / 3))
+    assert found.shrunk == Movement(-2, pytest.approx(1 / 3), pytest.approx(1 / 3), has_legal_place=False)
 
 
 def test_wilson_and_the_rule_of_three():
