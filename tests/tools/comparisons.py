@@ -1,0 +1,265 @@
+"""The oracle of ``feitian compare``: on random small comparisons, check each stated difference in fresh runs.
+
+A third of the comparisons have equivalent variants, which differ only in their random draws. A third have a planted
+twofold difference, and the rest vary any setting. Every difference in a compared metric counts, whether a sentence names
+it or only the table marks it. The metrics of finished runs are kept, so the same command continues, and evaluates a
+changed rule without simulating. After a change to a model, use another seed or folder.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import sys
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from hashlib import blake2b
+from itertools import permutations
+from pathlib import Path
+from random import Random
+from statistics import fmean
+from time import process_time
+from typing import Any
+
+from feitian_sim.experiments.compare.compare import Compare
+from feitian_sim.experiments.compare.comparison import Comparison
+from feitian_sim.experiments.results.summary import units_of
+from feitian_sim.kernel import less_collection
+from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.scenario import load_text
+from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.platform.wiring import build
+from tests.support.paths import REPOSITORY
+
+Node = dict[str, Any]
+Runs = Mapping[int, Mapping[str, float]]
+
+KINDS = ("equivalent", "planted", "free")
+FRESH_RUNS = 20
+#: The smallest difference that matters, as docs/how-to/compare-variants.md promises it.
+_MARGIN = 0.05
+_MARGINS = {"pangu.usd_per_tb_year": 0.02, "pangu.usable_ratio": 0.02, "pangu.data_share_ratio": 0.02}
+
+
+@dataclass(frozen=True)
+class Settings:
+    """What distinguishes the variants of a family."""
+
+    #: The family's metric is about proportional to it.
+    scale: float = 1
+    #: Selects other random draws, by the name of the load or among symmetric targets of a fault.
+    draws: int = 0
+    #: Selects one of three designs, whose effect is not known.
+    design: int = 0
+
+
+def _draw_load(kind: str, settings: Settings, rate_per_s: float, **keys: Any) -> list[Node]:
+    arrival = {"kind": "poisson", "rate": f"{rate_per_s:.3f}/s"}
+    return [{"kind": kind, "name": f"users{settings.draws}", "arrival": arrival, **keys}]
+
+
+def _exponential(mean_ms: float) -> Node:
+    return {"kind": "exponential", "mean": f"{round(1000 * mean_ms)}us"}
+
+
+def _draw_queue(random: Random, settings: Settings) -> Node:
+    """At an equal utilisation, the response time is proportional to the service time."""
+    rate_per_s = random.uniform(40, 120) / settings.scale
+    return {
+        "duration": "10s",
+        "cluster": {"racks": 1, "machines_per_rack": 1, "machine": {"cores": 2 + settings.design}},
+        "load": _draw_load("requests", settings, rate_per_s, service=_exponential(10 * settings.scale)),
+    }
+
+
+def _draw_rpc(random: Random, settings: Settings) -> Node:
+    service = _exponential(random.uniform(2, 6) * settings.scale)
+    return {
+        "duration": "3s",
+        "cluster": {"racks": 2, "machines_per_rack": 2},
+        "load": _draw_load("rpc", settings, random.uniform(80, 120), service=service, fanout=1 + settings.design),
+    }
+
+
+def _draw_locks(random: Random, settings: Settings) -> Node:
+    """A client waits while each of the others holds the lock."""
+    hold = {"kind": "lognormal", "median": f"{round(random.uniform(120, 180) * settings.scale)}ms", "sigma": 0.2}
+    return {
+        "duration": "6s",
+        "cluster": {"racks": 5, "machines_per_rack": 1},
+        "nuwa": {"servers": (3, 5, 1)[settings.design]},
+        "load": [{"kind": "lock", "name": f"users{settings.draws}", "clients": 3, "hold": hold, "touch_every": "1s"}],
+    }
+
+
+def _draw_reads(random: Random, settings: Settings) -> Node:
+    size = f"{round(random.uniform(32, 128) * settings.scale)}KiB"
+    return {
+        "duration": "4s",
+        "cluster": {"racks": 5, "machines_per_rack": 1, "machine": {"disks": 1}},
+        "pangu": {"replicas": (3, 2, 4)[settings.design], "dataset": {"bytes": "256MiB", "file_size": "64MiB"}},
+        "load": _draw_load("read", settings, random.uniform(20, 30), read_size=size),
+    }
+
+
+def _draw_repair(random: Random, settings: Settings) -> Node:
+    """The servers do not divide into threes, so the data on one of them has a discrete distribution under copyset."""
+    placements = random.sample(("rack-spread", "copyset", "random"), 3)
+    return {
+        "duration": "10m",
+        "sample_every": "5m",
+        "cluster": {"racks": random.choice((4, 5)), "machines_per_rack": 2, "machine": {"disks": 1}},
+        "pangu": {
+            "model": "batched",
+            "placement": placements[settings.design],
+            "heartbeat": {"timeout": "10s"},
+            "dataset": {"bytes": f"{round(random.uniform(4000, 6000) * settings.scale)}MB"},
+            "survey": {"bursts": [3]},
+        },
+        "faults": [{"kind": "machine-loss", "at": "10s", "target": {"machine": f"r{1 + settings.draws}/m1"}}],
+    }
+
+
+def _draw_jobs(random: Random, settings: Settings) -> Node:
+    task = {"instances": random.randint(3, 5), "time": _exponential(20_000 * settings.scale)}
+    jobs = [{"name": "job", "tasks": {"work": task}}]
+    return {
+        "duration": "2h",
+        "sample_every": "30m",
+        "cluster": {"racks": 3, "machines_per_rack": 1, "machine": {"cores": 4}},
+        "fuxi": {"model": "batched", "schedule": {"fairness": ("fifo", "drf", "shortest-work")[settings.design]}},
+        "load": _draw_load("fuxi-jobs", settings, random.uniform(0.04, 0.07) / settings.scale, jobs=jobs, limit=30),
+    }
+
+
+#: By the metric that ``Settings.scale`` scales.
+FAMILIES: dict[str, Callable[[Random, Settings], Node]] = {
+    "pangu.restore_after_detection_s": _draw_repair,
+    "fuxi.job_completion_s.mean": _draw_jobs,
+    "kuafu.rpc_latency_s.p99": _draw_rpc,
+    "workloads.request_response_s.mean": _draw_queue,
+    "nuwa.lock_wait_s.p99": _draw_locks,
+    "pangu.read_bytes_per_s": _draw_reads,
+}
+
+
+@dataclass(frozen=True)
+class Case:
+    """A comparison: its kind, the metric of its family, and the scenario of each variant."""
+
+    kind: str
+    metric: str
+    seed: int
+    variants: dict[str, Node]
+
+
+def draw_case(seed: int, number: int) -> Case:
+    """Return a random comparison. Kinds and families take turns."""
+    random = Random(f"{seed}/{number}")
+    kind = KINDS[number % len(KINDS)]
+    metric = list(FAMILIES)[number // len(KINDS) % len(FAMILIES)]
+    if kind == "equivalent":
+        others = [Settings(draws=draws) for draws in range(1, random.randint(2, 3))]
+    elif kind == "planted":
+        others = [Settings(scale=2, draws=random.randrange(2))]
+    else:
+        others = [Settings(scale=1.4 ** random.random() ** 2, draws=random.randrange(2), design=random.randrange(3))]
+    case_seed = random.randrange(2**30)
+    variants = {
+        label: {"name": "comparison", **FAMILIES[metric](Random(case_seed), settings)}
+        for label, settings in zip("abc", (Settings(), *others), strict=False)
+    }
+    return Case(kind=kind, metric=metric, seed=case_seed, variants=variants)
+
+
+def simulate(scenario: Node, seed: int, count: int, folder: Path) -> Runs:
+    """Return the metrics of ``count`` runs, from ``folder`` if they were simulated before."""
+    text = json.dumps(scenario | {"seed": seed, "runs": count})
+    path = folder / f"{blake2b(text.encode(), digest_size=8).hexdigest()}.json"
+    if not path.exists():
+        loaded = load_text(text)
+        with less_collection():
+            runs = [build(loaded, run).run().metrics for run in range(count)]
+        rows = [
+            {name: [value, value.maximum] if isinstance(value, AtLeast) else value for name, value in run.items()}
+            for run in runs
+        ]
+        folder.mkdir(parents=True, exist_ok=True)
+        path.with_suffix(".part").write_text(json.dumps(rows), encoding="utf-8")
+        path.with_suffix(".part").replace(path)
+    return {
+        run: {name: AtLeast(*value) if isinstance(value, list) else value for name, value in row.items()}
+        for run, row in enumerate(json.loads(path.read_text(encoding="utf-8")))
+    }
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """How many differences a comparison stated, those that did not hold, and whether it named its family's metric."""
+
+    stated: int
+    wrong: list[str]
+    is_named: bool
+    answer: list[str]
+
+
+def check_case(case: Case, folder: Path) -> Outcome:
+    """Compare the variants with the default number of runs, and check each difference with another seed."""
+    runs = {label: simulate(keys, case.seed, Compare.default_runs, folder) for label, keys in case.variants.items()}
+    assert runs["a"] != runs["b"] or case.kind == "free", "the variants have identical runs"
+    comparison = Comparison(tuple(runs), "a", runs, units_of(declared()))
+    stated = [
+        (goal, winner, loser)
+        for goal in comparison.goals
+        for winner, loser in permutations(runs, 2)
+        if comparison.beats(goal, winner, loser)
+    ]
+
+    def measure_again(metric: str, label: str) -> float:
+        fresh = simulate(case.variants[label], case.seed + 1, FRESH_RUNS, folder)
+        return fmean(values[metric] for values in fresh.values() if metric in values)
+
+    wrong = []
+    for goal, winner, loser in stated:
+        ours = measure_again(goal.metric, winner)
+        theirs = measure_again(goal.metric, loser)
+        lead = theirs - ours if goal.better == "lower" else ours - theirs
+        if case.kind == "equivalent" or lead <= _MARGINS.get(goal.metric, _MARGIN) * max(ours, theirs):
+            before = f"{comparison.mean(goal, winner):.4g} against {comparison.mean(goal, loser):.4g}"
+            wrong.append(f"{goal.metric}: {winner} beats {loser} with {before}; fresh: {ours:.4g} against {theirs:.4g}")
+    document = comparison.document({}, only_goals=True)
+    is_named = case.metric in document["cited"] and any(goal.metric == case.metric for goal, _, _ in stated)
+    return Outcome(stated=len(stated), wrong=wrong, is_named=is_named, answer=document["answer"])
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Check the comparisons. Fails if over one difference in 30 comparisons is wrong, or over 10 % of plants are missed."""
+    parser = argparse.ArgumentParser(prog="python -m tests.tools.comparisons", description=__doc__.splitlines()[0])
+    parser.add_argument("-n", "--count", type=int, default=30, help="number of comparisons")
+    parser.add_argument("--seed", type=int, default=1, help="seed of the campaign")
+    parser.add_argument("-o", "--output", type=Path, default=REPOSITORY / "results" / "comparisons", help="folder of runs")
+    parser.add_argument("-v", "--verbose", action="store_true", help="print the answers")
+    options = parser.parse_args(arguments)
+    outcomes = []
+    named = []
+    for number in range(options.count):
+        started_s = process_time()
+        case = draw_case(options.seed, number)
+        outcome = check_case(case, options.output)
+        outcomes.append(outcome)
+        lines = [f"{number}: {case.kind}, {case.metric}: {outcome.stated} stated; {process_time() - started_s:.0f} CPU s"]
+        lines += [f"WRONG {text}" for text in outcome.wrong]
+        if case.kind == "planted":
+            named.append(outcome.is_named)
+            lines.append("named" if outcome.is_named else "MISSED")
+        if options.verbose:
+            lines += outcome.answer
+        print("\n  ".join(lines), flush=True)
+    wrong = sum(len(outcome.wrong) for outcome in outcomes)
+    stated = sum(outcome.stated for outcome in outcomes)
+    print(f"{wrong} of {stated} stated differences are wrong; {sum(named)} of {len(named)} planted ones are named")
+    return int(30 * wrong > options.count or 10 * sum(named) < 9 * len(named))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
