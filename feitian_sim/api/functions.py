@@ -247,6 +247,7 @@ def compare(
     figures: bool = False,
     fresh: bool = False,
     baseline: str | None = None,
+    objective: str | None = None,
     precision: float | None = None,
     of: str | None = None,
     max_runs: Integer = 200,
@@ -256,9 +257,11 @@ def compare(
     The others are compared with the first variant, or with the one whose label is ``baseline``. With ``precision``, runs
     are added, up to ``max_runs``, until the 95 % interval of the metric ``of`` is within that share of its mean. Failed
     runs cause a RuntimeWarning. Raises ScenarioError for mistakes in any variant, and if every run fails.
+
+    A variant with a drawback is recommended only if the expectations select it, or it is best in the metric ``objective``.
     """
     call, label = Call(scenario, overrides), None if baseline is None else str(baseline)
-    params = {"baseline": label, "precision": precision, "of": of, "max_runs": whole(max_runs, "max_runs", 2)}
+    params = {"baseline": label, "objective": objective, "precision": precision, "of": of, "max_runs": whole(max_runs, "max_runs", 2)}
     done = _study(call, Compare, params, locals())
     if not done.records:
         raise ScenarioError(f"all {len(done.failures)} runs failed; {done.failures[0]}")

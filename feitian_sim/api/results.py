@@ -164,7 +164,7 @@ class ComparisonResults(_Plotted):
 
     @property
     def answer(self) -> str:
-        """Which variant to choose and why, or that the runs show no clear difference."""
+        """Which variant to choose or else the trade-off, and the differences that the runs show."""
         return "\n".join(self.document["answer"])
 
     @property

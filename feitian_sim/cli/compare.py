@@ -20,20 +20,21 @@ from feitian_sim.cli.untrusted_input import print_message, reading_results
 @click.argument("paths", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="FILE | DIR DIR...")
 @options.vary
 @click.option("--baseline", metavar="VARIANT", help="Variant that the others are compared with. Default: the first.")
+@click.option("--objective", metavar="METRIC", help="Choose the variant that is best in this metric.")
 @click.option("--metric", "metrics", multiple=True, metavar="METRIC", help="Show only this metric. Repeatable.")
 @click.option("--precision", metavar="SHARE", help="Add runs until the interval is this share of the mean: 5%.")
 @click.option("--of", metavar="METRIC", help="Metric for --precision. Default: the first that varies.")
 @click.option("--max-runs", type=click.IntRange(2), default=200, show_default=True, help="Max runs with --precision.")
 @options.combined(options.runs, options.dry_run, options.study)
 def compare_command(
-    paths: tuple[Path, ...], baseline: str | None, precision: str | None, of: str | None, max_runs: int, **given: Any
+    paths: tuple[Path, ...], baseline: str | None, objective: str | None, precision: str | None, of: str | None, max_runs: int, **given: Any
 ) -> ExitCode:
     """Run every variant of FILE under the same failures and the same load, and compare them; or compare results DIR DIR.
 
-    It prints which variants meet the expectations, which one to choose and at what price, and a table. Each cell has the
-    mean over runs and its difference to the baseline, in brackets if the 95 % interval includes zero. * marks a variant
-    that meets the expectations and is significantly better than all others, by 2 % or more. `feitian explain METRIC`
-    explains a number. Each variant has 5 runs by default.
+    It prints which variants meet the expectations, which one to choose or else the trade-off, and a table. Each cell has
+    the mean over runs and its difference to the baseline, in brackets if that may be chance or too small to matter. *
+    marks a variant that meets the expectations and is clearly better than all others. `feitian explain METRIC` explains a
+    number. Each variant has 5 runs by default.
     """
     from feitian_sim.experiments.compare.compare import Compare, check_metrics
 
@@ -43,19 +44,20 @@ def compare_command(
     if len(paths) > 1 or paths[0].is_dir():
         options.reject_unused("on results folders", "precision", *given.keys() - {"metrics", "as_json", "quiet"})
         with reading_results(paths):
-            _compare_folders(paths, baseline, given["metrics"], given["as_json"])
+            _compare_folders(paths, baseline, objective, given["metrics"], given["as_json"])
         return ExitCode.DONE
     share = None if precision is None else _share(precision)
-    return start(Compare(baseline=baseline, precision=share, of=of, max_runs=max_runs), paths[0], given)
+    kind = Compare(baseline=baseline, objective=objective, precision=share, of=of, max_runs=max_runs)
+    return start(kind, paths[0], given)
 
 
-def _compare_folders(paths: tuple[Path, ...], baseline: str | None, metrics: tuple[str, ...], as_json: bool) -> None:
-    from feitian_sim.experiments.compare.compare import compare_results
+def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: str | None, metrics: tuple[str, ...], as_json: bool) -> None:
+    from feitian_sim.experiments.compare.compare import compare_results, resolve_objective
     from feitian_sim.experiments.results.reader import Results
     from feitian_sim.experiments.results.summary import definitions_of
     from feitian_sim.scenario.metrics import library
 
-    comparison = replace(compare_results(paths, baseline), show=metrics)
+    comparison = replace(compare_results(paths, baseline), show=metrics, objective=resolve_objective(objective))
     for label, path in zip(comparison.labels, paths, strict=True):
         for warning in Results(path).warnings:
             print_message(f"warning: {label}: {warning}")

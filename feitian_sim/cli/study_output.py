@@ -190,7 +190,7 @@ def print_comparison(comparison: Comparison, metrics: Sequence[str], notes: Sequ
 def _legend(comparison: Comparison) -> str:
     counts = sorted({len(comparison.runs[label]) for label in comparison.labels})
     runs = "1 run" if counts == [1] else f"Means of {'/'.join(map(str, counts))} runs"
-    return f"{runs}; % against {comparison.baseline}; [ ] or ~ not significant; * best of all"
+    return f"{runs}; % against {comparison.baseline}; [ ] or ~ small or uncertain; * best of all"
 
 
 def _table_lines(rows: Sequence[TableRow], labels: Sequence[str], width: int) -> list[tuple[str, ...]]:

@@ -17,7 +17,6 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import NullFormatter
 
-from feitian_sim.experiments.compare.comparison_answer import TIE
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
@@ -62,7 +61,7 @@ class Compared(Variants):
         except (OSError, ValueError) as error:
             raise EnvironmentFailure(f"{self.folder} is not the folder of a comparison: {error}") from None
         assert isinstance(document, dict)
-        if "goals" not in document:
+        if "goals" not in document or any("wins" not in row for row in document["metrics"]):
             raise EnvironmentFailure(f"{self.folder} was written by an older version: run the comparison again")
         return document
 
@@ -125,7 +124,7 @@ def front(compared: Compared, layout: Layout) -> Drawing | Omitted:
     """Plot pairs of conflicting goal metrics against each other, with a ring around each Pareto-optimal variant."""
     named = {f"{across['name']} / {up['name']}": (across, up) for across, up in trade_offs(compared)}
     if not named:
-        return Omitted("no two goals conflict: in each pair, some variant is not significantly worse than any other")
+        return Omitted("no two goals conflict: in each pair, some variant is not clearly worse than any other")
     pairs = [named[name] for name in layout.select(list(named), _PANELS)]
     builder = layout.create_builder(len(pairs), 2.2, min(2, len(pairs)))
     builder.legend_title = compared.format_keys()
@@ -142,8 +141,8 @@ def front(compared: Compared, layout: Layout) -> Drawing | Omitted:
         "pareto",
         "Trade-offs between goals",
         f"Each variant at its mean over runs, with 95 % intervals; lower is better on every axis{but}. Ringed: no other "
-        "variant is better in one of the two and at least as good in the other. A variant that misses an expectation "
-        "or has unfinished work is never ringed. Hollow: a lower bound.",
+        "variant is clearly better in one of the two without being clearly worse in the other. A variant that misses an "
+        "expectation or has unfinished work is never ringed. Hollow: a lower bound.",
     )
 
 
@@ -156,48 +155,27 @@ def trade_offs(compared: Compared) -> list[tuple[Part, Part]]:
         up = left.pop(0)
         for across in left:
             both = [label for label in compared.values(up["name"]) if label in compared.values(across["name"])]
-            if both and _find_best(compared, up, both).isdisjoint(_find_best(compared, across, both)):
+            if both and _find_best(up, both).isdisjoint(_find_best(across, both)):
                 left.remove(across)
                 pairs.append((across, up))
                 break
     return pairs
 
 
-def _find_best(compared: Compared, row: Part, labels: Sequence[str]) -> set[str]:
-    """Return the best of ``labels`` in a metric, and those that tie with it or differ from it only by chance."""
-    costs = _costs(compared, row)
-    leader = min(labels, key=costs.__getitem__)
-    # Runs are paired, so the noise of a variant is that of its difference to the baseline.
-    intervals = {label: row["variants"][label].get("difference", {}).get("interval") or (0, 0) for label in labels}
-    noise = {label: 0 if None in (low, high) else (high - low) / 2 for label, (low, high) in intervals.items()}
-
-    def is_tied(label: str) -> bool:
-        sizes = abs(costs[label]), abs(costs[leader])
-        size = min(max(sizes), abs(1 - min(sizes))) if row["unit"] == "ratio" else max(sizes)
-        return bool(costs[label] - costs[leader] <= max(TIE * size, noise[label], noise[leader]))
-
-    return set(filter(is_tied, labels))
-
-
-def _costs(compared: Compared, row: Part) -> dict[str, float]:
-    """Return each variant's mean for a metric, negated if necessary so that lower is better."""
-    sign = -1 if row["better"] == "higher" else 1
-    return {label: sign * mean for label, (mean, _, _) in compared.values(row["name"]).items()}
+def _find_best(row: Part, labels: Sequence[str]) -> set[str]:
+    """Return those of ``labels`` that none of the others beats in a metric."""
+    return set(labels) - {loser for winner, loser in row["wins"] if winner in labels}
 
 
 def pareto_optimal(compared: Compared, across: Part, up: Part) -> list[str]:
-    """Return the variants that are Pareto-optimal in two metrics.
+    """Return the variants that are Pareto-optimal in two metrics, by the differences that the runs show.
 
     Variants that miss an expectation, or whose values are only bounds, are excluded.
     """
-    xs, ys = _costs(compared, across), _costs(compared, up)
-    eligible = [label for label in across["eligible"] if label in up["eligible"] and label in xs and label in ys]
-    points = {label: (xs[label], ys[label]) for label in eligible}
-    return [
-        label
-        for label, (x, y) in points.items()
-        if not any(other != (x, y) and other[0] <= x and other[1] <= y for other in points.values())
-    ]
+    drawn = compared.values(across["name"]).keys() & compared.values(up["name"]).keys()
+    eligible = [label for label in across["eligible"] if label in up["eligible"] and label in drawn]
+    wins = {(winner, loser) for row in (across, up) for winner, loser in row["wins"]}
+    return [label for label in eligible if not any((other, label) in wins and (label, other) not in wins for other in eligible)]
 
 
 def _front_panel(builder: FigureBuilder, compared: Compared, across: Part, up: Part) -> None:

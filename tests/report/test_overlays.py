@@ -160,19 +160,9 @@ def test_lines_differ_without_colour_and_stand_out_from_shading():
     assert min(measure_luminance(fill) for fill, _ in WINDOW_FILLS) / lightest >= 3
 
 
-@pytest.mark.parametrize(
-    ("costs", "noise", "conflicts"),
-    [((2, 1), 0.1, True), ((1, 2), 0.1, False), ((1.01, 1), 0, False), ((2, 1), 3, False)],
-)
-def test_a_trade_off_needs_goals_that_conflict(tmp_path: Path, costs: tuple, noise: float, conflicts: bool):
-    def build_row(name: str, first: float, second: float, half: float) -> dict:
-        difference = {"interval": [second - first - half, second - first + half]}
-        cells = {
-            "a": {"value": first, "interval": None},
-            "b": {"value": second, "interval": None, "difference": difference},
-        }
-        return {"name": name, "unit": "s", "better": "lower", "variants": cells}
-
-    rows = [build_row("time", 1, 2, 0), build_row("cost", *costs, noise)]
+@pytest.mark.parametrize(("wins", "conflicts"), [([["b", "a"]], True), ([["a", "b"]], False), ([], False)])
+def test_a_trade_off_needs_goals_that_conflict(tmp_path: Path, wins: list, conflicts: bool):
+    row = {"better": "lower", "variants": {label: {"value": 1, "interval": None} for label in "ab"}}
+    rows = [row | {"name": "time", "wins": [["a", "b"]]}, row | {"name": "cost", "wins": wins}]
     (tmp_path / "comparison.json").write_text(json.dumps({"cited": [], "goals": ["time", "cost"], "metrics": rows}))
     assert bool(trade_offs(Compared(tmp_path))) == conflicts

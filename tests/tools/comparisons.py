@@ -38,7 +38,7 @@ KINDS = ("equivalent", "planted", "free")
 FRESH_RUNS = 20
 #: The smallest difference that matters, as docs/how-to/compare-variants.md promises it.
 _MARGIN = 0.05
-_MARGINS = {"pangu.usd_per_tb_year": 0.02, "pangu.usable_ratio": 0.02, "pangu.data_share_ratio": 0.02}
+_MARGINS = {"pangu.usd_per_tb_year": 0.02, "pangu.usable_ratio": 0.02, "pangu.usable_at_limit_bytes": 0.02}
 
 
 @dataclass(frozen=True)
@@ -233,7 +233,7 @@ def check_case(case: Case, folder: Path) -> Outcome:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Check the comparisons. Fails if over one difference in 30 comparisons is wrong, or over 10 % of plants are missed."""
+    """Check the comparisons. Of 30, one may state a wrong difference, and one may miss a planted one."""
     parser = argparse.ArgumentParser(prog="python -m tests.tools.comparisons", description=__doc__.splitlines()[0])
     parser.add_argument("-n", "--count", type=int, default=30, help="number of comparisons")
     parser.add_argument("--seed", type=int, default=1, help="seed of the campaign")

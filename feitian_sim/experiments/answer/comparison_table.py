@@ -60,7 +60,7 @@ def verdict_cell(verdict: Part | None) -> TableCell:
 def main_rows(document: Part, room: int) -> list[TableRow]:
     """Return about ``room`` table rows with the expectations and the most important metrics.
 
-    Expectations that a variant misses, and metrics that the recommendation cites, are never left out.
+    Expectations that a variant misses, and metrics that the answer cites, come first and are never left out.
     """
     by_name = {row["name"]: row for row in document["metrics"]}
     goals = {name: metric_rows(by_name[name], document) for name in document["goals"]}
@@ -75,7 +75,8 @@ def main_rows(document: Part, room: int) -> list[TableRow]:
         if name not in kept and len(goals[name]) <= left:
             kept.add(name)
             left -= len(goals[name])
-    return head + [row for name, rows in goals.items() if name in kept for row in rows]
+    ordered = dict.fromkeys((*document["cited"], *goals))
+    return head + [row for name in ordered if name in kept for row in goals[name]]
 
 
 def is_significant(row: Part) -> bool:
@@ -147,7 +148,7 @@ def _cell(row: Part, label: str, baseline: str) -> TableCell:
 def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]:
     """Format the difference from the baseline in percent: with its interval, without it, and in compact form.
 
-    A difference that is not significant is put in brackets, and its compact form is ``~``.
+    A difference that may be chance or too small to matter is put in brackets, and its compact form is ``~``.
     """
     if difference["value"] is None or not baseline["value"]:
         return ()
@@ -168,7 +169,9 @@ def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]
             below, above = value - low, high - value
             is_symmetric = max(below, above) < 1.5 * min(below, above)
             spread = f"±{_rounded(max(below, above))}" if is_symmetric else f" ({_signed(low)} to {_signed(high)})"
-            texts.insert(0, f"{_signed(value)}{spread.removesuffix('±0')} %")
+            # The interval of skewed values can include zero although their ratios or ranges show the difference.
+            if not (difference["significant"] and low <= 0 <= high):
+                texts.insert(0, f"{_signed(value)}{spread.removesuffix('±0')} %")
     if difference["significant"]:
         return texts[0], texts[-1], texts[-1].replace(" ", "")
     return f"[{texts[0]}]", f"[{texts[-1]}]", "~"

@@ -11,11 +11,14 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from feitian_sim.experiments.answer.shown_metrics import part_of
-from feitian_sim.kernel.metric import Category, Direction, Metric
+from feitian_sim.kernel.metric import Category, Concern, Direction, Metric
 from feitian_sim.scenario.metrics import MetricTable
 
 #: A subsystem that the scenario names gets this many headlines in before the first of any other subsystem.
 _HEAD_START = 3
+#: The smallest difference that matters, as a share of the larger value; and that of what is bought. Source: chosen.
+MARGIN = 0.05
+_PURCHASE_MARGIN = 0.02
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +32,14 @@ class Goal:
     label: str
     better: Direction | None
     category: Category
+    concern: Concern | None = None
+    #: Whether it is computed from the layout of the data, not from simulated events.
+    is_surveyed: bool = False
+
+    @property
+    def margin(self) -> float:
+        """The smallest difference that matters, as a share of the larger value."""
+        return _PURCHASE_MARGIN if self.concern in ("usable capacity", "cost") else MARGIN
 
 
 def goal_of(name: str, table: MetricTable) -> Goal:
@@ -39,7 +50,14 @@ def goal_of(name: str, table: MetricTable) -> Goal:
         return Goal(name, name, None, "level")
     if statistic in ("count", "open"):
         return Goal(name, table.label(name), None, "total")
-    return Goal(name, table.label(name), metric.better, metric.category)
+    return Goal(
+        metric=name,
+        label=table.label(name),
+        better=metric.better,
+        category=metric.category,
+        concern="data loss" if metric.category == "loss" else metric.concern,
+        is_surveyed="pangu.survey" in metric.needs and metric.category != "total",
+    )
 
 
 def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:

@@ -6,7 +6,7 @@ interval is narrow enough for every variant; finished runs are kept.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -14,6 +14,7 @@ from typing import Annotated, Any, ClassVar
 
 from pydantic import Field
 
+from feitian_sim.experiments.answer.goals import goal_of, value_names
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
 from feitian_sim.experiments.results import summary as summaries
@@ -26,6 +27,7 @@ from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study, format_value
 from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep, run_points, write_results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
+from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
@@ -53,6 +55,8 @@ class Compare(Sweep):
 
     #: The label of the variant that the others are compared with; None for the first.
     baseline: str | None = None
+    #: The metric by which a variant is chosen, whatever its drawbacks.
+    objective: str | None = None
     #: Runs are added, up to ``max_runs``, until the 95 % interval of the metric ``of`` is within this share of its mean.
     precision: Annotated[float, Field(gt=0, lt=1)] | None = None
     #: None for the first compared metric that varies between runs.
@@ -68,13 +72,14 @@ class Compare(Sweep):
             )
         _baseline_of([point.label for point in study.points], self.baseline)
         check_metrics([self.of] if self.of else [])
+        resolve_objective(self.objective)
         return study
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
         while True:
             outcomes = yield from run_points(study, context)
-            comparison = _compare(study, outcomes, self.baseline)
+            comparison = replace(_compare(study, outcomes, self.baseline), objective=resolve_objective(self.objective))
             samples = self._samples(comparison)
             needed = max((runs_needed(sample, self.precision or 0) for sample in samples), default=0)
             # An estimate from a few runs is itself uncertain: at most three times as many at once.
@@ -118,6 +123,19 @@ def check_metrics(names: Sequence[str]) -> None:
         raise ScenarioError(str(error)) from None
 
 
+def resolve_objective(name: str | None) -> str | None:
+    """Return the metric value that an objective names. Raises ScenarioError unless it has a better direction."""
+    if name is None:
+        return None
+    check_metrics([name])
+    value = value_names([name], library())[0]
+    if goal_of(value, library()).better is None:
+        raise ScenarioError(
+            f"{name} cannot be the objective, since neither lower nor higher is better: name a time, a rate or a cost"
+        )
+    return value
+
+
 def _baseline_of(labels: Sequence[str], label: str | None) -> str:
     if label is not None and label not in labels:
         raise ScenarioError(f"there is no variant {label!r}: the baseline must be one of {'; '.join(labels)}")
@@ -128,7 +146,7 @@ def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparis
     labelled = [(point.label, record) for point, record in outcomes.records]
     scenarios = {point.label: variant.scenario for point, variant in study.variants.items()}
     labels, expectations = [point.label for point in study.points], study.base.expectations
-    return replace(
+    comparison = replace(
         comparison_of(labelled, labels, _baseline_of(labels, baseline), summaries.units_of(tuple(library()))),
         references=_published(study),
         verdicts={point.label: summaries.evaluated(expectations, runs) for point, runs in outcomes.by_point.items()},
@@ -136,11 +154,37 @@ def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparis
         show=study.base.scenario.show,
         axes=tuple(study.axes),
         sharing_layout=tuple(label for label, scenario in scenarios.items() if scenario.shares_layout),
-        tolerated={
-            point.label: tolerated_failures(variant.scenario, variant.policies)
-            for point, variant in study.variants.items()
-        },
+        names={point.label: point.name for point in study.points},
     )
+    return _add_configuration(comparison, {point.label: variant for point, variant in study.variants.items()})
+
+
+def _add_configuration(comparison: Comparison, variants: Mapping[str, Loaded]) -> Comparison:
+    """Add what follows from the variants' scenarios without any run."""
+    scenarios = {label: variant.scenario for label, variant in variants.items()}
+    schemes = {label: scenario.pangu.scheme for label, scenario in scenarios.items() if scenario.pangu}
+    unmeasured = list_unmeasured(list(scenarios.values()))
+    if len(variants) < len(comparison.finished):
+        unmeasured.append("redundancy and hardware, since a stored scenario could not be loaded")
+    return replace(
+        comparison,
+        tolerated={label: tolerated_failures(variant.scenario, variant.policies) for label, variant in variants.items()},
+        overheads={label: 1 / scheme.data_share_ratio for label, scheme in schemes.items()},
+        unmeasured=tuple(unmeasured),
+    )
+
+
+def list_unmeasured(scenarios: Sequence[Scenario]) -> list[str]:
+    """Return the major concerns in which these variants may differ without any metric showing it."""
+    unmeasured = []
+    storage = [scenario.pangu for scenario in scenarios if scenario.pangu]
+    is_surveyed = bool(storage) and all(pangu.survey and pangu.dataset for pangu in storage)
+    layouts = [(pangu.placement, pangu.spread, pangu.replicas, pangu.redundancy) for pangu in storage]
+    if not is_surveyed and any(layout != layouts[0] for layout in layouts):
+        unmeasured.append("the risk of loss and the cost of the layouts, which need pangu.survey and a dataset")
+    if any(scenario.cluster != scenarios[0].cluster for scenario in scenarios):
+        unmeasured.append("the total price of the clusters, whose hardware differs")
+    return unmeasured
 
 
 def tolerated_failures(scenario: Scenario, parts: Sequence[OwnPart] = ()) -> dict[str, int]:
@@ -154,6 +198,8 @@ def tolerated_failures(scenario: Scenario, parts: Sequence[OwnPart] = ()) -> dic
         counts["Nuwa server failures"] = (scenario.nuwa.servers - 1) // 2
     elif NUWA_ROLE in (custom := tolerated_members(scenario, parts)):
         counts["Nuwa server failures"] = custom[NUWA_ROLE]
+    if scenario.rds and scenario.rds.databases:
+        counts["RDS primary failures"] = int(all(database.standby for database in scenario.rds.databases))
     return counts
 
 
@@ -203,17 +249,17 @@ def compare_results(directories: Sequence[Path], baseline: str | None = None) ->
         # Runs of different seeds are independent and are not paired.
         records = [(label, replace(record, run=record.run + 10**6 * labels.index(label))) for label, record in records]
     comparison = comparison_of(records, labels, _baseline_of(labels, baseline), summaries.units_of(tuple(library())))
-    tolerated = {}
+    variants = {}
     for label, result in zip(labels, results, strict=True):
         # Results whose scenario needs --trust, or no longer loads, are still compared.
         with suppress(ScenarioError):
             (stored,) = load_stored(result.directory / "scenario.resolved.yaml", [()], None, (), ())
-            tolerated[label] = tolerated_failures(stored.scenario, stored.policies)
+            variants[label] = stored
     verdicts = {
         label: list(map(summaries.read_verdict, result.expectations))
         for label, result in zip(labels, results, strict=True)
     }
-    return replace(comparison, verdicts=verdicts, tolerated=tolerated)
+    return _add_configuration(replace(comparison, verdicts=verdicts), variants)
 
 
 def _labels(results: Sequence[Results]) -> list[str]:

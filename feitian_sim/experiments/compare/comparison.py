@@ -7,14 +7,16 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from itertools import combinations, permutations
 from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.comparison_table import expectation_label
-from feitian_sim.experiments.answer.goals import Goal, goal_of, ranked, value_names
+from feitian_sim.experiments.answer.goals import Goal, goal_of, main_values, ranked, value_names
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 from feitian_sim.experiments.bottleneck import compare_bottlenecks
-from feitian_sim.experiments.compare.comparison_answer import TIE, answer_of
+from feitian_sim.experiments.compare.comparison_answer import answer_of
+from feitian_sim.experiments.compare.evidence import Evidence, Source, find_max_p_value
 from feitian_sim.experiments.compare.paired import Difference, difference, interval_of
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported
@@ -61,7 +63,7 @@ class Comparison:
     verdicts: Mapping[str, Sequence[Verdict]] = field(default_factory=dict)
     #: The scenario's question.
     question: str = ""
-    #: Metrics, or values of metrics, that are shown first and count most in the answer.
+    #: Metrics, or values of metrics, that are shown first.
     show: tuple[str, ...] = ()
     #: The scenario keys that are varied.
     axes: tuple[str, ...] = ()
@@ -71,6 +73,23 @@ class Comparison:
     sharing_layout: tuple[str, ...] = ()
     #: By variant, the simultaneous failures of each kind that its configuration tolerates.
     tolerated: Mapping[str, Mapping[str, int]] = field(default_factory=dict)
+    #: By variant, the raw bytes that its redundancy stores for each byte of data.
+    overheads: Mapping[str, float] = field(default_factory=dict)
+    #: The major concerns in which the variants may differ, but which no metric of the runs covers.
+    unmeasured: tuple[str, ...] = ()
+    #: The metric value by which the user wants a variant to be chosen.
+    objective: str | None = None
+    #: What sentences call a variant, if not by its label.
+    names: Mapping[str, str] = field(default_factory=dict)
+
+    def get_name(self, label: str) -> str:
+        """Return what sentences call a variant."""
+        return self.names.get(label, label)
+
+    @cached_property
+    def finished(self) -> list[str]:
+        """The variants that have finished runs."""
+        return [label for label in self.labels if self.runs[label]]
 
     @cached_property
     def metrics(self) -> tuple[str, ...]:
@@ -83,17 +102,25 @@ class Comparison:
 
     @cached_property
     def shown_first(self) -> tuple[str, ...]:
-        """The names of the metric values that ``show`` selects for display first."""
-        return value_names(self.show, self._table)
+        """The names of the metric values that ``objective`` and ``show`` select for display first."""
+        return value_names(filter(None, (self.objective, *self.show)), self._table)
+
+    @cached_property
+    def requested(self) -> set[str]:
+        """The metric values that the user named: those shown first, and those of the expectations."""
+        return {*self.shown_first, *(verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts)}
 
     @cached_property
     def goals(self) -> tuple[Goal, ...]:
         """The measured metric values to compare, most important first.
 
-        The values named in ``show`` come first, and :func:`.goals.ranked` orders the rest.
+        The values named in ``show`` come first, and :func:`.goals.ranked` orders the rest. A major concern that is
+        no headline is added if it differs.
         """
         expected = [verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts]
         others = ranked(self.declarations, expected, (*self.show, *self.axes), self.differs)
+        major = [name for metric in self.declarations if metric.concern or metric.category == "loss" for name in main_values(metric)]
+        others += filter(self.differs, major)
         return tuple(self.goal(name) for name in dict.fromkeys((*self.shown_first, *others)) if name in self.metrics)
 
     def goal(self, metric: str) -> Goal:
@@ -138,7 +165,7 @@ class Comparison:
         """Whether a variant's runs only repeat the one value of their shared survey."""
         if label not in self.sharing_layout or len({values.get(metric) for values in self.runs[label].values()}) > 1:
             return False
-        return any(known.id == metric and "pangu.survey" in known.needs for known in self.declarations)
+        return self.goal(metric).is_surveyed
 
     @cached_property
     def _differences(self) -> dict[tuple[str, str, str], Difference | None]:
@@ -176,27 +203,58 @@ class Comparison:
             if upper_bound(value) > value and self.goal(name).category == "total"
         }
 
-    def beats(self, goal: Goal, winner: str, loser: str, margin: float = TIE) -> bool:
-        """Whether ``winner`` is significantly better than ``loser``, by at least ``margin`` of the larger value.
-
-        A value that is a lower bound never wins.
-        """
-        sign = -1 if goal.better == "lower" else 1
-        if goal.better is None or self.is_bound(goal, winner):
-            return False
-        ours, theirs = self.mean(goal, winner), self.mean(goal, loser)
-        size = max(abs(ours), abs(theirs))
-        if goal.category == "share":
+    def weigh(self, goal: Goal, label: str, other: str) -> Evidence | None:
+        """Return the evidence that ``label`` is better (without a direction: lower); None without paired values."""
+        metric = goal.metric
+        both = [run for run, values in self.runs[label].items() if metric in values and metric in self.runs[other].get(run, ())]
+        if not both:
+            return None
+        ours = [self.runs[label][run][metric] for run in both]
+        theirs = [self.runs[other][run][metric] for run in both]
+        if goal.better == "higher":
             # An availability of 99.99 % is ten times as good as one of 99.9 %.
-            size = min(size, 1 - min(ours, theirs))
-        if not sign * ours > sign * theirs or abs(ours - theirs) < margin * size:
-            return False
-        found = self._difference(goal.metric, winner, loser)
-        return found is not None and found.is_certain and sign * found.value > 0
+            is_near_one = goal.category == "share" and not goal.concern and mean([*ours, *theirs]) > 0.5
+            top = 1.0 if is_near_one else 0.0
+            ours = [top - value for value in ours]
+            theirs = [top - upper_bound(value) for value in theirs]
+        source: Source = "layouts" if goal.is_surveyed else "simulation"
+        if self._is_of_one_layout(metric, label) or self._is_of_one_layout(metric, other):
+            source = "one layout"
+        return Evidence(ours=ours, theirs=theirs, margin=goal.margin, source=source)
+
+    @cached_property
+    def _max_p_value(self) -> float:
+        """The threshold of significance, given that every goal is tested for every two variants."""
+        tests = (self.weigh(goal, *pair) for goal in self.goals for pair in combinations(self.finished, 2))
+        return find_max_p_value([test.p_value for test in tests if test and test.lead and len(test.ours) > 1])
+
+    def _leads(self, goal: Goal, label: str, other: str) -> bool:
+        evidence = self.weigh(goal, label, other)
+        return evidence is not None and not self.is_bound(goal, label) and evidence.shows_lead(self._max_p_value)
+
+    def beats(self, goal: Goal, winner: str, loser: str) -> bool:
+        """Whether the runs show that ``winner`` is better by enough to matter. A lower bound never wins.
+
+        The sentences, the marks of the table and the rings of the figures all follow from this.
+        """
+        return goal.better is not None and self._leads(goal, winner, loser)
+
+    def list_wins(self, goal: Goal) -> list[tuple[str, str]]:
+        """Return each pair of variants of which the first beats the second."""
+        return [(winner, loser) for winner, loser in permutations(self.finished, 2) if self.beats(goal, winner, loser)]
+
+    def is_no_worse(self, goal: Goal, label: str, other: str) -> bool:
+        """Whether the runs show that ``label`` is not worse by enough to matter; False if that is unknown."""
+        evidence = self.weigh(goal, label, other)
+        if evidence is None:
+            # A variant that loses nothing has no size of a loss.
+            is_absent = self.cell(goal.metric, label) is None
+            return is_absent and (goal.concern == "size of a loss" or self.cell(goal.metric, other) is None)
+        return self.beats(goal, label, other) or (not self.is_bound(goal, label) and evidence.shows_no_deficit())
 
     def best(self, goal: Goal) -> tuple[str, ...]:
         """Return the variant that meets the expectations and beats all others on this metric; empty if none."""
-        finished = [label for label in self.labels if self.runs[label]]
+        finished = self.finished
         return tuple(
             label
             for label in finished
@@ -213,7 +271,7 @@ class Comparison:
     def document(self, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
         """Return the content of comparison.json; ``only_goals`` saves time by omitting non-headline metrics."""
         answer, goals = answer_of(self), [goal.metric for goal in self.goals]
-        bottlenecks = compare_bottlenecks({label: self._means(label) for label in self.labels})
+        bottlenecks = compare_bottlenecks({self.get_name(label): self._means(label) for label in self.labels})
         return {
             "schema_version": SCHEMA_VERSION,
             "question": self.question,
@@ -239,8 +297,7 @@ class Comparison:
         if not any(len(self.runs[label]) > 1 for label in self.sharing_layout):
             return []
         who = "each variant" if len(self.sharing_layout) == len(self.labels) else "; ".join(self.sharing_layout)
-        equal = f"Surveyed values within {100 * _SURVEY_ERROR:g} % count as equal."
-        return [f"{shared_layout_sentence(f'The runs of {who}')} {equal}"]
+        return [shared_layout_sentence(f"The runs of {who}")]
 
     def _means(self, label: str) -> dict[str, float]:
         runs = self.runs[label].values()
@@ -264,6 +321,7 @@ class Comparison:
         goal = self.goal(metric)
         cells = {label: cell for label in self.labels if (cell := self.cell(metric, label))}
         reference = self.references.get(metric)
+        differing = [label for label in cells if self._leads(goal, label, self.baseline) or self._leads(goal, self.baseline, label)]
         return {
             "name": metric,
             "label": goal.label,
@@ -271,8 +329,9 @@ class Comparison:
             "definition": definitions.get(metric, ""),
             "better": goal.better,
             "best": list(self.best(goal)),
+            "wins": [list(pair) for pair in self.list_wins(goal)],
             "eligible": [label for label in cells if self.passes(label) and not self.is_bound(goal, label)],
-            "variants": {label: _cell_row(cell, cells.get(self.baseline)) for label, cell in cells.items()},
+            "variants": {label: _cell_row(cell, cells.get(self.baseline), label in differing) for label, cell in cells.items()},
             **({} if reference is None else {"reference": {"quantity": reference.quantity, "values": reference.values}}),
         }
 
@@ -302,7 +361,7 @@ def comparison_of(
     return Comparison(tuple(labels), baseline, runs, units)
 
 
-def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
+def _cell_row(cell: Cell, baseline: Cell | None, is_significant: bool) -> dict[str, Any]:
     row: dict[str, Any] = {
         "value": plain(cell.estimate.value),
         "at_least": isinstance(cell.estimate.value, AtLeast),
@@ -316,7 +375,7 @@ def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
         row["difference"] = {
             "value": plain(found.value),
             "interval": low_high,
-            "significant": found.is_certain,
+            "significant": is_significant,
             "bound": _BOUNDS.get(bounds),
             "pairs": found.pairs,
             "method": found.method,

@@ -1,19 +1,22 @@
-"""Summarizes a comparison: which variants meet the expectations, which to choose, and the trade-offs.
+"""Summarizes a comparison: which variants meet the expectations, whether one can be chosen, and how they differ.
 
-The compared metrics ("goals") are taken in order of importance. At each metric, variants that are significantly worse
-than another remaining variant drop out. The metrics in which the winner is worse are reported as its trade-offs. Every
-number in a sentence is a mean that the table also shows.
+A variant is chosen if the user's expectations or objective select it. Otherwise it must be better in something, worse in
+nothing, and shown to be no worse in every major concern (:data:`feitian_sim.kernel.metric.Concern`). In all other cases
+the answer states the trade-off, or what is not known.
 """
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import product
+from itertools import permutations
 from typing import TYPE_CHECKING
 
 from feitian_sim.experiments.answer.comparison_table import expectation_label
-from feitian_sim.experiments.answer.goals import Goal
+from feitian_sim.experiments.answer.goals import MARGIN, Goal
+from feitian_sim.experiments.compare.differences import Gap, find_gaps, format_gap, join_words, select_gaps
+from feitian_sim.experiments.compare.evidence import ERROR_RATE, MIN_RUNS
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.number_format import format_quantity
@@ -21,13 +24,7 @@ from feitian_sim.kernel.number_format import format_quantity
 if TYPE_CHECKING:
     from feitian_sim.experiments.compare.comparison import Comparison
 
-#: A relative difference below this is a tie, even if it is statistically significant.
-TIE = 0.02
-#: Relative differences: one below the first decides only if no goal has a larger one.
-_MARGINS = (0.05, TIE)
-#: The tolerated failures that a survey counts from the layout.
-_SURVEYED = {"pangu.tolerated_machines_count": "machine losses", "pangu.tolerated_racks_count": "rack losses"}
-#: Maximum number of advantages, prices or failed expectations that a sentence lists.
+#: Maximum number of failed expectations, or of unsettled minor metrics, that a sentence lists.
 _MAX_LISTED = 2
 
 
@@ -44,39 +41,36 @@ class Answer:
 
 
 @dataclass(frozen=True, slots=True)
-class _Gap:
-    """A metric in which a variant differs significantly from other variants (``rivals``, best first)."""
+class _Advice:
+    """The sentence that says what to do, the variants that it chooses, and the metrics that prevent a choice."""
 
-    goal: Goal
-    rivals: tuple[str, ...]
+    sentence: str
+    chosen: Sequence[str] = ()
+    unknown: Sequence[Goal] = ()
 
 
 def answer_of(comparison: Comparison) -> Answer:
-    """Summarize a comparison and recommend a variant.
-
-    No variant is recommended if none meets the expectations, or if none is better than another.
-    """
-    finished = [label for label in comparison.labels if comparison.runs[label]]
+    """Summarize a comparison, and recommend a variant if that is safe."""
+    finished = comparison.finished
     passing = [label for label in finished if comparison.passes(label)]
-    candidates = passing or finished
     goals = [goal for goal in comparison.goals if goal.better is not None]
-    chosen = _narrowed(comparison, goals, candidates)
-    sentences = _expectations(comparison, finished, passing)
-    gaps: list[_Gap] = []
-    if len(chosen) < len(candidates):
-        choice, gaps = _choice(comparison, goals, chosen, candidates, recommend=bool(passing))
-        sentences += choice
-    elif len(passing) == 1 < len(finished):
-        gaps = _gaps(comparison, goals, passing[0], finished, ahead=False)[:_MAX_LISTED]
-        price = f" The price: it is worse in {_listed(comparison, passing[0], gaps)}." if gaps else ""
-        sentences.append(f"Choose {passing[0]}.{price}")
-    else:
-        chosen = []
-        sentences.append(_no_winner(comparison, goals, candidates))
-    sentences += _risk(comparison, chosen, finished) + _tie(comparison, goals, chosen, candidates)
-    caveats, cited = _caveats(comparison, goals, chosen, finished)
-    cited = [*(gap.goal.metric for gap in gaps), *cited]
-    return Answer((*sentences, *caveats), tuple(chosen if passing else ()), tuple(dict.fromkeys(cited)))
+    gaps = find_gaps(comparison)
+    advice = _advise(comparison, goals, gaps, passing)
+    stated = select_gaps(gaps, comparison.objective)
+    sentences = [*_expectations(comparison, finished, passing), advice.sentence]
+    sentences += [format_gap(comparison, gap) for gap in stated]
+    if others := [gap.goal.label for gap in gaps if not gap.goal.concern and gap not in stated]:
+        sentences.append(f"They also differ in: {_list_some(others)}.")
+    unsettled = _find_unsettled(comparison, goals, gaps)
+    sentences.append(_format_unsettled(comparison, unsettled))
+    sentences += [f"Not compared: {text}." for text in comparison.unmeasured]
+    caveats, cited = _caveats(comparison, goals, advice.chosen, finished)
+    named = [*(gap.goal for gap in stated), *advice.unknown]
+    return Answer(
+        sentences=tuple(filter(None, (*sentences, *caveats))),
+        recommended=tuple(advice.chosen),
+        cited=tuple(dict.fromkeys((*(goal.metric for goal in named if goal.metric), *cited))),
+    )
 
 
 def _expectations(comparison: Comparison, finished: Sequence[str], passing: Sequence[str]) -> list[str]:
@@ -89,7 +83,7 @@ def _expectations(comparison: Comparison, finished: Sequence[str], passing: Sequ
     if not passing:
         met = f"No variant meets {what}"
     else:
-        met = f"Only {_joined(passing)} {'meets' if len(passing) == 1 else 'meet'} {what}"
+        met = f"Only {_join_names(comparison, passing)} {'meets' if len(passing) == 1 else 'meet'} {what}"
     missed: dict[tuple[str, bool], dict[str, Verdict]] = {}
     for label in finished:
         verdicts = [verdict for verdict in comparison.verdicts.get(label, ()) if not verdict.held]
@@ -97,12 +91,12 @@ def _expectations(comparison: Comparison, finished: Sequence[str], passing: Sequ
             first = next((verdict for verdict in verdicts if verdict.runs_failed), verdicts[0])
             name = expectation_label(first.text, first.metric, comparison.goal(first.metric).label)
             missed.setdefault((name, bool(first.runs_failed)), {})[label] = first
-    clauses = [_miss(name, failed, verdicts) for (name, failed), verdicts in missed.items()][:_MAX_LISTED]
+    clauses = [_miss(comparison, name, failed, verdicts) for (name, failed), verdicts in missed.items()][:_MAX_LISTED]
     return [f"{met}: {'; '.join(clauses)}." if clauses else f"{met}."]
 
 
-def _miss(name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
-    who = _joined(list(verdicts))
+def _miss(comparison: Comparison, name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
+    who = _join_names(comparison, list(verdicts))
     if not failed:
         return f"for {who} the run is too short to decide {name}"
     if len(verdicts) > 1:
@@ -113,120 +107,130 @@ def _miss(name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
     return f"{who} fails {name} ({found}{runs})"
 
 
-def _narrowed(
-    comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str], margins: Sequence[float] = _MARGINS
-) -> list[str]:
-    """Eliminate variants that are significantly worse, metric by metric, and return the survivors."""
-    remaining = list(candidates)
-    for margin in margins:
-        for goal in goals:
-            remaining = [
-                label
-                for label in remaining
-                if not any(comparison.beats(goal, other, label, margin) for other in remaining)
-            ] or remaining
-    return remaining
-
-
-def _tie(comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str], candidates: Sequence[str]) -> list[str]:
-    """Name the first goal whose leader is ahead significantly, but by too little to count, unless an earlier decides."""
-    for goal in goals:
-        for leader in candidates:
-            if any(comparison.beats(goal, other, leader, 0) for other in candidates):
-                continue
-            behind = [other for other in candidates if comparison.beats(goal, leader, other, 0)]
-            tied = [other for other in behind if not comparison.beats(goal, leader, other)]
-            if tied and {leader, *tied} >= set(chosen):
-                who = _joined([leader, *tied])
-                return [f"In {goal.label}, {who} tie: a difference under {100 * TIE:g} % does not count."]
-        if (candidates := _narrowed(comparison, [goal], candidates, _MARGINS[:1])) == list(chosen):
-            break
-    return []
-
-
-def _risk(comparison: Comparison, chosen: Sequence[str], finished: Sequence[str]) -> list[str]:
-    """Return a sentence on the failures that a chosen variant tolerates fewer of than another variant, if any."""
-    counts = {label: dict(comparison.tolerated.get(label, {})) for label in finished}
-    for label, (metric, what) in product(finished, _SURVEYED.items()):
-        if found := [values[metric] for values in comparison.runs[label].values() if metric in values]:
-            counts[label][what] = int(min(found))
-    clauses = []
-    for label in chosen:
-        fewer: dict[tuple[int, int], str] = {}
-        for what, ours in counts[label].items():
-            theirs = {other: counts[other].get(what, 0) for other in finished}
-            rival = max(theirs, key=theirs.__getitem__)
-            if theirs[rival] > ours:
-                # Equal counts at several levels (disks, machines, racks) are said once.
-                fewer.setdefault((ours, theirs[rival]), f"{what} ({ours} against {theirs[rival]} with {rival})")
-        if fewer:
-            clauses.append(f"{label} tolerates fewer simultaneous {_joined(list(fewer.values()))}")
-    return [f"The risk: {'; '.join(clauses)}."] if clauses else []
-
-
-def _gaps(comparison: Comparison, goals: Sequence[Goal], label: str, others: Sequence[str], *, ahead: bool) -> list[_Gap]:
-    """Return the metrics where a variant leads (if ``ahead``) or trails any other; large differences first."""
-    gaps: dict[Goal, _Gap] = {}
-    for margin in _MARGINS:
-        for goal in goals:
-            pairs = {other: (label, other) if ahead else (other, label) for other in others}
-            rivals = [other for other, (winner, loser) in pairs.items() if comparison.beats(goal, winner, loser, margin)]
-            if rivals:
-                means = {rival: comparison.mean(goal, rival) for rival in rivals}
-                rivals.sort(key=means.__getitem__, reverse=goal.better == "higher")
-                gaps.setdefault(goal, _Gap(goal, tuple(rivals)))
-    return list(gaps.values())
-
-
-def _choice(
-    comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str], candidates: Sequence[str], *, recommend: bool
-) -> tuple[list[str], list[_Gap]]:
-    """The sentences about the chosen variants, and the differences that they cite."""
-    ahead = {label: _gaps(comparison, goals, label, candidates, ahead=True) for label in chosen}
-    label = max(chosen, key=lambda name: len(ahead[name]))
-    reasons = ahead[label][:1]
-    # The second reason is preferably one against a variant that the first does not cover.
-    reasons += sorted(ahead[label][1:], key=lambda gap: set(gap.rivals) <= set(reasons[0].rivals))[: _MAX_LISTED - 1]
-    subject = "it" if len(chosen) == 1 else label
-    opening = f"Choose {_joined(chosen, 'or')}" if recommend else f"The best of them is {_joined(chosen, 'or')}"
-    tie = " (they tie)" if len(chosen) > 1 else ""
-    because = f": {subject} is better in {_listed(comparison, label, reasons)}" if reasons else ""
-    sentences = [f"{opening}{tie}{because}."]
-    prices = _gaps(comparison, goals, label, candidates, ahead=False)
-    if prices:
-        more = f", and in {len(prices) - _MAX_LISTED} more" if len(prices) > _MAX_LISTED else ""
-        price = f"The price: {subject} is worse in {_listed(comparison, label, prices[:_MAX_LISTED])}{more}."
-        instead = f" If {prices[0].goal.label} matters more, choose {prices[0].rivals[0]}." if recommend else ""
-        sentences.append(price + instead)
-    elif not any(comparison.is_bound(goal, label) for goal in goals):
-        sentences[0] += f" {'It' if len(chosen) == 1 else label} is not notably worse in any headline metric."
-    return sentences, [*reasons, *prices[:_MAX_LISTED]]
-
-
-def _listed(comparison: Comparison, label: str, gaps: Sequence[_Gap]) -> str:
-    """Format each metric difference, such as ``time at risk (3 min against 12 min with random)``."""
-    texts = []
-    for gap in gaps:
-        unit, rival = comparison.units.get(gap.goal.metric, ""), gap.rivals[0]
-        ours, theirs = (format_quantity(comparison.mean(gap.goal, name), unit) for name in (label, rival))
-        texts.append(f"{gap.goal.label} ({ours} against {theirs} with {rival})")
-    return " and in ".join(texts)
-
-
-def _no_winner(comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str]) -> str:
-    if len(candidates) < 2:
-        return "Fewer than two variants have finished runs, so there is nothing to compare."
-    first, *others = (set(comparison.runs[label]) for label in candidates)
-    pairs = len(first.intersection(*others))
-    if not pairs:
-        return "The runs have different seeds and cannot be paired, so no variant is marked as best."
-    if pairs == 1:
-        return "One run of each variant cannot separate a difference from chance: use --runs 5 or more."
+def _advise(comparison: Comparison, goals: Sequence[Goal], gaps: Sequence[Gap], passing: Sequence[str]) -> _Advice:
+    if len(comparison.finished) < 2:
+        return _Advice("Fewer than two variants have finished runs, so there is nothing to compare.")
+    runs = _count_pairs(comparison)
+    if not runs:
+        return _Advice("The runs have different seeds and cannot be paired, so no variant is marked as best.")
+    if runs < MIN_RUNS:
+        count = "One run" if runs == 1 else f"{runs} runs"
+        too_few = f"{count} of each variant cannot separate a simulated difference from chance: use --runs 5 or more."
+        is_trade_off = all(any(label in gap.losers for gap in gaps) for label in comparison.finished)
+        return _Advice(f"It is a trade-off: each variant is worse in something. {too_few}" if is_trade_off else too_few)
+    if not passing:
+        return _Advice("")
+    candidates = [label for label in comparison.finished if not _is_ruled_out(comparison, label, passing)]
+    if len(candidates) == 1:
+        return _Advice(f"Choose {_join_names(comparison, passing)}, by the expectations.", chosen=passing)
+    if comparison.objective:
+        return _advise_by_objective(comparison, comparison.goal(comparison.objective), passing)
     if not goals:
-        return "No headline metric was measured: name the metrics to compare with --metric."
-    who = "the variants" if len(candidates) == len(comparison.labels) else _joined(candidates)
-    size = f"{100 * TIE:g} % or more"
-    return f"With {pairs} runs each, no headline metric has a significant difference of {size} between {who}."
+        return _Advice("No headline metric was measured: name the metrics to compare with --metric.")
+    wins = {pair for gap in gaps for pair in gap.pairs if set(pair) <= set(candidates)}
+    if not wins:
+        who = "the variants" if len(candidates) == len(comparison.labels) else _join_names(comparison, candidates)
+        return _Advice(f"{runs} runs each do not show a difference of {100 * MARGIN:g} % or more between {who}.")
+    losers = [label for label in candidates if any(label == loser for _, loser in wins)]
+    leaders = [label for label in passing if label not in losers]
+    if not leaders:
+        who = "variant" if len(passing) == len(comparison.finished) else "variant that meets the expectations"
+        return _Advice(f"It is a trade-off: each {who} is worse in something. To choose, name an --objective.")
+    return _advise_leaders(comparison, goals, leaders, candidates, wins)
+
+
+def _advise_leaders(
+    comparison: Comparison,
+    goals: Sequence[Goal],
+    leaders: Sequence[str],
+    candidates: Sequence[str],
+    wins: set[tuple[str, str]],
+) -> _Advice:
+    """Choose among the ``leaders``, which no candidate beats in anything, those that are shown to be safe."""
+    doubts = {
+        leader: [
+            goal
+            for goal in goals
+            if goal.concern and not all(comparison.is_no_worse(goal, leader, other) for other in candidates if other != leader)
+        ]
+        for leader in leaders
+        if any(leader == winner for winner, _ in wins)
+    }
+    if not doubts:
+        return _Advice(f"No choice: the runs show no advantage and no drawback of {_join_names(comparison, leaders)}.")
+    safe = [leader for leader, unknown in doubts.items() if not unknown]
+    if safe and not comparison.unmeasured:
+        who = _join_names(comparison, safe, "or")
+        among = "" if len(candidates) == len(comparison.finished) else " among those that meet the expectations"
+        return _Advice(f"Choose {who}: these runs show an advantage, and no drawback{among}.", chosen=safe)
+    leader = min(doubts, key=lambda label: len(doubts[label]))
+    what = "; ".join(goal.label for goal in doubts[leader]) or "what was not compared"
+    return _Advice(f"No choice: {comparison.get_name(leader)} leads, but may be worse in {what}.", unknown=doubts[leader])
+
+
+def _advise_by_objective(comparison: Comparison, goal: Goal, passing: Sequence[str]) -> _Advice:
+    if missing := [label for label in passing if comparison.cell(goal.metric, label) is None]:
+        return _Advice(f"No choice: the objective, {goal.label}, was not measured for {_join_names(comparison, missing)}.")
+    wins = [(winner, loser) for winner, loser in comparison.list_wins(goal) if winner in passing]
+    unbeaten = {winner for winner, _ in wins} - {loser for _, loser in wins}
+    if not unbeaten:
+        return _Advice(f"No choice: no variant that qualifies is shown to lead in the objective, {goal.label}.")
+    chosen = [label for label in passing if label in unbeaten]
+    return _Advice(f"Choose {_join_names(comparison, chosen, 'or')}, by the objective: {goal.label}.", chosen=chosen)
+
+
+def _is_ruled_out(comparison: Comparison, label: str, passing: Sequence[str]) -> bool:
+    """Whether a variant misses an expectation, and not just by chance: it is worse in that metric, or fails often."""
+    passed_runs = min(len(comparison.runs[other]) for other in passing)
+    for verdict in comparison.verdicts.get(label, ()):
+        if verdict.held:
+            continue
+        # Fisher's exact test: the chance that all failed runs of two equivalent variants belong to this one.
+        chance = math.comb(verdict.runs, verdict.runs_failed) / math.comb(verdict.runs + passed_runs, verdict.runs_failed)
+        if chance <= ERROR_RATE or any(comparison.beats(comparison.goal(verdict.metric), other, label) for other in passing):
+            return True
+    return False
+
+
+def _count_pairs(comparison: Comparison) -> int:
+    numbers = [set(comparison.runs[label]) for label in comparison.finished]
+    return len(set.intersection(*numbers)) if numbers else 0
+
+
+def _find_unsettled(comparison: Comparison, goals: Sequence[Goal], gaps: Sequence[Gap]) -> list[Goal]:
+    """Return the goals whose means differ by enough to matter, for a variant that the runs do not show to be worse."""
+    losers = {gap.goal: gap.losers for gap in gaps}
+    return [
+        goal
+        for goal in goals
+        if (goal.concern or (goal not in losers and _count_pairs(comparison) >= MIN_RUNS))
+        and any(
+            (evidence := comparison.weigh(goal, label, other)) and evidence.lead > goal.margin
+            for label, other in permutations(comparison.finished, 2)
+            if other not in losers.get(goal, ()) and not comparison.is_bound(goal, label)
+        )
+    ]
+
+
+def _format_unsettled(comparison: Comparison, goals: Sequence[Goal]) -> str:
+    """Name a goal of each major concern and a few minor ones, without a direction, which may be chance."""
+    if not goals:
+        return ""
+    major: dict[str, str] = {}
+    for goal in goals:
+        if goal.concern:
+            major.setdefault(goal.concern, f"{goal.label}{' (other variants)' if comparison.list_wins(goal) else ''}")
+    names = list(major.values())
+    if minor := [goal.label for goal in goals if not goal.concern]:
+        names.append(_list_some(minor))
+    needs_layouts = comparison.sharing_layout and any(goal.is_surveyed for goal in goals)
+    return f"Too few {'layouts or ' if needs_layouts else ''}runs to tell: {'; '.join(names)}."
+
+
+def _list_some(names: Sequence[str]) -> str:
+    if len(names) > _MAX_LISTED + 1:
+        return f"{'; '.join(names[:_MAX_LISTED])}; {len(names) - _MAX_LISTED} more"
+    return "; ".join(names)
 
 
 def _caveats(
@@ -238,7 +242,8 @@ def _caveats(
     for goal, label in losses:
         hits = sum(values.get(goal.metric, 0) > 0 for values in comparison.runs[label].values())
         if hits:
-            sentences.append(f"Note that {label} has {goal.label} in {hits} of {len(comparison.runs[label])} runs.")
+            name = comparison.get_name(label)
+            sentences.append(f"Note that {name} has {goal.label} in {hits} of {len(comparison.runs[label])} runs.")
             cited.append(goal.metric)
             break
     unfinished = [
@@ -248,7 +253,7 @@ def _caveats(
         if (cell := comparison.cell(goal.metric, label)) and upper_bound(cell.estimate.value) > cell.estimate.value
     ]
     if unfinished:
-        who = _joined([label for label in finished if any(label == other for _, other in unfinished)])
+        who = _join_names(comparison, [label for label in finished if any(label == other for _, other in unfinished)])
         goal = unfinished[0][0]
         has_loss = any(
             values.get(loss.metric, 0) > 0
@@ -265,5 +270,5 @@ def _caveats(
     return sentences, cited
 
 
-def _joined(names: Sequence[str], conjunction: str = "and") -> str:
-    return f"{', '.join(names[:-1])} {conjunction} {names[-1]}" if len(names) > 1 else names[0]
+def _join_names(comparison: Comparison, labels: Sequence[str], conjunction: str = "and") -> str:
+    return join_words([comparison.get_name(label) for label in labels], conjunction)

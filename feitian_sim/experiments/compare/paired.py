@@ -41,11 +41,6 @@ class Difference:
     pairs: int
     method: Method
 
-    @property
-    def is_certain(self) -> bool:
-        """Whether the interval excludes zero: the variants differ."""
-        return self.low is not None and self.high is not None and (self.low > 0 or self.high < 0)
-
 
 def difference(name: str, ours: Sequence[float], baseline: Sequence[float], variants: int) -> Difference:
     """Return a metric's mean paired difference from the baseline, with its confidence interval.

@@ -6,6 +6,7 @@ import textwrap
 from collections.abc import Callable, Sequence
 from typing import TypeVar
 
+from feitian_sim.experiments.answer.goals import MARGIN
 from feitian_sim.experiments.place.place import Placed, cheapest, deciding_burst, distinct_levels, safest
 from feitian_sim.kernel.number_format import counted, format_quantity
 from feitian_sim.pangu.survey.bursts import BurstRisk
@@ -113,7 +114,7 @@ def _tb(terabytes: float | None) -> str:
 
 
 def _ranking(found: Sequence[Placed]) -> list[str]:
-    """Return two sentences that name the cheapest and the safest variant."""
+    """Return sentences that name the cheapest variant, the one that loses data least often, and its drawbacks."""
     by_label = {variant.label: variant.survey for variant in found}
     failures = deciding_burst(found)
     usd = {label: f"{survey.usd_per_usable_tb_year:.2f} USD" for label, survey in by_label.items()}
@@ -126,10 +127,22 @@ def _ranking(found: Sequence[Placed]) -> list[str]:
         ]
     risks = {label: survey.burst_of(failures) for label, survey in by_label.items()}
     chances = {label: _percent(risk.any_loss_ratio) for label, risk in risks.items() if risk is not None}
-    return [
-        cost,
-        _answer(f"P(any loss) when {_servers_do(failures, 'fail')}, at {fill} fill", safest(found, failures), chances),
-    ]
+    rarest = safest(found, failures)
+    chance = _answer(f"P(any loss) when {_servers_do(failures, 'fail')}, at {fill} fill", rarest, chances)
+    if len(rarest) == len(by_label):
+        return [cost, chance]
+    sizes = {label: risk.chunks_per_incident for label, risk in risks.items() if risk and risk.any_loss_ratio}
+    smallest = min(sizes, key=sizes.__getitem__)
+    drawbacks = {}
+    for label in rarest:
+        clauses = []
+        if smallest not in rarest and (1 - MARGIN) * sizes.get(label, 0) > sizes[smallest]:
+            ours, theirs = (format_quantity(_short(sizes[name]), "") for name in (label, smallest))
+            clauses.append(f"a loss takes {ours} chunks, against {theirs} with {smallest}")
+        if label not in cheapest(found):
+            clauses.append(f"a TB costs {usd[label]}")
+        drawbacks[label] = ", and ".join(clauses)
+    return [cost, chance, *(f"But with {label}, {text}." for label, text in drawbacks.items() if text)]
 
 
 def _answer(question: str, best: list[str], values: dict[str, str]) -> str:
@@ -137,7 +150,7 @@ def _answer(question: str, best: list[str], values: dict[str, str]) -> str:
     if len(best) == 1:
         return f"{question}: lowest for {best[0]} ({values[best[0]]})."
     span = " to ".join(dict.fromkeys((values[best[0]], values[best[-1]])))
-    tied = "no clear difference" if len(best) == len(values) else f"lowest for {', '.join(best)}, which tie"
+    tied = "no clear difference" if len(best) == len(values) else f"lowest for {'; '.join(best)}, which tie"
     return f"{question}: {tied} ({span})."
 
 

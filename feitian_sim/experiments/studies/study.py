@@ -58,6 +58,16 @@ class Point:
             for key, value in self.values
         )
 
+    @property
+    def name(self) -> str:
+        """The point in a sentence, where bare numbers and commas would be ambiguous: ``timeout=2s replicas=3``."""
+        if len(self.values) == 1 and not self.label[:1].isdigit():
+            return self.label
+        keys = [key.rpartition(".")[2] for key, _ in self.values]
+        if len(set(keys)) < len(keys):
+            keys = [key for key, _ in self.values]
+        return " ".join(f"{key}={value.replace(PREFIX, '')}" for key, (_, value) in zip(keys, self.values, strict=True))
+
 
 @dataclass(frozen=True)
 class Study:

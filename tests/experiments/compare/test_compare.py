@@ -112,7 +112,7 @@ def test_bca_intervals_hold_about_as_often_as_they_say():
 def test_differences_of_equals_and_of_too_few():
     assert difference("a", [1.0, 2.0], [1.0, 2.0], 3).method == "equal"
     assert difference("a", [1.0], [2.0], 3).low is None
-    assert not difference("a", [1.0, 2.0], [1.5, 1.0], 1).is_certain
+    assert difference("a", [1.0, 2.0], [1.5, 1.0], 1).low < 0
 
 
 def test_runs_for_a_precision():
@@ -191,9 +191,8 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     assert "emptiest.py:Emptiest" in text
     assert "Pangu" not in text or "http://" not in text.replace("http://www.w3.org", "")
     figures = sorted(path.name for path in (page.parent / "figures").glob("*.svg"))
-    names = ["burst-curves", "latency-cdf", "latency-tail", "recovery-curves", "recovery", "throughput"]
+    names = ["burst-curves", "latency-cdf", "latency-tail", "pareto", "recovery-curves", "recovery", "throughput"]
     assert figures == [f"{name}.svg" for name in names]
-    assert "pareto (no two goals conflict" in text
     assert invoke(["place", str(cell), "-o", str(cell.parent), vary]) == ExitCode.DONE
     assert "emptiest.py:Emptiest" in capsys.readouterr().out
     assert invoke(["resume", str(page.parent), "--trust", "-q", "--json", "--no-figures"]) == ExitCode.DONE
@@ -320,7 +319,7 @@ def test_a_metric_without_a_better_direction_has_no_best():
     records = [
         (label, RunRecord(number, "", 0, 0, 0.0, 0.0, dict.fromkeys(names, at)))
         for label, at in (("a", 1), ("b", 2))
-        for number in range(2)
+        for number in range(3)
     ]
     found = comparison_of(records, ["a", "b"], "a", {})
     assert {name: found.best(found.goal(name)) for name in names} == names

@@ -73,7 +73,7 @@ def test_failed_expectations_are_shown_for_each_variant(tmp_path: Path, capsys: 
     arguments = ["compare", str(HIDDEN), "--runs=2", "--vary=pangu.replicas=2,3", "-q", "-o", str(tmp_path)]
     assert invoke(arguments) == ExitCode.FAILED
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0].startswith("No variant meets the expectation: 2 and 3 fail")
+    assert lines[0].startswith("No variant meets the expectation: replicas=2 and replicas=3 fail")
     (row,) = [line for line in lines if "FAILED" in line]
     assert row.count("FAILED") == row.count("in 2 of 2 runs") == 2
     (folder,) = tmp_path.glob("*-compare")
@@ -116,17 +116,17 @@ def test_an_unfinished_repair_does_not_look_cheap(tmp_path: Path) -> None:
 
 
 def test_a_winner_must_beat_every_other_variant() -> None:
-    """c - b is (-2, +1, -2): mean -1, standard error 1, a tie; both are about 10 below the baseline."""
-    compared = comparison({"a": {PRICE: (20, 21, 22)}, "b": {PRICE: (11, 11, 13)}, "c": {PRICE: (9, 12, 11)}})
+    """c - b is (-2, +1, -2): mean -1, standard error 1, a tie; both are about 30 below the baseline."""
+    compared = comparison({"a": {PRICE: (40, 42, 44)}, "b": {PRICE: (11, 11, 13)}, "c": {PRICE: (9, 12, 11)}})
     assert best(compared, PRICE) == ()
     assert compared.document({})["recommended"] == ["b", "c"]
-    # The variants overlap, but run by run b is 1 lower.
-    assert best(comparison({"a": {PRICE: (10, 20, 30)}, "b": {PRICE: (9, 19, 29)}}), PRICE) == ("b",)
+    # The variants overlap, but run by run b is a third lower.
+    assert best(comparison({"a": {PRICE: (10, 20, 30)}, "b": {PRICE: (6.6, 13.3, 20)}}), PRICE) == ("b",)
 
 
 @pytest.mark.parametrize(
     ("theirs", "phrase"),
-    [((9, 22, 27), "no headline metric has a significant difference"), ((1,), "One run of each variant")],
+    [((9, 22, 27), "do not show a difference"), ((1,), "One run of each variant")],
 )
 def test_no_choice_without_evidence(theirs: tuple[int, ...], phrase: str) -> None:
     document = comparison({"a": {PRICE: (10, 20, 30)[: len(theirs)]}, "b": {PRICE: theirs}}).document({})
@@ -134,55 +134,42 @@ def test_no_choice_without_evidence(theirs: tuple[int, ...], phrase: str) -> Non
     assert not document["recommended"]
 
 
-def test_a_variant_that_fails_an_expectation_wins_nothing() -> None:
-    values = {"safe": {P99: (0.1, 0.1), PRICE: (30, 30)}, "cheap": {P99: (0.1, 0.3), PRICE: (10, 10)}}
+@pytest.mark.parametrize(("failed", "recommended"), [(1, []), (4, ["safe"])])
+def test_a_variant_that_fails_an_expectation_wins_nothing(failed: int, recommended: list[str]) -> None:
+    """Of equivalent variants, a given one has the only failure in half of all cases, and all four in 5 of 210."""
+    latencies = [0.201] * failed + [0.199] * (5 - failed)
+    values = {"safe": {P99: [0.199] * 5, PRICE: [30.0] * 5}, "cheap": {P99: latencies, PRICE: [10.0] * 5}}
     compared = comparison(values, f"{P99} < 200ms")
     assert best(compared, PRICE) == ()
-    assert compared.document({})["answer"] == [
-        "Only safe meets the expectation: cheap fails latency, p99 < 200ms (300 ms, in 1 of 2 runs).",
-        "Choose safe. The price: it is worse in price (30 USD against 10 USD with cheap).",
-    ]
+    document = compared.document({})
+    met, _, price = document["answer"]
+    assert met == f"Only safe meets the expectation: cheap fails latency, p99 < 200ms (201 ms, in {failed} of 5 runs)."
+    assert price == "Price: worse with safe (30 USD) than with cheap (10 USD)."
+    assert document["recommended"] == recommended
 
 
-def test_the_answer_names_the_trade_off_and_follows_show() -> None:
-    compared = comparison({"fast": {P99: (0.1, 0.1), PRICE: (30, 30)}, "cheap": {P99: (0.2, 0.2), PRICE: (10, 10)}})
-    assert compared.document({})["answer"] == [
-        "Choose fast: it is better in latency, p99 (100 ms against 200 ms with cheap).",
-        "The price: it is worse in price (30 USD against 10 USD with cheap). If price matters more, choose cheap.",
+def test_the_answer_names_the_trade_off_and_show_is_no_objective() -> None:
+    compared = comparison({"fast": {P99: [0.1] * 3, PRICE: [30] * 3}, "cheap": {P99: [0.2] * 3, PRICE: [10] * 3}})
+    assert replace(compared, show=(PRICE,)).document({})["answer"] == [
+        "It is a trade-off: each variant is worse in something. To choose, name an --objective.",
+        "Price: worse with fast (30 USD) than with cheap (10 USD).",
+        "Latency, p99: worse with cheap (200 ms) than with fast (100 ms).",
     ]
-    assert replace(compared, show=(PRICE,)).document({})["recommended"] == ["cheap"]
 
 
 def test_a_small_lead_does_not_outweigh_a_large_one() -> None:
-    compared = comparison({"a": {P99: (0.100, 0.100), PRICE: (30, 30)}, "b": {P99: (0.101, 0.101), PRICE: (10, 10)}})
+    compared = comparison({"a": {P99: [0.100] * 3, PRICE: [30] * 3}, "b": {P99: [0.101] * 3, PRICE: [10] * 3}})
     assert compared.document({})["recommended"] == ["b"]
 
 
-@pytest.mark.parametrize(("slower", "is_tie"), [(4.73, True), (4.80, True), (4.82, False)])
-def test_a_significant_difference_under_two_percent_is_a_tie(slower: float, is_tie: bool) -> None:
-    """4.71 is 0.4, 1.9 and 2.3 % below; the price, 3 % apart, decides only after a tie."""
-    compared = comparison({"a": {P99: (4.71, 4.71), PRICE: (100, 100)}, "b": {P99: (slower, slower), PRICE: (97, 97)}})
-    document = compared.document({})
-    assert (best(compared, P99), document["recommended"]) == (((), ["b"]) if is_tie else (("a",), ["a"]))
-    assert ("In latency, p99, a and b tie: a difference under 2 % does not count." in document["answer"]) == is_tie
-
-
-@pytest.mark.parametrize(("racks", "is_said"), [(1, True), (2, False), (3, False)])
-def test_a_layout_that_tolerates_fewer_rack_losses_is_recommended_with_its_risk(racks: int, is_said: bool) -> None:
-    name = "pangu.tolerated_racks_count"
-    values = {"cheap": {PRICE: (1, 1), name: (racks, racks)}, "dear": {PRICE: (2, 2), name: (2, 2)}}
-    risks = [text for text in comparison(values).document({})["answer"] if text.startswith("The risk")]
-    assert risks == ["The risk: cheap tolerates fewer simultaneous rack losses (1 against 2 with dear)."] * is_said
-
-
 @pytest.mark.slow
-def test_less_redundancy_is_recommended_with_its_risk(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_less_redundancy_is_stated_with_its_risk(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Two replicas survive the loss of one disk, and three of two; also if stored results are compared."""
     settings = ["--set=expect=[]", "--set=pangu.survey={}", "--set=show=[pangu.usable_ratio]"]
     common = [*settings, "--runs=2", "-q", "--no-figures", "-o", str(tmp_path)]
     invoke(["compare", str(HIDDEN), "--vary=pangu.replicas=2,3", *common])
     said = " ".join(capsys.readouterr().out.split())
-    assert "The risk: 2 tolerates fewer simultaneous disk losses (1 against 2 with 3)." in said
+    assert "Tolerated disk losses: worse with replicas=2 (1) than with replicas=3 (2)." in said
     for replicas in (2, 3):
         invoke(["run", str(HIDDEN), f"--set=pangu.replicas={replicas}", f"--set=name=r{replicas}", *common])
     stored = compare_results(sorted(tmp_path.glob("r[23]-*")))
@@ -193,8 +180,8 @@ def test_less_redundancy_is_recommended_with_its_risk(tmp_path: Path, capsys: py
 def test_unfinished_work_wins_nothing(order: tuple[str, str], note: str, tmp_path: Path) -> None:
     """At least 40 GB against 50 GB is at least -20 %, or the other way round at most +25 %."""
     values = {
-        "done": {READ: (50e9, 50e9), TRAFFIC: (9e9, 9e9), PRICE: (30, 30)},
-        "open": {READ: (AtLeast(40e9), AtLeast(40e9)), TRAFFIC: (5e9, 5e9), PRICE: (10, 10)},
+        "done": {READ: (50e9,) * 3, TRAFFIC: (9e9,) * 3, PRICE: (30,) * 3},
+        "open": {READ: (AtLeast(40e9),) * 3, TRAFFIC: (5e9,) * 3, PRICE: (10,) * 3},
     }
     compared = comparison({label: values[label] for label in order})
     assert (best(compared, READ), best(compared, TRAFFIC), best(compared, PRICE)) == ((), (), ("open",))

@@ -100,7 +100,7 @@ def test_a_comparison_says_that_runs_share_a_layout_and_gives_no_interval_for_it
 @pytest.mark.slow
 def test_one_survey_does_not_win_by_less_than_its_sampling_error():
     name = "pangu.burst_loss_ratio"
-    runs = {label: {run: {name: value} for run in range(3)} for label, value in (("a", 0.99), ("b", 0.98), ("c", 0.9))}
+    runs = {label: {run: {name: value} for run in range(3)} for label, value in (("a", 0.99), ("b", 0.9), ("c", 0.7))}
     found = Comparison(tuple(runs), "a", runs, {}, sharing_layout=tuple(runs))
     assert [found.beats(found.goal(name), label, "a") for label in "bc"] == [False, True]
 

@@ -1,0 +1,134 @@
+"""Finds the differences that a comparison states, puts them in order, and formats each as a sentence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import permutations
+from typing import TYPE_CHECKING, get_args
+
+from feitian_sim.experiments.answer.goals import Goal
+from feitian_sim.experiments.compare.evidence import measure_lead
+from feitian_sim.kernel.metric import Concern
+from feitian_sim.kernel.number_format import format_quantity
+
+if TYPE_CHECKING:
+    from feitian_sim.experiments.compare.comparison import Comparison
+
+#: Minor differences that get a sentence in any case.
+_MAX_MINOR = 3
+#: Minor differences above this share of the larger value go before the smaller ones.
+_LARGE = 1 / 3
+#: Distinct values that a sentence lists before it gives a range.
+_MAX_VALUES = 3
+
+
+@dataclass(frozen=True, slots=True)
+class Gap:
+    """A quantity in which variants are shown to differ. ``goal.metric`` is empty if the configuration fixes it."""
+
+    goal: Goal
+    values: Mapping[str, float]
+    #: Each better variant with a worse one.
+    pairs: frozenset[tuple[str, str]]
+    #: Related quantities in which the same variants differ.
+    likewise: tuple[Goal, ...] = ()
+
+    @property
+    def losers(self) -> set[str]:
+        """The variants that are worse than some other."""
+        return {loser for _, loser in self.pairs}
+
+    @property
+    def size(self) -> float:
+        """The largest difference, as a share of the larger value."""
+        return max(abs(measure_lead(self.values[winner], self.values[loser])) for winner, loser in self.pairs)
+
+
+def find_gaps(comparison: Comparison) -> list[Gap]:
+    """Return all differences: by concern, then those that the user asked for, then large before small ones."""
+    gaps = []
+    for goal, values in _list_configured(comparison):
+        sign = 1 if goal.better == "lower" else -1
+        pairs = [(a, b) for a, b in permutations(values, 2) if sign * measure_lead(values[a], values[b]) > goal.margin]
+        gaps.append(Gap(goal, values, frozenset(pairs)))
+    for goal in comparison.goals:
+        values = {label: comparison.mean(goal, label) for label in comparison.finished}
+        gaps.append(Gap(goal, values, frozenset(comparison.list_wins(goal))))
+
+    declared = ["", *comparison.metrics]
+
+    def rank(gap: Gap) -> tuple[int, int]:
+        concern = (*get_args(Concern), None).index(gap.goal.concern)
+        if gap.goal.concern:
+            return concern, declared.index(gap.goal.metric)
+        if gap.goal.metric in comparison.requested:
+            return concern, 0
+        return concern, 1 if gap.size >= _LARGE else 2
+
+    return sorted((gap for gap in gaps if gap.pairs), key=rank)
+
+
+def _list_configured(comparison: Comparison) -> list[tuple[Goal, dict[str, float]]]:
+    """Return the quantities that follow exactly from the configuration, with their values by variant."""
+    quantities: dict[Goal, dict[str, float]] = {}
+    has_capacity = any(goal.concern == "usable capacity" for goal in comparison.goals)
+    overhead = Goal("", "raw bytes per byte of data", "lower", "level", concern="usable capacity")
+    for label in comparison.finished:
+        for failures, count in comparison.tolerated.get(label, {}).items():
+            goal = Goal("", f"tolerated {failures}", "higher", "level", concern="tolerated failures")
+            quantities.setdefault(goal, {})[label] = count
+        if label in comparison.overheads and not has_capacity:
+            quantities.setdefault(overhead, {})[label] = comparison.overheads[label]
+    return list(quantities.items())
+
+
+def select_gaps(gaps: Iterable[Gap], objective: str | None) -> list[Gap]:
+    """Return the differences to state: all major ones, a few minor ones, and the first minor drawback of each variant."""
+    major: dict[object, Gap] = {}
+    minor: list[Gap] = []
+    for gap in gaps:
+        if gap.goal.concern:
+            # A loss that happened is not merged with the risk of one.
+            key = (gap.goal.concern, gap.goal.category == "loss", gap.pairs)
+            major[key] = replace(major[key], likewise=(*major[key].likewise, gap.goal)) if key in major else gap
+        elif (
+            len(minor) < _MAX_MINOR
+            or gap.goal.metric == objective
+            or gap.losers.difference(*(earlier.losers for earlier in minor))
+        ):
+            minor.append(gap)
+    return [*major.values(), *minor]
+
+
+def format_gap(comparison: Comparison, gap: Gap) -> str:
+    """Name every variant that is worse: ``Time at risk: worse with random (12 min) than with hdfs (3 min).``"""
+    losers = [label for label in gap.values if label in gap.losers]
+    losers.sort(key=gap.values.__getitem__, reverse=gap.goal.better == "lower")
+    clauses = []
+    while losers:
+        beaten = {label: [loser for loser in losers if (label, loser) in gap.pairs] for label in gap.values}
+        winner, worse = max(beaten.items(), key=lambda item: len(item[1]))
+        clauses.append(f"with {_format_values(comparison, gap, worse)} than with {_format_values(comparison, gap, [winner])}")
+        losers = [label for label in losers if label not in worse]
+    label = gap.goal.label
+    # A name such as vCPUs keeps its case.
+    heading = label if label[1:2].isupper() else label[0].upper() + label[1:]
+    likewise = f" Likewise: {'; '.join(goal.label for goal in gap.likewise)}." if gap.likewise else ""
+    return f"{heading}: worse {', and '.join(clauses)}.{likewise}"
+
+
+def _format_values(comparison: Comparison, gap: Gap, labels: Sequence[str]) -> str:
+    groups: dict[str, list[str]] = {}
+    for label in labels:
+        text = format_quantity(gap.values[label], comparison.units.get(gap.goal.metric, ""))
+        groups.setdefault(text, []).append(comparison.get_name(label))
+    if len(groups) > _MAX_VALUES:
+        worst, *others = groups
+        groups = {worst: groups[worst], f"{others[-1]} to {others[0]}": [name for text in others for name in groups[text]]}
+    return join_words([f"{', '.join(names)} ({text})" for text, names in groups.items()])
+
+
+def join_words(words: Sequence[str], conjunction: str = "and") -> str:
+    """Return ``a, b and c``."""
+    return f"{', '.join(words[:-1])} {conjunction} {words[-1]}" if len(words) > 1 else words[0]
