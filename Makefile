@@ -11,7 +11,7 @@ PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-slow test-all coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks testbed plans histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help run test test-slow test-all coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks testbed plans comparisons histories porcupine data-check validate determinism wheel-smoke release-check clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
@@ -86,6 +86,9 @@ testbed: $(DEVELOPING)  ## as root: predict real systems, then run them; ARGS='-
 
 plans: $(DEVELOPING)  ## compare `feitian plan` with simulating every policy, on random plans; ARGS='-n 10 --seed 2'
 	$(BIN)/python -m tests.tools.plans $(ARGS)
+
+comparisons: $(DEVELOPING)  ## check what `feitian compare` states in fresh runs, on random comparisons; ARGS='--seed 2'
+	$(BIN)/python -m tests.tools.comparisons $(ARGS)
 
 histories: $(DEVELOPING)  ## long hunts: the checker of histories against brute force, Paxos against its adversary
 	$(BIN)/python -m tests.tools.histories.agreement

@@ -258,10 +258,16 @@ def compare(
     are added, up to ``max_runs``, until the 95 % interval of the metric ``of`` is within that share of its mean. Failed
     runs cause a RuntimeWarning. Raises ScenarioError for mistakes in any variant, and if every run fails.
 
-    A variant with a drawback is recommended only if the expectations select it, or it is best in the metric ``objective``.
+    A variant with a drawback is chosen only if the expectations select it, or it is best in the metric ``objective``.
     """
     call, label = Call(scenario, overrides), None if baseline is None else str(baseline)
-    params = {"baseline": label, "objective": objective, "precision": precision, "of": of, "max_runs": whole(max_runs, "max_runs", 2)}
+    params = {
+        "baseline": label,
+        "objective": objective,
+        "precision": precision,
+        "of": of,
+        "max_runs": whole(max_runs, "max_runs", 2),
+    }
     done = _study(call, Compare, params, locals())
     if not done.records:
         raise ScenarioError(f"all {len(done.failures)} runs failed; {done.failures[0]}")

@@ -27,7 +27,13 @@ from feitian_sim.cli.untrusted_input import print_message, reading_results
 @click.option("--max-runs", type=click.IntRange(2), default=200, show_default=True, help="Max runs with --precision.")
 @options.combined(options.runs, options.dry_run, options.study)
 def compare_command(
-    paths: tuple[Path, ...], baseline: str | None, objective: str | None, precision: str | None, of: str | None, max_runs: int, **given: Any
+    paths: tuple[Path, ...],
+    baseline: str | None,
+    objective: str | None,
+    precision: str | None,
+    of: str | None,
+    max_runs: int,
+    **given: Any,
 ) -> ExitCode:
     """Run every variant of FILE under the same failures and the same load, and compare them; or compare results DIR DIR.
 
@@ -51,7 +57,9 @@ def compare_command(
     return start(kind, paths[0], given)
 
 
-def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: str | None, metrics: tuple[str, ...], as_json: bool) -> None:
+def _compare_folders(
+    paths: tuple[Path, ...], baseline: str | None, objective: str | None, metrics: tuple[str, ...], as_json: bool
+) -> None:
     from feitian_sim.experiments.compare.compare import compare_results, resolve_objective
     from feitian_sim.experiments.results.reader import Results
     from feitian_sim.experiments.results.summary import definitions_of

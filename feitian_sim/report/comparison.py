@@ -175,7 +175,11 @@ def pareto_optimal(compared: Compared, across: Part, up: Part) -> list[str]:
     drawn = compared.values(across["name"]).keys() & compared.values(up["name"]).keys()
     eligible = [label for label in across["eligible"] if label in up["eligible"] and label in drawn]
     wins = {(winner, loser) for row in (across, up) for winner, loser in row["wins"]}
-    return [label for label in eligible if not any((other, label) in wins and (label, other) not in wins for other in eligible)]
+    return [
+        label
+        for label in eligible
+        if not any((other, label) in wins and (label, other) not in wins for other in eligible)
+    ]
 
 
 def _front_panel(builder: FigureBuilder, compared: Compared, across: Part, up: Part) -> None:

@@ -237,7 +237,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.tools.comparisons", description=__doc__.splitlines()[0])
     parser.add_argument("-n", "--count", type=int, default=30, help="number of comparisons")
     parser.add_argument("--seed", type=int, default=1, help="seed of the campaign")
-    parser.add_argument("-o", "--output", type=Path, default=REPOSITORY / "results" / "comparisons", help="folder of runs")
+    parser.add_argument(
+        "-o", "--output", type=Path, default=REPOSITORY / "results" / "comparisons", help="folder of runs"
+    )
     parser.add_argument("-v", "--verbose", action="store_true", help="print the answers")
     options = parser.parse_args(arguments)
     outcomes = []

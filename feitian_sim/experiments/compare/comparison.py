@@ -119,7 +119,12 @@ class Comparison:
         """
         expected = [verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts]
         others = ranked(self.declarations, expected, (*self.show, *self.axes), self.differs)
-        major = [name for metric in self.declarations if metric.concern or metric.category == "loss" for name in main_values(metric)]
+        major = [
+            name
+            for metric in self.declarations
+            if metric.concern or metric.category == "loss"
+            for name in main_values(metric)
+        ]
         others += filter(self.differs, major)
         return tuple(self.goal(name) for name in dict.fromkeys((*self.shown_first, *others)) if name in self.metrics)
 
@@ -206,7 +211,11 @@ class Comparison:
     def weigh(self, goal: Goal, label: str, other: str) -> Evidence | None:
         """Return the evidence that ``label`` is better (without a direction: lower); None without paired values."""
         metric = goal.metric
-        both = [run for run, values in self.runs[label].items() if metric in values and metric in self.runs[other].get(run, ())]
+        both = [
+            run
+            for run, values in self.runs[label].items()
+            if metric in values and metric in self.runs[other].get(run, ())
+        ]
         if not both:
             return None
         ours = [self.runs[label][run][metric] for run in both]
@@ -321,7 +330,9 @@ class Comparison:
         goal = self.goal(metric)
         cells = {label: cell for label in self.labels if (cell := self.cell(metric, label))}
         reference = self.references.get(metric)
-        differing = [label for label in cells if self._leads(goal, label, self.baseline) or self._leads(goal, self.baseline, label)]
+        differing = [
+            label for label in cells if self._leads(goal, label, self.baseline) or self._leads(goal, self.baseline, label)
+        ]
         return {
             "name": metric,
             "label": goal.label,
@@ -331,7 +342,9 @@ class Comparison:
             "best": list(self.best(goal)),
             "wins": [list(pair) for pair in self.list_wins(goal)],
             "eligible": [label for label in cells if self.passes(label) and not self.is_bound(goal, label)],
-            "variants": {label: _cell_row(cell, cells.get(self.baseline), label in differing) for label, cell in cells.items()},
+            "variants": {
+                label: _cell_row(cell, cells.get(self.baseline), label in differing) for label, cell in cells.items()
+            },
             **({} if reference is None else {"reference": {"quantity": reference.quantity, "values": reference.values}}),
         }
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.experiments.answer.comparison_table import expectation_label
 from feitian_sim.experiments.answer.goals import MARGIN, Goal
-from feitian_sim.experiments.compare.differences import Gap, find_gaps, format_gap, join_words, select_gaps
+from feitian_sim.experiments.compare.differences import LARGE, Gap, find_gaps, format_gap, join_words, select_gaps
 from feitian_sim.experiments.compare.evidence import ERROR_RATE, MIN_RUNS
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.metric import upper_bound
@@ -148,11 +148,7 @@ def _advise_leaders(
 ) -> _Advice:
     """Choose among the ``leaders``, which no candidate beats in anything, those that are shown to be safe."""
     doubts = {
-        leader: [
-            goal
-            for goal in goals
-            if goal.concern and not all(comparison.is_no_worse(goal, leader, other) for other in candidates if other != leader)
-        ]
+        leader: [goal for goal in goals if any(_may_be_worse(comparison, goal, leader, other) for other in candidates)]
         for leader in leaders
         if any(leader == winner for winner, _ in wins)
     }
@@ -164,13 +160,31 @@ def _advise_leaders(
         among = "" if len(candidates) == len(comparison.finished) else " among those that meet the expectations"
         return _Advice(f"Choose {who}: these runs show an advantage, and no drawback{among}.", chosen=safe)
     leader = min(doubts, key=lambda label: len(doubts[label]))
-    what = "; ".join(goal.label for goal in doubts[leader]) or "what was not compared"
-    return _Advice(f"No choice: {comparison.get_name(leader)} leads, but may be worse in {what}.", unknown=doubts[leader])
+    what = _list_some([goal.label for goal in doubts[leader]]) or "what was not compared"
+    return _Advice(
+        f"No choice: {comparison.get_name(leader)} leads, but may be worse in {what}.",
+        unknown=doubts[leader][:_MAX_LISTED],
+    )
+
+
+def _may_be_worse(comparison: Comparison, goal: Goal, label: str, other: str) -> bool:
+    """Whether a drawback is possible: any in a major concern, or else a large one by the means or by unfinished work."""
+    if label == other:
+        return False
+    if goal.concern:
+        return not comparison.is_no_worse(goal, label, other)
+    ours, theirs = (upper_bound(comparison.mean(goal, name)) for name in (label, other))
+    if goal.better == "lower" and math.isinf(ours) and math.isfinite(theirs):
+        return True
+    evidence = comparison.weigh(goal, other, label)
+    return evidence is not None and evidence.lead >= LARGE and not comparison.is_bound(goal, other)
 
 
 def _advise_by_objective(comparison: Comparison, goal: Goal, passing: Sequence[str]) -> _Advice:
     if missing := [label for label in passing if comparison.cell(goal.metric, label) is None]:
-        return _Advice(f"No choice: the objective, {goal.label}, was not measured for {_join_names(comparison, missing)}.")
+        return _Advice(
+            f"No choice: the objective, {goal.label}, was not measured for {_join_names(comparison, missing)}."
+        )
     wins = [(winner, loser) for winner, loser in comparison.list_wins(goal) if winner in passing]
     unbeaten = {winner for winner, _ in wins} - {loser for _, loser in wins}
     if not unbeaten:
@@ -187,7 +201,9 @@ def _is_ruled_out(comparison: Comparison, label: str, passing: Sequence[str]) ->
             continue
         # Fisher's exact test: the chance that all failed runs of two equivalent variants belong to this one.
         chance = math.comb(verdict.runs, verdict.runs_failed) / math.comb(verdict.runs + passed_runs, verdict.runs_failed)
-        if chance <= ERROR_RATE or any(comparison.beats(comparison.goal(verdict.metric), other, label) for other in passing):
+        if chance <= ERROR_RATE or any(
+            comparison.beats(comparison.goal(verdict.metric), other, label) for other in passing
+        ):
             return True
     return False
 

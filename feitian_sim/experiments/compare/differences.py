@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 
 #: Minor differences that get a sentence in any case.
 _MAX_MINOR = 3
-#: Minor differences above this share of the larger value go before the smaller ones.
-_LARGE = 1 / 3
+#: A large difference, as a share of the larger value: a factor of 1.5.
+LARGE = 1 / 3
 #: Distinct values that a sentence lists before it gives a range.
 _MAX_VALUES = 3
 
@@ -64,7 +64,7 @@ def find_gaps(comparison: Comparison) -> list[Gap]:
             return concern, declared.index(gap.goal.metric)
         if gap.goal.metric in comparison.requested:
             return concern, 0
-        return concern, 1 if gap.size >= _LARGE else 2
+        return concern, 1 if gap.size >= LARGE else 2
 
     return sorted((gap for gap in gaps if gap.pairs), key=rank)
 
@@ -109,7 +109,9 @@ def format_gap(comparison: Comparison, gap: Gap) -> str:
     while losers:
         beaten = {label: [loser for loser in losers if (label, loser) in gap.pairs] for label in gap.values}
         winner, worse = max(beaten.items(), key=lambda item: len(item[1]))
-        clauses.append(f"with {_format_values(comparison, gap, worse)} than with {_format_values(comparison, gap, [winner])}")
+        clauses.append(
+            f"with {_format_values(comparison, gap, worse)} than with {_format_values(comparison, gap, [winner])}"
+        )
         losers = [label for label in losers if label not in worse]
     label = gap.goal.label
     # A name such as vCPUs keeps its case.
@@ -125,7 +127,10 @@ def _format_values(comparison: Comparison, gap: Gap, labels: Sequence[str]) -> s
         groups.setdefault(text, []).append(comparison.get_name(label))
     if len(groups) > _MAX_VALUES:
         worst, *others = groups
-        groups = {worst: groups[worst], f"{others[-1]} to {others[0]}": [name for text in others for name in groups[text]]}
+        groups = {
+            worst: groups[worst],
+            f"{others[-1]} to {others[0]}": [name for text in others for name in groups[text]],
+        }
     return join_words([f"{', '.join(names)} ({text})" for text, names in groups.items()])
 
 

@@ -16,6 +16,7 @@ from feitian_sim.experiments.compare.comparison_answer import answer_of
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.scenario import load
 from feitian_sim.scenario.metrics import declared
 from tests.support.paths import TEST_DATA
@@ -79,6 +80,8 @@ def test_many_metrics_of_equivalent_variants_rarely_differ():
         ({LOST: ([0, 0, 9, 0, 0], [0] * 5)}, "No choice: a leads, but may be worse in chunks lost."),
         ({COST: ([80, 120, 100, 90, 110], [100] * 5)}, "No choice: a leads, but may be worse in cost"),
         ({COST: ([], [100] * 5)}, "No choice: a leads, but may be worse in cost"),
+        ({"pangu.balancing_s": ([1, 1, 9, 1, 1], [1] * 5)}, "No choice: a leads, but may be worse in rebalancing"),
+        ({"pangu.balancing_s": ([AtLeast(1)] * 5, [2] * 5)}, "No choice: a leads, but may be worse in rebalancing"),
         ({"pangu.acknowledged_lost_count": ([3] * 5, [0] * 5)}, "It is a trade-off"),
         ({"pangu.tolerated_racks_count": ([1] * 5, [2] * 5)}, "It is a trade-off"),
     ],
@@ -125,7 +128,9 @@ def test_sentences_name_the_keys_of_numbers_and_of_several_axes():
 def test_the_cost_and_the_loss_of_a_rack_are_stated(tmp_path: Path):
     variants = {"pangu.placement": ["pangu", "random", "copyset"]}
     smaller = {"pangu.dataset.bytes": "100GB", "duration": "10m"}
-    results = feitian_sim.compare(CASES / "compare-hides-the-cost.yaml", variants, overrides=smaller, runs=1, output=tmp_path)
+    results = feitian_sim.compare(
+        CASES / "compare-hides-the-cost.yaml", variants, overrides=smaller, runs=1, output=tmp_path
+    )
     sentences = dict(line.split(": ", 1) for line in results.answer.splitlines() if ": " in line)
     assert "It is a trade-off" in sentences
     assert "copyset (4,2" in sentences["Cost per usable TB and year"]
