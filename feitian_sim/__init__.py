@@ -52,7 +52,20 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from feitian_sim.api.functions import check, compare, durability, find, load, place, plan, resume, run, sweep, why
+    from feitian_sim.api.functions import (
+        check,
+        compare,
+        durability,
+        find,
+        load,
+        place,
+        plan,
+        resume,
+        run,
+        sensitivity,
+        sweep,
+        why,
+    )
     from feitian_sim.api.results import (
         CheckResults,
         ComparisonResults,
@@ -61,6 +74,7 @@ if TYPE_CHECKING:
         PlacementResults,
         PlanResults,
         Results,
+        SensitivityResults,
         WhyResults,
     )
     from feitian_sim.kernel.errors import EnvironmentFailure, FeitianError, InvariantError, ScenarioError, ScenarioWarning
@@ -79,6 +93,7 @@ __all__ = [
     "Results",
     "ScenarioError",
     "ScenarioWarning",
+    "SensitivityResults",
     "WhyResults",
     "check",
     "compare",
@@ -90,6 +105,7 @@ __all__ = [
     "plan",
     "resume",
     "run",
+    "sensitivity",
     "sweep",
     "why",
 ]

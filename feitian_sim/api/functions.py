@@ -33,6 +33,7 @@ from feitian_sim.api.results import (
     PlacementResults,
     PlanResults,
     Results,
+    SensitivityResults,
     WhyResults,
 )
 from feitian_sim.experiments import kinds
@@ -45,6 +46,7 @@ from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.experiments.runs.executors import InProcessEngine
 from feitian_sim.experiments.runs.task import isolated
+from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Execution, StudyResult
 from feitian_sim.experiments.studies.run import Run, raise_violation
@@ -61,12 +63,14 @@ from feitian_sim.scenario.session_classes import SessionClasses
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.trust import Trust, announcing, trust_level, trusting
 
-AnyResults = Results | ComparisonResults | FindResults | PlacementResults | DurabilityResults | PlanResults
+AnyResults = (
+    Results | ComparisonResults | FindResults | PlacementResults | DurabilityResults | PlanResults | SensitivityResults
+)
 _R = TypeVar("_R", bound=AnyResults)
 #: By the name of the kind of study.
 RESULT_TYPES: dict[str, type[AnyResults]] = {
     "run": Results, "sweep": Results, "compare": ComparisonResults, "find": FindResults, "place": PlacementResults,
-    "durability": DurabilityResults, "plan": PlanResults,
+    "durability": DurabilityResults, "plan": PlanResults, "sensitivity": SensitivityResults,
 }  # fmt: skip
 
 
@@ -272,6 +276,38 @@ def compare(
     if not done.records:
         raise ScenarioError(f"all {len(done.failures)} runs failed; {done.failures[0]}")
     return _open(ComparisonResults, done, call)
+
+
+@exclusive()
+def sensitivity(
+    scenario: ScenarioLike,
+    vary: Vary | None = None,
+    *,
+    overrides: Overrides = None,
+    seed: Integer | None = None,
+    runs: Integer | None = None,
+    jobs: Integer = 1,
+    engine: str = "local",
+    output: PathLike = "results",
+    data: PathLike | None = None,
+    figures: bool = False,
+    fresh: bool = False,
+    metric: str | None = None,
+    keys: str | Sequence[str] = (),
+    max_runs: Integer = 40,
+) -> SensitivityResults:
+    """Find the settings that move ``metric`` most if they are halved or doubled, as ``feitian sensitivity`` does.
+
+    ``keys`` are tried first. Each variant is simulated at most ``max_runs`` times, of which ``runs`` (3 by default) are
+    unchanged. Raises ScenarioError for mistakes in any variant, and if an unchanged run fails or lacks the metric.
+    """
+    call = Call(scenario, overrides)
+    params = {
+        "metric": metric,
+        "keys": [keys] if isinstance(keys, str) else keys,
+        "max_runs": whole(max_runs, "max_runs", 1),
+    }
+    return _open(SensitivityResults, _study(call, Sensitivity, params, locals()), call)
 
 
 @exclusive()

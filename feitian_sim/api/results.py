@@ -23,6 +23,9 @@ from feitian_sim.experiments.planning import text as decision_text
 from feitian_sim.experiments.planning.document import read_decision
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.summary import read_verdict
+from feitian_sim.experiments.sensitivity import text as sensitivity_text
+from feitian_sim.experiments.sensitivity.findings import Findings
+from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.sweep import text as sweep_text
 from feitian_sim.kernel.number_format import counted, format_quantity
 
@@ -300,6 +303,59 @@ class FindResults(Displayed, reader.StudyFolder):
     def _details(self) -> tuple[pd.DataFrame, list[str]]:
         failed = [f"cannot be run: {at['value']}: {at['error']}" for at in self._document["candidates"] if at["error"]]
         return self.table, [*failed, *(f"warning: {warning}" for warning in self._document["warnings"])]
+
+
+class SensitivityResults(Displayed, reader.StudyFolder):
+    """Results of ``sensitivity``: the settings that move one metric most."""
+
+    def __init__(self, directory: str | Path) -> None:
+        super().__init__(directory, Sensitivity.document_file)
+        self._findings = Findings.model_validate(self._files.json(Sensitivity.document_file))
+        #: The name of the metric.
+        self.metric: str = self._findings.metric
+        #: The keys that the runs used and that were never changed, by reason.
+        self.not_screened: dict[str, list[str]] = self._findings.not_screened
+
+    @property
+    def answer(self) -> str:
+        """Whether the ranking of the variants survives, and what the metric of each rests on."""
+        return "\n".join(sensitivity_text.answer_lines(self._findings))
+
+    @property
+    def table(self) -> pd.DataFrame:
+        """A row per ``variant`` and ``key`` that was changed alone, the largest established effect first.
+
+        It has the setting's ``value``, ``origin`` and ``source``, the relative changes of the metric if it is ``halved``
+        and ``doubled``, and whether one of them is ``established``: at least 2 %, and beyond chance.
+        """
+        rows = [
+            (
+                variant.label,
+                effect.key,
+                effect.value,
+                effect.origin,
+                effect.source,
+                effect.halved.relative,
+                effect.doubled.relative,
+                effect.strongest[1].is_established,
+            )
+            for variant in self._findings.variants
+            for effect in variant.effects
+        ]
+        return pd.DataFrame(
+            rows, columns=["variant", "key", "value", "origin", "source", "halved", "doubled", "established"]
+        )
+
+    def plot(self, name: str = "tornado", width_in: float | None = None) -> Any:
+        """Return the tornado plot, a matplotlib Figure. Raises ScenarioError if no setting moves the metric."""
+        from feitian_sim.report import tornado
+        from feitian_sim.report.figure_builder import draw_named
+
+        return draw_named({"tornado": tornado.draw}, name, self._findings, width_in)
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        warnings = [f"warning: {warning}" for warning in self.warnings]
+        return self.table, [*sensitivity_text.coverage_lines(self._findings), *warnings, f"In {self.directory}"]
 
 
 class PlacementResults(Displayed, reader.StudyFolder):

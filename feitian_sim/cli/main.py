@@ -28,6 +28,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
         "run": ("feitian_sim.cli.run", "Run a scenario and write its results."),
         "sweep": ("feitian_sim.cli.sweep", "Run a scenario at all combinations of the values on its axes."),
         "compare": ("feitian_sim.cli.compare", "Compare variants of a scenario under the same random draws."),
+        "sensitivity": ("feitian_sim.cli.sensitivity", "Find the settings and defaults that move a result most."),
         "resume": ("feitian_sim.cli.resume", "Continue a study that was stopped."),
         "status": ("feitian_sim.cli.resume", "Show the progress of a study."),
         "dayu": ("feitian_sim.cli.dayu", "Plan and execute rollouts of new versions, also step by step."),
@@ -64,7 +65,8 @@ _REPLACED = {"plot": "feitian report --figures-only DIR", "version": "feitian --
 #: What a command lets a scenario do (SECURITY.md). Any other command has ``Trust.NONE``; ``dayu`` has its own table.
 TRUST: dict[str, Trust] = {
     **dict.fromkeys(
-        ("run", "estimate", "compare", "sweep", "place", "durability", "plan", "check", "validate"), Trust.NAMED
+        ("run", "estimate", "compare", "sweep", "sensitivity", "place", "durability", "plan", "check", "validate"),
+        Trust.NAMED,
     ),
     **dict.fromkeys(("lint", "show"), Trust.READ),
 }

@@ -111,6 +111,21 @@ def _print_find(result: Result, _: Options) -> None:
     print_table(*table(result.document), right=(0, 1))
 
 
+def _print_sensitivity(result: Result, _: Options) -> None:
+    from feitian_sim.experiments.sensitivity import text
+
+    findings = result.details
+    for line in text.answer_lines(findings):
+        click.echo(textwrap.fill(line, _COLUMNS, subsequent_indent="  ", break_on_hyphens=False))
+    for variant in findings.variants:
+        if rows := text.table_rows(findings, variant):
+            click.echo(f"\nWith {variant.label}:" if variant.label else "")
+            print_table(text.COLUMNS, rows, right=(1, 4, 5))
+    click.echo()
+    for line in (text.LEGEND, *text.coverage_lines(findings)):
+        click.echo(textwrap.fill(line, _COLUMNS, subsequent_indent="  ", break_on_hyphens=False))
+
+
 def _invalid_candidates(result: Result) -> list[str]:
     rows = (row for row in result.document["candidates"] if row["error"])
     return [f"cannot be run: {result.document['key']}={row['value']}: {row['error']}" for row in rows]
@@ -219,6 +234,7 @@ PRINTERS = {
     "run": Printer(_print_run, _violation, print_footer),
     "sweep": Printer(_print_sweep, _missed, _print_paths),
     "compare": Printer(_print_compare, _missed, _print_paths),
+    "sensitivity": Printer(_print_sensitivity, footer=_print_paths),
     "find": Printer(_print_find, _invalid_candidates),
     "place": Printer(_print_place, shows_warnings=True),
     "durability": Printer(_print_durability, shows_warnings=True),

@@ -13,6 +13,7 @@ from feitian_sim.experiments.planning.find import Find
 from feitian_sim.experiments.planning.planner import Plan
 from feitian_sim.experiments.results.manifest import PLAN
 from feitian_sim.experiments.runs.task import isolated
+from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest, read_plan, stored_request
 from feitian_sim.experiments.studies.result import Execution, StudyResult
 from feitian_sim.experiments.studies.run import Run
@@ -22,7 +23,9 @@ from feitian_sim.experiments.sweep.sweep import Sweep
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.trust import replaying
 
-KINDS: dict[str, type[StudyKind]] = {kind.name: kind for kind in (Find, Plan, Durability, Place, Compare, Sweep, Run)}
+KINDS: dict[str, type[StudyKind]] = {
+    kind.name: kind for kind in (Find, Plan, Durability, Place, Sensitivity, Compare, Sweep, Run)
+}
 
 
 def kind_of(folder: Path) -> type[StudyKind]:

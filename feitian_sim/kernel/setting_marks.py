@@ -28,6 +28,8 @@ class Acts(Enum):
     DELAY = "delay"
     #: More of it offers more load.
     DEMAND = "demand"
+    #: More of it offers less load: a think time.
+    IDLE = "idle"
 
 
 class Basis(Enum):

@@ -9,7 +9,7 @@ from pathlib import Path
 from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results.confinement import check_tree, write_file
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
-from feitian_sim.report import decision, durability, study_page
+from feitian_sim.report import decision, durability, study_page, tornado
 from feitian_sim.report.comparison_page import comparison_page
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.gallery import Gallery, gallery
@@ -39,6 +39,7 @@ PAGES: dict[str, tuple[_Figures, _Page]] = {
     "sweep": (partial(draw_study, "sweep"), study_page.sweep_page),
     "find": (partial(draw_study, "find"), study_page.find_page),
     "compare": (partial(draw_study, "compare"), comparison_page),
+    "sensitivity": (tornado.draw_gallery, study_page.sensitivity_page),
     "place": (lambda *_: Gallery((), {}), study_page.place_page),
     "durability": _at_fixed_width(durability.drawings, durability.page),
     "plan": _at_fixed_width(decision.drawings, decision.page),

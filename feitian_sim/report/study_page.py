@@ -1,20 +1,22 @@
-"""The HTML pages of a sweep, a search for one value and a comparison of layouts: the answer, tables and figures."""
+"""The HTML pages of sweeps, searches, sensitivity studies and comparisons of layouts: the answer, tables and figures."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from feitian_sim.experiments.place import text as place_text
 from feitian_sim.experiments.place.place import Place, read_variants
 from feitian_sim.experiments.planning import find
 from feitian_sim.experiments.results.reader import StudyFolder
+from feitian_sim.experiments.sensitivity import text as sensitivity_text
 from feitian_sim.experiments.sweep import text as sweep_text
 from feitian_sim.report import sweep_figure
 from feitian_sim.report.figure_builder import Layout, Omitted
 from feitian_sim.report.gallery import Gallery
 from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.run_data import read_document
+from feitian_sim.report.tornado import read_findings
 from feitian_sim.report.variants import Variants
 
 #: A heading, the columns and the rows.
@@ -41,6 +43,18 @@ def find_page(folder: Path, drawn: Gallery) -> str:
     return _page(folder, "search", find.answer_lines(document), [("Candidates", *find.table(document))], drawn)
 
 
+def sensitivity_page(folder: Path, drawn: Gallery) -> str:
+    """Return the content of the report.html of ``feitian sensitivity``."""
+    findings = read_findings(folder)
+    tables: list[Table] = [
+        (f"Effects with {variant.label}" if variant.label else "Effects", sensitivity_text.COLUMNS, rows)
+        for variant in findings.variants
+        if (rows := sensitivity_text.table_rows(findings, variant))
+    ]
+    answer = [*sensitivity_text.answer_lines(findings), sensitivity_text.LEGEND]
+    return _page(folder, "sensitivity", answer, tables, drawn, sensitivity_text.list_other_settings(findings))
+
+
 def place_page(folder: Path, drawn: Gallery) -> str:
     """Return the content of the report.html of ``feitian place``."""
     variants = read_variants(read_document(folder / Place.document_file))
@@ -54,13 +68,21 @@ def place_page(folder: Path, drawn: Gallery) -> str:
     return _page(folder, "placement", answer, tables, drawn)
 
 
-def _page(folder: Path, title: str, answer: Sequence[str], tables: Sequence[Table], drawn: Gallery) -> str:
+def _page(
+    folder: Path,
+    title: str,
+    answer: Sequence[str],
+    tables: Sequence[Table],
+    drawn: Gallery,
+    other_settings: Mapping[str, Sequence[str]] | None = None,
+) -> str:
     return filled(
         "study.html.j2",
         results=StudyFolder(folder),
         title=title,
         answer=answer,
         tables=tables,
+        other_settings=other_settings,
         figures=[shown_figure(drawing) for drawing in drawn.drawings],
         omitted=drawn.omitted,
         scenario=(folder / "scenario.resolved.yaml").read_text(encoding="utf-8"),

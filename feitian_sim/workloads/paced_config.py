@@ -143,7 +143,7 @@ class PacedLoad(ShapedLoad):
     clients_per_server: Annotated[float | None, Acts.DEMAND] = Field(
         default=None, gt=0, description="Closed load: clients for each machine of the cluster, instead of clients."
     )
-    think: DurationDistribution | None = Field(
+    think: Annotated[DurationDistribution | None, Acts.IDLE] = Field(
         default=None, description="Closed load: pause of a client between operations. Default 0s."
     )
     ramp: Duration = Field(

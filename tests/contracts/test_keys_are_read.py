@@ -15,10 +15,10 @@ from feitian_sim.kernel.compiled import compiling
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Scenario, build, load, load_text
+from feitian_sim.scenario.key_reads import declaring_model, recording
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, LOAD_KEYS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.operation_mix import OperationMix
-from tests.support.key_reads import declaring_model, recording
 from tests.tools.digests import path_of, short_variant
 
 PACKAGE = Path(feitian_sim.__file__).parent

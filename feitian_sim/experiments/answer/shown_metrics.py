@@ -15,7 +15,7 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 #: Maximum number of panels that are legible on one page.
 MAXIMUM = 6
 #: Subsystems in order of what users notice first, for a scenario whose expectations and axes name none.
-_PARTS = (
+PARTS = (
     *(system.name for system in reversed(SUBSYSTEMS) if system.is_tenant_service),
     "fuxi",
     "pangu",
@@ -40,7 +40,7 @@ def select_metrics(
     moved = [name for name in others if len({record.metrics.get(name) for record in records} - {None}) > 1]
     parts = {part_of(name) for name in moved}
     named = [part for part in map(part_of, (*shown, *axes)) if part in parts]
-    for part in dict.fromkeys(named or [part for part in _PARTS if part in parts][:1]):
+    for part in dict.fromkeys(named or [part for part in PARTS if part in parts][:1]):
         shown += [name for name in moved if part_of(name) == part]
     return tuple(shown[:MAXIMUM])
 

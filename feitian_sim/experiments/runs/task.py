@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from pathlib import Path
@@ -27,6 +27,7 @@ from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, Simula
 from feitian_sim.kernel.compiled_work import start_task
 from feitian_sim.process_lock import exclusive
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.key_reads import format_field, recording
 from feitian_sim.scenario.plugin_inputs import find_unhashed_input
 from feitian_sim.scenario.plugins import unloading_user_modules
 from feitian_sim.scenario.source.in_memory import Origin
@@ -34,6 +35,8 @@ from feitian_sim.trust import Trust, trust_level, trusting
 
 #: Result of a run: its record, or the reason why it failed.
 Outcome = RunRecord | str
+#: The file with the fields of scenario models that a run has read, one in each line.
+FIELDS_READ = "fields_read.txt"
 _R_co = TypeVar("_R_co", covariant=True)
 
 
@@ -66,6 +69,14 @@ def _load(spec: ScenarioSpec) -> Loaded:
     if loaded.run_hash != spec.run_hash:
         raise ScenarioError(f"{spec.path}, or a file that it names, is missing or has changed since the study started")
     return loaded
+
+
+def _load_uncached(spec: ScenarioSpec) -> Loaded:
+    """Load a scenario for run 0 so that it takes nothing from earlier runs, and therefore reads all that it uses."""
+    loaded = _load.__wrapped__(spec)
+    if not spec.shares_layout:
+        return loaded
+    return load(spec.path, (*spec.overrides, "pangu.share_layout=false"), spec.seed, spec.runs, spec.data)
 
 
 @contextmanager
@@ -115,6 +126,8 @@ class Task:
     #: Whether a violated invariant gives a record of the run up to it, and errors are raised rather than returned.
     is_standalone: bool = False
     without_faults: bool = False
+    #: Whether the run writes :data:`FIELDS_READ`, which slows it down.
+    records_reads: bool = field(default=False, kw_only=True)
     #: Only in this process: the scenario as it is loaded already, and the reporter with this task's position.
     loaded: Loaded | None = None
     progress: tuple[ProgressReporter, int] | None = None
@@ -134,15 +147,19 @@ def run_task(task: Task) -> Outcome:
     """Execute one run and write its results; see :meth:`Job.execute`."""
     try:
         with trusting(task.spec.trust), staged_run(task.folder) as staged:
-            loaded = task.loaded or _load(task.spec)
+            loaded = _load_uncached(task.spec) if task.records_reads else task.loaded or _load(task.spec)
             if task.without_faults:
                 loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"faults": ()}))
             reporter, position = task.progress or (ProgressReporter(None, 1, loaded.scenario.duration / SECOND), 0)
             recorder = recorder_for(task.events)
-            done = run_once(
-                loaded, task.run, reporter, position, recorder, keep_violated=task.is_standalone, staged=staged
-            )
+            with recording() if task.records_reads else nullcontext() as reads:
+                done = run_once(
+                    loaded, task.run, reporter, position, recorder, keep_violated=task.is_standalone, staged=staged
+                )
             with wrapping_os_errors(task.folder):
+                if reads is not None:
+                    fields = {format_field(type(model), name) for (_, name), model in reads.items()}
+                    write_file(make_folder(staged), FIELDS_READ, "".join(f"{name}\n" for name in sorted(fields)))
                 write_run(staged, task.folder, done)
     except Exception as error:
         if task.is_standalone:

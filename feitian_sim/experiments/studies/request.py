@@ -74,6 +74,8 @@ class Provenance(BaseModel):
     warnings: tuple[str, ...] = ()
     #: ``file:line`` of each fault.
     fault_lines: tuple[str, ...] = ()
+    #: See :class:`.study.Study`. The copy of the scenario has its presets merged in.
+    preset_keys: dict[str, str] = {}
 
 
 class StudyRequest(BaseModel):

@@ -116,6 +116,7 @@ class _Runner:
             data=tuple(path.absolute() for path in base.data_dirs if path.is_dir()),
             warnings=study.warnings,
             fault_lines=base.fault_lines,
+            preset_keys=study.preset_keys,
         )
         #: The variant of each task so far, by the task's folder.
         self._variants: dict[Path, str] = {}
@@ -269,7 +270,7 @@ class _Runner:
             "name": study.base.scenario.name,
             **self._request.model_dump(mode="json", exclude=None if self._request.listed_points else {"listed_points"}),
             **({} if study.is_listed else {"axes": study.axes}),
-            **self._provenance.model_dump(mode="json"),
+            **self._provenance.model_dump(mode="json", exclude=None if study.preset_keys else {"preset_keys"}),
             "study": self._identity.study,
             "source_hash": self._identity.source_hash,
             "runs_of_each": study.run_count,

@@ -83,6 +83,8 @@ class Study:
     is_listed: bool = False
     #: The warnings that are known before the first run.
     warnings: tuple[str, ...] = ()
+    #: The preset of each key that has its value from one, for a kind that reports it.
+    preset_keys: dict[str, str] = field(default_factory=dict)
 
     @cached_property
     def points(self) -> tuple[Point, ...]:
@@ -107,7 +109,8 @@ class Study:
 
     def folder_of(self, folder: Path, point: Point) -> Path:
         """Return the folder of a point's runs in the results folder ``folder``."""
-        return confined(folder, "runs", BASE if self.kind == "run" else point.folder)
+        is_single = self.kind in ("run", "sensitivity") and not point.values
+        return confined(folder, "runs", BASE if is_single else point.folder)
 
     def tasks(self, folder: Path, runs_of: Mapping[Point, int] | None = None) -> list[Task]:
         """Return a task for each point and run, in that order. ``runs_of`` replaces :attr:`run_count`."""

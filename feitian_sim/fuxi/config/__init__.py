@@ -48,12 +48,12 @@ class ResourcesConfig(StrictModel):
         description="Memory of each machine that is kept for the system, in size units; default 7.6GB. Source: VLDB 2014 "
         "sec. 5.2, 442 TB in all of 5,000 machines with 96 GB.",
     )
-    storage: Size = Field(
+    storage: Annotated[Size, Acts.CAPACITY] = Field(
         default=written("1TB"),
         description="Local storage of each machine that has disks, in size units; default 1TB. Source: own assumption, "
         "half of a disk of VLDB 2014's machines.",
     )
-    virtual: dict[str, int] = Field(
+    virtual: Annotated[dict[str, int], Acts.CAPACITY] = Field(
         default={},
         description="Virtual resources of each machine by name (count); default none. Source: VLDB 2014 sec. 3.1, whose "
         "production cluster had five.",

@@ -10,12 +10,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import Self
+from typing import Annotated, Self
 
 from pydantic import Field, model_validator
 
 from feitian_sim.fuxi.scheduler.free_index import Shape
 from feitian_sim.kernel import Ratio, SimulatedError, StrictModel
+from feitian_sim.kernel.setting_marks import Acts
 
 DEFAULT = "default"
 
@@ -33,7 +34,7 @@ class QuotaGroupConfig(StrictModel):
         description="What the group is always guaranteed (share of each resource of the cluster); default 0%. "
         "Source: Fuxi, VLDB 2014, sec. 3.4: the minimum quota.",
     )
-    maximum: Ratio = Field(
+    maximum: Annotated[Ratio, Acts.CAPACITY] = Field(
         default=1.0,
         description="What it may use when others leave it idle (share of each resource of the cluster); default 100%. "
         "Source: Fuxi, VLDB 2014, sec. 3.4: other groups may use what is idle.",

@@ -191,10 +191,10 @@ class MigrationConfig(StrictModel):
 class QuotaConfig(StrictModel):
     """Quota of each user."""
 
-    instances: int = Field(
+    instances: Annotated[int, Acts.CAPACITY] = Field(
         default=100_000, ge=0, description="Maximum instances of a user (count); default 100000: no limit in practice."
     )
-    cores: int = Field(
+    cores: Annotated[int, Acts.CAPACITY] = Field(
         default=1_000_000,
         ge=0,
         description="Maximum vCPUs of a user (count); default 1000000. Source: as above.",

@@ -20,7 +20,7 @@ class LockLoad(Load):
     hold: Annotated[DurationDistribution, Acts.COST] = Field(
         description="Time for which a lock is held: {kind: exponential, mean: 1s}."
     )
-    think: DurationDistribution | None = Field(
+    think: Annotated[DurationDistribution | None, Acts.IDLE] = Field(
         default=None, description="Pause of a client before it requests the next lock. Default 0s."
     )
     give_up_after: DurationDistribution | None = Field(

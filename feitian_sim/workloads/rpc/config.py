@@ -72,7 +72,9 @@ class RpcLoad(ShapedLoad):
     outstanding: Annotated[int | None, Acts.DEMAND] = Field(
         default=None, ge=1, description="Closed load: calls that each caller has in flight (count)."
     )
-    think: DurationDistribution | None = Field(default=None, description="Closed load: pause between calls. Default 0s.")
+    think: Annotated[DurationDistribution | None, Acts.IDLE] = Field(
+        default=None, description="Closed load: pause between calls. Default 0s."
+    )
     request_size: Size = Field(
         default=written("256B"), ge=64, description="Size of each request, in size units; default 256B."
     )

@@ -1,4 +1,4 @@
-"""A record of the scenario keys that a run reads, for the tests of ``tests/contracts/test_keys_are_read.py``."""
+"""A record of the scenario keys that a run reads. Other runs do not pay for it."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ from contextlib import contextmanager
 from functools import cache
 from types import FrameType
 from typing import Any
-from unittest.mock import patch
 
 from pydantic import BaseModel
 
@@ -22,6 +21,13 @@ _NO_EFFECT = frozenset(("pydantic", "lint", "option_lint"))
 def declaring_model(model: type[BaseModel], field: str) -> type[BaseModel]:
     """Return the class that declares a field of ``model``: the model itself, or one of its bases."""
     return next(base for base in model.__mro__ if field in vars(base).get("__annotations__", ()))
+
+
+def format_field(model: type[BaseModel], field: str) -> str:
+    """Return a name for a field that is the same in every process."""
+    # The name of a plug-in's module depends on where its file is.
+    module = model.__module__ if model.__module__.startswith("feitian_sim.") else "plugin"
+    return f"{module}:{model.__name__.partition('[')[0]}.{field}"
 
 
 def _has_effect(frame: FrameType | None) -> bool:
@@ -44,5 +50,8 @@ def recording() -> Iterator[dict[tuple[int, str], BaseModel]]:
             reads[key] = model
         return get(model, name)
 
-    with patch.object(StrictModel, "__getattribute__", get_and_record, create=True):
+    type.__setattr__(StrictModel, "__getattribute__", get_and_record)
+    try:
         yield reads
+    finally:
+        type.__delattr__(StrictModel, "__getattribute__")

@@ -1,0 +1,142 @@
+"""The answer and the tables of a sensitivity study as text, for the terminal, the report and Python."""
+
+from __future__ import annotations
+
+import math
+
+from feitian_sim.experiments.sensitivity.effects import MIN_CHANGE, MIN_SIZE, UNBOUNDED_SIZE
+from feitian_sim.experiments.sensitivity.findings import Change, Effect, Findings, Upset, Variant
+from feitian_sim.experiments.sensitivity.settings import STATED
+from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.number_format import format_quantity
+
+COLUMNS = ("setting", "value", "from", "source", "halved", "doubled")
+LEGEND = "Changes against runs with the same random draws; [ ] may be chance; > is a lower bound."
+_THRESHOLD = format_quantity(MIN_CHANGE, "ratio")
+_MAX_UPSETS = 3
+
+
+def answer_lines(findings: Findings) -> list[str]:
+    """Return whether the ranking survives, if there are variants, and what the metric of each rests on."""
+    lines = _describe_ranking(findings) if len(findings.variants) > 1 else []
+    lines += [_describe_variant(findings, variant) for variant in findings.variants]
+    if any(variant.at_least for variant in findings.variants):
+        lines.append("A lower bound hides effects: lengthen duration, or choose another metric with --metric.")
+    return lines
+
+
+def _format_value(value: float, unit: str, *, at_least: bool) -> str:
+    return format_quantity(AtLeast(value) if at_least else value, unit)
+
+
+def _describe_variant(findings: Findings, variant: Variant) -> str:
+    value = _format_value(variant.value, findings.unit, at_least=variant.at_least)
+    low, high = (format_quantity(end, findings.unit) for end in (variant.low, variant.high))
+    spread = f" ({low} to {high} in {findings.baseline_runs} runs)" if low != high else ""
+    text = f"{f'With {variant.label}, ' if variant.label else ''}{findings.metric} is {value}{spread}."
+    established = [effect for effect in variant.effects if effect.strongest[1].is_established]
+    if not established:
+        if any(effect.matters for effect in variant.effects) or findings.unresolved:
+            return f"{text} No effect of one setting is established: raise --runs and --max-runs, or lengthen duration."
+        return f"{text} No screened setting moves it by {_THRESHOLD} or more."
+    text += f" The largest effect found is that of {_describe_effect(established[0], findings.unit)}."
+    unstated = next((effect for effect in established if effect.origin != STATED), None)
+    if unstated is established[0]:
+        return f"{text} You did not state this value; it is {unstated.source}."
+    if unstated is not None:
+        text += f" Of the values that you did not state, it is the {unstated.source} {_describe_effect(unstated, findings.unit)}."
+    return text
+
+
+def _describe_effect(effect: Effect, unit: str) -> str:
+    side, change = effect.strongest
+    return f"{effect.key} ({effect.value}): {format_change(change, unit)} if {side}"
+
+
+def format_change(change: Change, unit: str) -> str:
+    """Format a change as a percentage; that of a share or of zero as both values."""
+    if change.value is None:
+        return change.status
+    if change.relative is None or unit == "ratio":
+        text = (
+            f"{format_quantity(change.baseline, unit)} to {_format_value(change.value, unit, at_least=change.at_least)}"
+        )
+    else:
+        percent = round(100 * change.relative)
+        text = ("> " if change.at_least else "") + (f"{percent:+,} %" if percent else "0 %")
+    return text if change.is_beyond_chance or change.size < MIN_SIZE else f"[{text}]"
+
+
+def _describe_ranking(findings: Findings) -> list[str]:
+    if not findings.order:
+        return [f"There is no ranking to test: no two variants differ by {_THRESHOLD} or more beyond chance."]
+    order = findings.order
+    labels = [variant.label for variant in findings.variants]
+    # A pair that follows from two others is left out.
+    direct = [
+        (low, high) for low, high in order if not any((low, mid) in order and (mid, high) in order for mid in labels)
+    ]
+    better = f" ({findings.better} is better)" if findings.better else ""
+    ranking = f"The ranking {'; '.join(f'{low} < {high}' for low, high in direct)}{better}"
+    upsets = sorted(findings.upsets, key=lambda upset: upset.outcome)
+    if not upsets:
+        if not any(variant.effects for variant in findings.variants) and not findings.without_effect:
+            return [f"{ranking} was not tested: raise --max-runs."]
+        caveat = f", but {len(findings.unresolved)} that may matter were not tried alone" if findings.unresolved else ""
+        return [f"{ranking} survives every change of one setting that was tried{caveat}."]
+    verdict = "may not survive" if upsets[0].outcome == "unknown" else "does not survive"
+    more = [f"{len(upsets) - _MAX_UPSETS} more are in sensitivity.json"] if len(upsets) > _MAX_UPSETS else []
+    return [f"{ranking} {verdict}: {'; '.join((*map(_describe_upset, upsets[:_MAX_UPSETS]), *more))}."]
+
+
+def _describe_upset(upset: Upset) -> str:
+    outcomes = {"reversed": "change places", "tied": f"are within {_THRESHOLD}", "unknown": "cannot be ranked"}
+    return f"with {upset.key} {upset.change}, {upset.lower} and {upset.higher} {outcomes[upset.outcome]}"
+
+
+def table_rows(findings: Findings, variant: Variant) -> list[list[str]]:
+    """Return a row of :data:`COLUMNS` for each setting that matters or was asked for."""
+    return [
+        [
+            effect.key,
+            effect.value,
+            effect.origin,
+            effect.source,
+            *(format_change(change, findings.unit) for change in effect.changes.values()),
+        ]
+        for effect in variant.effects
+        if effect.matters or effect.key in findings.chosen_keys
+    ]
+
+
+def list_other_settings(findings: Findings) -> dict[str, list[str]]:
+    """Return the keys without a measured effect, under headings that say what is known of them."""
+    effects = [effect for variant in findings.variants for effect in variant.effects]
+    shown = {effect.key for effect in effects if effect.matters}
+    tried = findings.without_effect | {
+        effect.key: [side for side, change in effect.changes.items() if change.runs]
+        for effect in effects
+        if effect.key not in shown
+    }
+    size = findings.unresolved_size
+    joint = (
+        "remove the value or change it greatly"
+        if size >= UNBOUNDED_SIZE
+        else f"move it by up to a factor of {math.exp(size):.3g}"
+    )
+    lists = {
+        f"In groups that {joint}; raise --max-runs to split them": findings.unresolved,
+        f"Under {_THRESHOLD}, halved or doubled": [key for key, sides in tried.items() if len(sides) > 1],
+        f"Under {_THRESHOLD}, tried in one direction": [key for key, sides in tried.items() if len(sides) <= 1],
+        **{f"Not screened, {reason}": keys for reason, keys in findings.not_screened.items()},
+    }
+    return {heading: keys for heading, keys in lists.items() if keys}
+
+
+def coverage_lines(findings: Findings) -> list[str]:
+    """Return a line with the first keys of each list of :func:`list_other_settings`."""
+    lines = []
+    for heading, keys in list_other_settings(findings).items():
+        lines.append(f"{heading}: {', '.join(keys[:2])}{f' and {len(keys) - 2} more' if len(keys) > 2 else ''}")
+    each = " of each variant" if len(findings.variants) > 1 else ""
+    return [*lines, f"{findings.runs} runs{each}. The report and sensitivity.json list all keys; --key KEY tries one."]
