@@ -5,6 +5,7 @@ until the summary fits on a screen.
 """
 
 from __future__ import annotations
+import shlex
 
 import os
 import textwrap
@@ -108,7 +109,13 @@ def print_footer(result: StudyResult[Experiment]) -> None:
     if done.violated_run is not None:
         run = f" --run {done.violated_run}" if done.violated_run else ""
         command, directory = "why", f"{directory}{run} --fact run.violated:0"
-    click.echo(f"Next     feitian {command} {directory}")
+    line = f"Next     feitian {command} {directory}"
+    if done.violated_run is None and (done.answer.headlines or done.answer.loads):
+        base = result.study.base
+        arguments = shlex.join([shown_path(base.path), *(f"--set={override}" for override in base.overrides)])
+        line += ", or feitian sensitivity "
+        line += arguments if len(line + arguments) <= _WIDTH else "FILE"
+    click.echo(line)
 
 
 def _list_shown(done: Experiment, scenario: Scenario | None, sections: Mapping[str, Sequence[Lines]]) -> list[str]:

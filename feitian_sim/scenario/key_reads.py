@@ -17,12 +17,6 @@ from feitian_sim.kernel.config_types import StrictModel
 _NO_EFFECT = frozenset(("pydantic", "lint", "option_lint"))
 
 
-@cache
-def declaring_model(model: type[BaseModel], field: str) -> type[BaseModel]:
-    """Return the class that declares a field of ``model``: the model itself, or one of its bases."""
-    return next(base for base in model.__mro__ if field in vars(base).get("__annotations__", ()))
-
-
 def format_field(model: type[BaseModel], field: str) -> str:
     """Return a name for a field that is the same in every process."""
     # The name of a plug-in's module depends on where its file is.

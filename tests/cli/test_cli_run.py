@@ -41,6 +41,7 @@ def test_the_answer_fits_on_a_screen_and_ends_with_what_to_type_next(
     assert len(lines) <= 30
     assert any(line.startswith("Results") for line in lines[-5:])
     assert lines[-1].startswith("Next     feitian verify")
+    assert ", or feitian sensitivity " in lines[-1]
 
 
 def test_a_failed_expectation_is_exit_code_1(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:

@@ -1,6 +1,7 @@
 """Every scenario key has a reader (design rule 8), by a record of the (model, field) pairs that runs read."""
 
 from __future__ import annotations
+from tests.support.declared_keys import Key, declaring_model, list_declared_keys
 
 import re
 from collections.abc import Iterator
@@ -15,15 +16,13 @@ from feitian_sim.kernel.compiled import compiling
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Scenario, build, load, load_text
-from feitian_sim.scenario.key_reads import declaring_model, recording
+from feitian_sim.scenario.key_reads import recording
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, LOAD_KEYS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.operation_mix import OperationMix
 from tests.tools.digests import path_of, short_variant
 
 PACKAGE = Path(feitian_sim.__file__).parent
-#: A model that declares a field, and the field.
-Key = tuple[type[BaseModel], str]
 
 #: The short variants that are recorded: they read the most keys for their cost, about half a minute together.
 RECORDED = (
@@ -87,30 +86,6 @@ READ_INDIRECTLY = {
 }
 
 
-def _models(annotation: Any) -> Iterator[type[BaseModel]]:
-    annotation = getattr(annotation, "__value__", annotation)
-    if isinstance(annotation, type) and issubclass(annotation, BaseModel):
-        yield annotation
-    for argument in get_args(annotation):
-        yield from _models(argument)
-
-
-def _declared_keys() -> set[Key]:
-    models, pending = set(), [Scenario]
-    while pending:
-        if (model := pending.pop()) not in models:
-            models.add(model)
-            pending += [inner for field in model.model_fields.values() for inner in _models(field.annotation)]
-    assert len(models) > 200
-    # The key `kind` selects the model, and `preset` is replaced by its values.
-    return {
-        (declaring_model(model, name), name)
-        for model in models
-        for name in model.model_fields
-        if name not in ("kind", "preset")
-    }
-
-
 def _label(model: type[BaseModel]) -> str:
     return f"{model.__module__.removeprefix('feitian_sim.')}:{model.__name__}"
 
@@ -132,7 +107,7 @@ def test_every_key_of_a_scenario_is_read():
         with recording() as reads:
             build(loaded).run()
         read |= {(declaring_model(type(model), field), field) for (_, field), model in reads.items()}
-    declared = _declared_keys()
+    declared = list_declared_keys()
     # The weights of a mix are read by serialising it.
     used = {model for model, _ in read & declared if not issubclass(model, OperationMix)}
     assert {subsystem.config for subsystem in SUBSYSTEMS} <= used

@@ -59,7 +59,8 @@ class Effect(BaseModel):
     @property
     def strongest(self) -> tuple[str, Change]:
         """The larger change with its name; an established one goes first."""
-        return max(self.changes.items(), key=lambda named: (named[1].is_established, named[1].size))
+        # Rounding errors must not decide between the two changes of a proportional effect.
+        return max(reversed(self.changes.items()), key=lambda named: (named[1].is_established, round(named[1].size, 9)))
 
     @property
     def matters(self) -> bool:

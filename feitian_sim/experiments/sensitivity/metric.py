@@ -31,7 +31,7 @@ def choose_metric(loaded: Loaded, runs: Sequence[Mapping[str, float]], requested
         return all(math.isfinite(run.get(name, math.nan)) for run in runs)
 
     def rank_flaws(name: str) -> tuple[bool, bool]:
-        return not any(run[name] for run in runs), any(upper_bound(run[name]) > run[name] for run in runs)
+        return not all(run[name] for run in runs), any(upper_bound(run[name]) > run[name] for run in runs)
 
     candidates = sorted(filter(is_measured, _list_candidates(loaded)), key=rank_flaws)
     if requested is None:

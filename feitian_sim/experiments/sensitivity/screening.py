@@ -88,6 +88,7 @@ class Screening:
 
     def run(self, chosen: Sequence[str], directed: Mapping[str, Acts], undirected: Sequence[str]) -> Steps[None]:
         """Examine the ``chosen`` keys, screen the ``directed`` ones in groups, and then try the others in order."""
+        yield from self._run_probes([((key, factor),) for key in dict.fromkeys(chosen) for factor in (HALVED, DOUBLED)])
         for key in chosen:
             yield from self._examine(key)
         for is_eased in (True, False):

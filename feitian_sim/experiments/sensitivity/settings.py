@@ -179,10 +179,15 @@ class _Walk:
     def __init__(self, loaded: Loaded, preset_keys: Mapping[str, str]) -> None:
         self._loaded = loaded
         self._preset_keys = preset_keys
+        #: The disks that are chosen by name, also through an inherited key.
+        self._disk_presets: dict[KeyPath, str] = {}
         self._written = dict(_index_values(dict(loaded.data)))
         self._overridden = [key_path(override.partition("=")[0]) or () for override in loaded.overrides]
         self._policy_keys = {
-            choice.key for system in loaded.scenario.measured for choice in system.choices if choice.table
+            choice.key
+            for system in loaded.scenario.measured
+            for choice in system.choices
+            if choice.table and getattr(loaded.scenario, system.name) is not None
         }
 
     def visit(self, value: Any, place: _Place) -> Iterator[Setting]:
@@ -213,6 +218,8 @@ class _Walk:
                 if not isinstance(value, bool) and dumped is not None:
                     yield self._describe(section, name, inner, dumped)
             elif isinstance(value, str) and DiskConfig in get_args(info.annotation):
+                if self._is_stated(inner.path) or value != info.default:
+                    self._disk_presets[inner.path] = value
                 yield from self.visit(DISKS[value], inner)
             elif isinstance(value, str | dict) and key in self._policy_keys:
                 yield from self._visit_policy(value, inner)
@@ -250,7 +257,7 @@ class _Walk:
         """Return who has set a value, and what it rests on."""
         basis = find_basis(type(section), name)
         if not self._is_stated(path):
-            preset = self._written.get((*path[:-1], PRESET), self._written.get(path[:-1]))
+            preset = self._written.get((*path[:-1], PRESET), self._disk_presets.get(path[:-1]))
             if isinstance(preset, str):
                 return PRESET_FILE + preset, (Basis.ASSUMED if (preset, name) in ASSUMED_VALUES else basis).value
             if name not in section.model_fields_set or (inherited := self._find_inherited(path, value)) is None:

@@ -88,7 +88,7 @@ class Sensitivity(StudyKind):
         return f"{study.base.label}-{blake2b(inputs.encode(), digest_size=4).hexdigest()}-{self.name}"
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Findings]]:
-        """See :class:`..studies.request.StudyKind`. Raises ScenarioError if an unchanged run fails or lacks the metric."""
+        """See :class:`..studies.request.StudyKind`. Raises ScenarioError if an unchanged run has no result."""
         context.phase = "screening"
         records = yield from _run_unchanged(study, context)
         reported = [list_reported(runs) for runs in records.values()]

@@ -44,7 +44,8 @@ def _describe_variant(findings: Findings, variant: Variant) -> str:
     if unstated is established[0]:
         return f"{text} You did not state this value; it is {unstated.source}."
     if unstated is not None:
-        text += f" Of the values that you did not state, it is the {unstated.source} {_describe_effect(unstated, findings.unit)}."
+        effect = _describe_effect(unstated, findings.unit)
+        text += f" Of the values that you did not state, it is the {unstated.source} {effect}."
     return text
 
 

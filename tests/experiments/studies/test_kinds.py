@@ -78,6 +78,11 @@ CASES = {
         ),
         "hardware.request",
     ),
+    "sensitivity": Case(
+        QUEUE, f"sensitivity --metric {MEAN} --key {CORES} --runs 2 --max-runs 4",
+        lambda path, **more: feitian_sim.sensitivity(path, metric=MEAN, keys=CORES, runs=2, max_runs=4, **more),
+        "hardware.request",
+    ),
     "find": Case(
         QUEUE, f"plan --find {CORES}=1..4 --runs 2",
         lambda path, **more: feitian_sim.find(path, CORES, 1, 4, runs=2, **more), "hardware.request",
