@@ -5,9 +5,9 @@ until the summary fits on a screen.
 """
 
 from __future__ import annotations
-import shlex
 
 import os
+import shlex
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import groupby

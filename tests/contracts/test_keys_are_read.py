@@ -1,12 +1,10 @@
 """Every scenario key has a reader (design rule 8), by a record of the (model, field) pairs that runs read."""
 
 from __future__ import annotations
-from tests.support.declared_keys import Key, declaring_model, list_declared_keys
 
 import re
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, get_args
 
 import pytest
 from pydantic import BaseModel
@@ -15,11 +13,12 @@ import feitian_sim
 from feitian_sim.kernel.compiled import compiling
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.runtime.option_lint import models_in
-from feitian_sim.scenario import Scenario, build, load, load_text
+from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.key_reads import recording
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, LOAD_KEYS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.operation_mix import OperationMix
+from tests.support.declared_keys import Key, declaring_model, list_declared_keys
 from tests.tools.digests import path_of, short_variant
 
 PACKAGE = Path(feitian_sim.__file__).parent

@@ -1,15 +1,23 @@
 """The markers of settings agree with their descriptions, and a screening changes only the settings that it means to."""
 
 from __future__ import annotations
-import json
 
+import json
 import re
 from pathlib import Path
 from random import Random
 
 import pytest
 
-from feitian_sim.experiments.sensitivity.settings import find_acts, find_basis, find_preset_keys, list_overrides, list_settings, read_preset_bases, scale_value
+from feitian_sim.experiments.sensitivity.settings import (
+    find_acts,
+    find_basis,
+    find_preset_keys,
+    list_overrides,
+    list_settings,
+    read_preset_bases,
+    scale_value,
+)
 from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.scenario import load
 from feitian_sim.scenario.source.extends import PRESETS, read_extended
@@ -20,7 +28,11 @@ from tests.tools.digests import path_of
 
 #: How the descriptions of capacities and costs start.
 _DIRECTED = re.compile(r"CPU (time|that)|Cost of each|Time for each|Threads|Requests (that|in) [^;.]* at a time")
-_BASES = {Basis.FITTED: r"calibrated|fitted", Basis.MEASURED: r"measured in|own measurement", Basis.ASSUMED: r"own assumption|chosen|to be "}
+_BASES = {
+    Basis.FITTED: r"calibrated|fitted",
+    Basis.MEASURED: r"measured in|own measurement",
+    Basis.ASSUMED: r"own assumption|chosen|to be ",
+}
 
 
 @pytest.mark.slow
@@ -63,7 +75,9 @@ def test_all_settings_of_known_direction_can_be_set_without_changing_another() -
     overrides = list_overrides([(setting, 1) for setting in settings if setting.acts])
     again = list_settings(load(path, overrides, lint=False), {})
     assert len(overrides) > 100
-    assert {each.key: scale_value(each.value, 1) for each in again} == {each.key: scale_value(each.value, 1) for each in settings}
+    assert {each.key: scale_value(each.value, 1) for each in again} == {
+        each.key: scale_value(each.value, 1) for each in settings
+    }
 
 
 def test_each_value_has_its_origin_and_source(tmp_path: Path) -> None:
@@ -83,7 +97,7 @@ def test_each_value_has_its_origin_and_source(tmp_path: Path) -> None:
         "pangu.rebalance.per_cluster": (1000, "default", "assumed"),
         "pangu.lease": ("50s", "stated", "fitted"),
         "zhongkui.verify_cpu": ("120us", "default", "measured"),
-        "cluster.machine.disk.read_bandwidth": ("52Gbit/s", "preset nvme-8tb", "measured"),
+        "cluster.machine.disk.read_bandwidth": ("6500MB/s", "preset nvme-8tb", "measured"),
         "cluster.machines[0].machine.disk.seek": ("70us", "preset nvme-8tb", "assumed"),
         "cluster.machines[0].machine.cores": (8, "stated", "yours"),
     }

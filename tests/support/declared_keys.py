@@ -1,14 +1,19 @@
 """All keys that the models of a scenario declare."""
 
 from __future__ import annotations
+
 from collections.abc import Iterator
 from functools import cache
 from typing import Any, get_args
+
 from pydantic import BaseModel
+
 from feitian_sim.scenario import Scenario
 
 #: A model that declares a field, and the field.
 Key = tuple[type[BaseModel], str]
+
+
 @cache
 def declaring_model(model: type[BaseModel], field: str) -> type[BaseModel]:
     """Return the class that declares a field of ``model``: the model itself, or one of its bases."""
@@ -37,5 +42,3 @@ def list_declared_keys() -> set[Key]:
         for name in model.model_fields
         if name not in ("kind", "preset")
     }
-
-

@@ -91,9 +91,13 @@ class Screening:
         yield from self._run_probes([((key, factor),) for key in dict.fromkeys(chosen) for factor in (HALVED, DOUBLED)])
         for key in chosen:
             yield from self._examine(key)
-        for is_eased in (True, False):
-            yield from self._screen(self._form_groups(directed, is_eased=is_eased))
-            yield from self._bifurcate(_MINOR_SHARE)
+        eased = [self._simulator.restrict(probe) for probe in self._form_groups(directed, is_eased=True)]
+        eased_keys = {key for probe in eased for key, _ in probe}
+        # A single client has no half, but may be what binds.
+        others = {key: acts for key, acts in directed.items() if key not in eased_keys}
+        yield from self._screen([*eased, *self._form_groups(others, is_eased=False)])
+        yield from self._bifurcate(_MINOR_SHARE)
+        yield from self._screen(self._form_groups(directed, is_eased=False))
         yield from self._bifurcate(0.0)
         for key in undirected:
             if self.remaining < 2:
@@ -129,6 +133,8 @@ class Screening:
 
     def _run_probes(self, probes: Sequence[Probe]) -> Steps[list[Probe]]:
         """Run the valid part of each probe once, while the budget lasts. Return those that have a result."""
+        if not self.remaining:
+            return [probe for probe in probes if probe in self.samples]
         valid = list(filter(None, map(self._simulator.restrict, probes)))
         if missing := [probe for probe in valid if probe not in self.samples][: self.remaining]:
             self.samples.update(zip(missing, (yield from self._simulator.measure(missing, 1)), strict=True))

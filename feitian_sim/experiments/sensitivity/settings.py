@@ -242,7 +242,10 @@ class _Walk:
         if acts is None and isinstance(value, str) and value.endswith("bit/s"):
             acts = Acts.CAPACITY
         origin, source = self._find_origin(section, name, place.path, value)
-        spellings = (self._written.get(place.path), model.model_fields[name].default)
+        default = model.model_fields[name].default
+        spellings = [self._written.get(place.path), default]
+        if str(default).endswith("B/s"):
+            spellings.append(f"{units.format_size(getattr(section, name) // 8)}/s")
         return Setting(
             key=key,
             value=next((text for text in spellings if isinstance(text, str) and scale_value(text, 1) == value), value),

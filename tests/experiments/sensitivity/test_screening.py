@@ -68,7 +68,9 @@ def test_two_keys_among_sixty_are_found(combine: Callable[[float, float], float 
 
 def test_effects_of_other_or_unknown_direction_do_not_cancel() -> None:
     directed = {"disk": Acts.CAPACITY, "cpu": Acts.COST, "repair": Acts.THROTTLE}
-    screening = screen(lambda at: at["disk"] / at["cpu"] / at["repair"] ** 2 * at["a"] / at["b"], directed=directed, undirected="ab")
+    screening = screen(
+        lambda at: at["disk"] / at["cpu"] / at["repair"] ** 2 * at["a"] / at["b"], directed=directed, undirected="ab"
+    )
     assert set(screening.examined) == {*directed, "a", "b"}
 
 

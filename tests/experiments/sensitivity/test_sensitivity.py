@@ -32,7 +32,9 @@ def test_a_value_from_a_preset_is_found_and_verified(tmp_path: Path, monkeypatch
         "workloads.request_response_s.mean is 100 ms. The largest effect found is that of load[0].service (100ms): "
         "+100 % if doubled. You did not state this value; it is fitted."
     )
-    assert {row[1]: row[2] for row in results.plot().rows} == pytest.approx({"load[0].service halved": -0.5, "load[0].service doubled": 1.0})
+    assert {row[1]: row[2] for row in results.plot().rows} == pytest.approx(
+        {"load[0].service halved": -0.5, "load[0].service doubled": 1.0}
+    )
     assert "cluster.racks" in results.not_screened["of unknown direction"]
     assert "kuafu.cpu_per_message" not in (results.directory / "sensitivity.json").read_text()
     assert "__getattribute__" not in vars(StrictModel)
@@ -40,7 +42,9 @@ def test_a_value_from_a_preset_is_found_and_verified(tmp_path: Path, monkeypatch
 
 
 @pytest.mark.slow
-def test_a_ranking_that_rests_on_a_full_queue_does_not_survive(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_ranking_that_rests_on_a_full_queue_does_not_survive(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     (tmp_path / "queue.yaml").write_text(QUEUE + LOAD.replace("100ms", "600ms, limit: 3"))
     options = ["--vary=cluster.machine.cores=1,2", "--key=load[0].service", "--runs=2", "--max-runs=5", "--no-figures"]
     assert invoke(["sensitivity", str(tmp_path / "queue.yaml"), *options, "-q", "-o", str(tmp_path)]) == ExitCode.DONE
@@ -69,7 +73,9 @@ def test_an_invalid_change_and_a_lost_metric_are_shown(tmp_path: Path, capsys: p
         ("--max-runs=4", "give at least 5"),
     ],
 )
-def test_a_wrong_option_is_rejected_before_any_run(option: str, message: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_wrong_option_is_rejected_before_any_run(
+    option: str, message: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     (tmp_path / "queue.yaml").write_text(QUEUE + LOAD)
     assert invoke(["sensitivity", str(tmp_path / "queue.yaml"), option, "-o", str(tmp_path / "out")]) == ExitCode.REJECTED
     assert message in capsys.readouterr().err
