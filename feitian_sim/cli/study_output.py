@@ -124,6 +124,8 @@ def _print_sensitivity(result: Result, _: Options) -> None:
     click.echo()
     for line in (text.LEGEND, *text.coverage_lines(findings)):
         click.echo(textwrap.fill(line, _COLUMNS, subsequent_indent="  ", break_on_hyphens=False))
+    for line in format_notes(result.notes, [findings.metric]):
+        click.echo(line)
 
 
 def _invalid_candidates(result: Result) -> list[str]:

@@ -59,7 +59,10 @@ def test_a_preset_lists_the_values_that_it_has_fitted(name: str) -> None:
 
 @pytest.mark.slow
 def test_every_key_that_can_bind_has_the_direction_that_relieves_it(tmp_path: Path) -> None:
-    relieved_by = {"raise": (Acts.CAPACITY, Acts.THROTTLE, Acts.DEMAND), "lower": (Acts.COST, Acts.PAUSE, Acts.DELAY)}
+    relieved_by = {
+        "raise": (Acts.CAPACITY, Acts.THROTTLE, Acts.DEMAND),
+        "lower": (Acts.COST, Acts.PAUSE, Acts.DELAY, Acts.IDLE),
+    }
     wrong = set()
     for family in FAMILIES.values():
         (tmp_path / "roomy.yaml").write_text(json.dumps({"name": "roomy"} | family.draw(Random(1))))
@@ -69,8 +72,9 @@ def test_every_key_that_can_bind_has_the_direction_that_relieves_it(tmp_path: Pa
 
 
 @pytest.mark.slow
-def test_all_settings_of_known_direction_can_be_set_without_changing_another() -> None:
-    path = path_of("check/everything")
+@pytest.mark.parametrize("name", ["services/ace-shop", "fuxi/wordcount"])
+def test_all_settings_of_known_direction_can_be_set_without_changing_another(name: str) -> None:
+    path = path_of(name)
     settings = list_settings(load(path, lint=False), {})
     overrides = list_overrides([(setting, 1) for setting in settings if setting.acts])
     again = list_settings(load(path, overrides, lint=False), {})

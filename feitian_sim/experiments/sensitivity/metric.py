@@ -51,7 +51,9 @@ def _list_candidates(loaded: Loaded) -> list[str]:
     # Clients that wait for each answer measure a throughput. With arrivals, it is just the rate that is offered.
     prefers_rate = not has_incident and any(load.is_closed for load in scenario.load)
     headlines = [metric for metric in declared(scenario.used) if metric.headline]
-    headlines += [metric for metric in declared(scenario.used) if metric.id.endswith(".goodput_per_s")]
+    # Goodput counts only for systems that are judged by their requests, not by their jobs or instances.
+    rates = {f"{part_of(metric.id)}.goodput_per_s" for metric in headlines if metric.id.endswith("latency_s")}
+    headlines += [metric for metric in declared(scenario.used) if metric.id in rates]
     # What the user asks for comes before the systems that it runs on.
     loaded_systems = [
         system.name for system in scenario.used if any(kind.name in scenario.load_kinds for kind in system.loads)

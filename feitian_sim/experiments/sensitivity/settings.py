@@ -173,6 +173,15 @@ def _dump_section(section: BaseModel) -> dict[str, Any]:
     return data
 
 
+def _find_wrapped(section: BaseModel, written: Mapping[str, Any]) -> BaseModel | None:
+    """Return the inner section that is written in place of ``section``, as a job without a weight is."""
+    fields = type(section).model_fields
+    if written.keys() <= {info.alias or name for name, info in fields.items()}:
+        return None
+    required = (getattr(section, name) for name, info in fields.items() if info.is_required() and name not in written)
+    return next((value for value in required if isinstance(value, BaseModel)), None)
+
+
 class _Walk:
     """Collects the settings of one scenario."""
 
@@ -199,8 +208,12 @@ class _Walk:
                 yield from self.visit(item, place.enter(part))
 
     def _visit_section(self, section: BaseModel, place: _Place) -> Iterator[Setting]:
-        if not isinstance(self._written.get(place.path), dict):
+        written = self._written.get(place.path)
+        if not isinstance(written, dict):
             place = place.spell_out(_dump_section(section))
+        elif (wrapped := _find_wrapped(section, written)) is not None:
+            yield from self._visit_section(wrapped, place)
+            return
         if derive := getattr(section, "derive_defaults", None):
             derived = {
                 f"{dotted(place.path)}.{key}": value for key, value in derive(self._loaded.scenario.cluster).items()
@@ -225,7 +238,11 @@ class _Walk:
                 yield from self._visit_policy(value, inner)
             elif isinstance(value, tuple | Mapping):
                 is_written = isinstance(self._written.get(inner.path), type(dumped))
-                yield from self.visit(value, inner if is_written else inner.spell_out(dumped))
+                inner = inner if is_written else inner.spell_out(dumped)
+                yield from self.visit(value, inner)
+                for entry, amount in dumped.items() if isinstance(dumped, dict) else ():
+                    if type(amount) in (int, float):
+                        yield self._describe(section, name, inner.enter(entry), amount)
             else:
                 yield from self.visit(value, inner)
 

@@ -27,7 +27,7 @@ def test_a_value_from_a_preset_is_found_and_verified(tmp_path: Path, monkeypatch
     (tmp_path / "product.yaml").write_text(LOAD + "x-basis: {'load[0].service': fitted}")
     (tmp_path / "queue.yaml").write_text(QUEUE + "extends: product")
     monkeypatch.setitem(PRESETS, "product", tmp_path / "product.yaml")
-    results = feitian_sim.sensitivity(tmp_path / "queue.yaml", runs=2, max_runs=11, output=tmp_path)
+    results = feitian_sim.sensitivity(tmp_path / "queue.yaml", runs=2, max_runs=13, output=tmp_path)
     assert results.answer == (
         "workloads.request_response_s.mean is 100 ms. The largest effect found is that of load[0].service (100ms): "
         "+100 % if doubled. You did not state this value; it is fitted."
@@ -36,7 +36,7 @@ def test_a_value_from_a_preset_is_found_and_verified(tmp_path: Path, monkeypatch
         {"load[0].service halved": -0.5, "load[0].service doubled": 1.0}
     )
     assert "cluster.racks" in results.not_screened["of unknown direction"]
-    assert "kuafu.cpu_per_message" not in (results.directory / "sensitivity.json").read_text()
+    assert "cluster.costs.kwh_usd" not in (results.directory / "sensitivity.json").read_text()
     assert "__getattribute__" not in vars(StrictModel)
     assert verify(results.directory).ok
 
