@@ -130,7 +130,7 @@ CASES = [
     ("pangu.replicas: [2, 3]", "▸name: [a, b]", "'name' is not a key that can be swept"),
     # A name or a mapping: only the form that was meant is reported.
     ("  racks: 4", "  variation: {slowdown: ▸0.5}\n  racks: 4", "must be at least 1.0"),
-    ("  racks: 4", "  variation: ▸noisy\n  racks: 4", "or a mapping with spread, interference"),
+    ("  racks: 4", "  variation: ▸noisy\n  racks: 4", "or a mapping with preset, spread"),
     ("disk: hdd-2tb", "disk: {seek_percentiles: ▸{p50: 8ms}}", "must be a list"),
     ("placement: pangu", "scrub: ▸7d", "must be a mapping; found '7d' (keys: every)"),
     # Syntax.

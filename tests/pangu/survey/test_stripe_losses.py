@@ -91,6 +91,7 @@ def test_fewer_racks_than_pieces_get_a_warning_and_fewer_disks_an_error(tmp_path
     file = tmp_path / "narrow.yaml"
     file.write_text(
         "name: narrow\nduration: 1m\ncluster: {racks: 8, machines_per_rack: 4}\npangu:\n  redundancy: rs-6-3\n"
+        "faults: [{kind: rack-power-loss, at: 1s, target: {rack: r0}}]\n"
     )
     assert "survives the loss of any 1 rack or 3 machines" in str(load(file).warnings)
     assert load(file, ["pangu.placement=random"]).scenario.pangu.code.width == 9
