@@ -84,7 +84,7 @@ def format_setting(value: Any) -> str:
     if isinstance(value, dict):
         return " ".join(inner for inner in value.values() if isinstance(inner, str))
     if not isinstance(value, str):
-        return f"{value:g}"
+        return f"{value:,.9g}"
     if sum(map(str.isdigit, value)) > 3 and (parsed := units.parse_numbers([value])):
         return format_quantity(parsed[1][0], parsed[0])
     return value
