@@ -32,6 +32,7 @@ from tests.tools.accuracy.figures import check_figures
 from tests.tools.accuracy.load_curve import check_load_curve
 from tests.tools.accuracy.scenarios import draw
 from tests.tools.accuracy.sql_work import check_sql_work
+from tests.tools.accuracy.summary import check_summary
 from tests.tools.accuracy.trial import Finding, Trial
 from tests.tools.accuracy.warmup import check_warmup
 from tests.tools.fuzz.campaign import Record, run_campaign, write_finding
@@ -81,6 +82,7 @@ ORACLES: dict[str, Callable[[Trial], Iterator[Finding]]] = {
     "recovery": health.check_recovery,
     "disturbance": check_disturbance,
     "figures": partial(_check_each_model, check_figures),
+    "summary": partial(_check_each_model, check_summary),
     "warmup": partial(_check_each_model, check_warmup),
     "metrics": partial(_check_each_model, _check_metrics),
 }

@@ -3,6 +3,7 @@
 - A plotted byte rate is at most what the disks' counters saw. Where nothing else uses the disks, it is not less either.
 - A plotted request rate counts the requests that ended in its window.
 - A latency percentile counts a failed request as no faster than any other.
+- A percentile curve has no hole while requests wait.
 - The summary does not report a normal rate for an outage in which nothing was answered.
 - The figures that compare variants have a line for each load, and pass through the run's metrics.
 
@@ -275,6 +276,10 @@ def _check_latencies(
         for (start_s, end_s), shown_s in zip(pairwise(edges_s), series.y, strict=True):
             overlaps = ((until_s > start_s) | (from_s >= start_s)) & (from_s < end_s)
             inside = overlaps & (from_s >= start_s) & (until_s <= end_s)
+            is_waiting = (ok | failed) & (until_s - latency_s < start_s) & (from_s >= start_s)
+            if np.isnan(shown_s) and count[is_waiting].any():
+                yield f"the {figure} figure has a hole where requests wait", f"{panel} {label} from {start_s:g} s"
+                return
             if np.isnan(shown_s):
                 is_wrong = "simulated" not in own and count[inside & (ok | failed)].sum() > 2 + 1 / (1 - share)
             else:

@@ -1,0 +1,271 @@
+"""The oracle "summary against facts": the printed numbers of loads, recomputed from a plain list of requests.
+
+It reads the text of the Loads table and of the sentences, so it also covers their formatting. Only the time windows
+come from the code under test. Where the facts leave a value open, as histograms do, it accepts the possible range.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+from typing import Any, NamedTuple
+
+from feitian_sim.experiments.answer import text
+from feitian_sim.experiments.answer.answer import Answer, LoadResult
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.platform.wiring import RunResult
+from tests.tools.accuracy.plotted import collect_answer
+
+Finding = tuple[str, str]
+Spans = Sequence[tuple[float, float]]
+
+_UNITS = {"ns": 1e-9, "µs": 1e-6, "ms": 1e-3, "s": 1.0, "min": 60.0, "h": 3600.0, "d": 86_400.0, "%": 0.01, "": 1.0}
+_QUANTITY = re.compile(r"(\d[\d,]*(?:\.\d+)?(?:e-?\d+)?)(?: (ns|µs|ms|s|min|h|d|%))?")
+#: Three significant digits are printed.
+_ROUNDING = 0.006
+_SHARES = {"p50": 0.5, "p99": 0.99, "max": 1.0}
+
+
+class Requests(NamedTuple):
+    """``number`` equal requests that ended between ``from_s`` and ``until_s``, which are infinite for open ones."""
+
+    from_s: float
+    until_s: float
+    first_start_s: float
+    last_start_s: float
+    latency_s: float
+    number: int
+    has_failed: bool
+
+    @property
+    def is_answered(self) -> bool:
+        """Whether they ended without an error."""
+        return not self.has_failed and self.until_s < math.inf
+
+
+class Selection(NamedTuple):
+    """The requests that certainly belong to a time window, and those that may."""
+
+    certain: list[Requests]
+    possible: list[Requests]
+
+
+def check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
+    """Yield (cause without numbers, detail) for each statement about a load that contradicts the run's facts."""
+    answer = collect_answer(loaded, result)
+    if "warm-up" in text.load_window_sentence(answer) and not result.tables.warmup_s:
+        yield "the table names a warm-up that the run has not", ""
+    for load, row in zip(answer.loads, text.load_rows(answer), strict=True):
+        requests = _list_requests(result, load.name)
+        if requests and not load.has_requests:
+            yield "a load with requests has no statistics", load.name
+        if len(row) == len(text.LOAD_COLUMNS):
+            yield from _check_row(result.tables, answer, dict(zip(text.LOAD_COLUMNS, row, strict=True)), requests)
+            yield from _check_accounts(result.tables, load.name, requests)
+            yield from _check_timeline(answer, load.name, requests)
+            yield from _check_hidden_stall(result.tables, answer, load, requests)
+            yield from _check_worst_phase(result.tables, answer, load, requests)
+    spans = sorted(span for phase in answer.phases for span in phase.spans_s)
+    if answer.incident_s is not None:
+        ends = [(0.0, answer.incident_s[0]), *spans, (result.tables.duration_s, math.inf)]
+        if any(earlier[1] != later[0] for earlier, later in pairwise(ends)):
+            yield "the phases do not cover the time since the incident once", str(spans)
+
+
+def _list_facts(tables: Tables, kind: str, load: str) -> list[dict[str, Any]]:
+    columns = {name: column.tolist() for name, column in tables.columns(kind).items()}
+    facts = [dict(zip(columns, values, strict=True)) for values in zip(*columns.values(), strict=True)]
+    return [fact for fact in facts if fact.get("load", fact.get("owner", "").rpartition("-")[0]) == load]
+
+
+def _list_requests(result: RunResult, load: str) -> list[Requests]:
+    tables = result.tables
+    answers = {"NoSuchKey", *(fact["error"] for fact in _list_facts(tables, "workloads.regular_answer", load))}
+    setup = {fact["name"] for fact in _list_facts(tables, "odps.setup_statement", load)}
+    kinds = ["workloads.request"] if tables.count("workloads.request", load=load) else result.facts.kinds()
+    requests = []
+    for kind in kinds:
+        names = set(tables.columns(kind))
+        if "start_s" not in names or not names & {"ok", "error"}:
+            continue
+        for fact in _list_facts(tables, kind, load):
+            if fact.get("name") not in setup:
+                has_failed = not fact.get("ok", not fact.get("error")) and fact.get("error") not in answers
+                start_s = fact["start_s"]
+                end_s = fact["time_s"]
+                requests.append(Requests(end_s, end_s, start_s, start_s, end_s - start_s, 1, has_failed))
+    for fact in _list_facts(tables, "pangu.operation_bin", load):
+        ends_s = fact["from_s"] + 1e-9, fact["time_s"] - 1e-9
+        starts_s = ends_s[0] - fact["latency_s"], ends_s[1] - fact["latency_s"]
+        requests.append(Requests(*ends_s, *starts_s, fact["latency_s"], fact["count"], not fact["ok"]))
+    for kind in ("workloads.dropped", "workloads.dropped_batch"):
+        for fact in _list_facts(tables, kind, load):
+            if fact["reason"].endswith("in flight"):
+                times_s = 0.0 if "count" in fact else fact["time_s"], fact["time_s"]
+                requests.append(Requests(*times_s, *times_s, 0.0, fact.get("count", 1), True))
+    for fact in _list_facts(tables, "run.unfinished", load):
+        if fact["what"] not in ("", "hold", *setup):
+            start_s = fact["start_s"]
+            age_s = tables.duration_s - start_s
+            requests.append(Requests(math.inf, math.inf, start_s, start_s, age_s, fact["count"], False))
+    return [request for request in requests if request.number]
+
+
+def _parse(printed: str) -> float:
+    number, unit = _QUANTITY.findall(printed)[0]
+    return float(number.replace(",", "")) * _UNITS[unit]
+
+
+def _count(requests: Sequence[Requests]) -> int:
+    return sum(request.number for request in requests)
+
+
+def _compare(what: str, shown: float, low: float, high: float) -> Iterator[Finding]:
+    if not low * (1 - _ROUNDING) - 1e-9 <= shown <= high * (1 + _ROUNDING) + 1e-9:
+        yield f"{what} differs from the facts", f"{shown:g} is not in {low:g} to {high:g}"
+
+
+def _select_ended(requests: Sequence[Requests], from_s: float, until_s: float) -> Selection:
+    return Selection(
+        certain=[request for request in requests if from_s <= request.from_s and request.until_s < until_s],
+        possible=[request for request in requests if from_s <= request.until_s and request.from_s <= until_s],
+    )
+
+
+def _find_ranked(values: list[tuple[float, int]], rank: int) -> float:
+    for value, number in sorted(values):
+        rank -= number
+        if rank < 0:
+            return value
+    return math.inf
+
+
+def _bound_percentile(selection: Selection, share: float) -> tuple[float, float]:
+    """Return the range of a percentile. Uncertain requests may be the fastest, and unanswered ones the slowest."""
+    certain, possible = selection
+    rank = share * (_count(possible) - 1)
+    slowest_s = max((request.latency_s for request in certain if request.is_answered), default=0.0)
+    fastest = [(max(request.latency_s, slowest_s * request.has_failed), request.number) for request in certain]
+    answered = [(request.latency_s, request.number) for request in certain if request.is_answered]
+    low_s = _find_ranked([(0.0, _count(possible) - _count(certain)), *fastest], math.floor(rank))
+    longest_s = max((request.latency_s for request in possible), default=0.0)
+    return low_s, min(_find_ranked(answered, math.ceil(rank)), longest_s)
+
+
+def _check_values(where: str, cells: dict[str, str], selection: Selection) -> Iterator[Finding]:
+    low, high = (_count([request for request in part if request.has_failed]) for part in selection)
+    yield from _compare(f"the error count {where}", _parse(cells["errors"]), low, high)
+    if share := cells["errors"].partition("(")[2]:
+        ended = _count([request for request in selection.certain if request.until_s < math.inf])
+        limits = low / max(_count(selection.possible), 1), high / max(ended, 1)
+        yield from _compare(f"the error rate {where}", _parse(share), *limits)
+    for name, rank in _SHARES.items():
+        if _QUANTITY.search(cells.get(name, "")):
+            yield from _compare(f"{name} {where}", _parse(cells[name]), *_bound_percentile(selection, rank))
+
+
+def _check_rate(where: str, printed: str, tables: Tables, requests: list[Requests], spans: Spans) -> Iterator[Finding]:
+    """A load is active from its first request to its last, or to the end of the run."""
+    if not _QUANTITY.search(printed):
+        return
+    answered = [request for request in requests if request.is_answered]
+    selections = [_select_ended(answered, *span) for span in spans]
+    longest = min(request.first_start_s for request in requests), tables.duration_s
+    shortest = min(request.last_start_s for request in requests), max(request.from_s for request in requests)
+    longest_s, shortest_s = (
+        sum(max(1e-12, min(until_s, last_s) - max(from_s, first_s)) for from_s, until_s in spans)
+        for first_s, last_s in (longest, shortest)
+    )
+    low = sum(_count(selection.certain) for selection in selections) / longest_s
+    high = sum(_count(selection.possible) for selection in selections) / shortest_s
+    yield from _compare(f"the rate {where}", _parse(printed), low, high)
+
+
+def _check_row(tables: Tables, answer: Answer, row: dict[str, str], requests: list[Requests]) -> Iterator[Finding]:
+    from_s, until_s = answer.incident_s or (tables.warmup_s, tables.duration_s)
+    during = {name: cell.split(" → ")[-1] for name, cell in row.items()}
+    if during["errors"] != "-":
+        selection = Selection(
+            certain=[request for request in requests if request.from_s >= from_s and request.last_start_s <= until_s],
+            possible=[request for request in requests if request.until_s >= from_s and request.first_start_s <= until_s],
+        )
+        yield from _check_values("in the table", during, selection)
+        if answer.outage_s is None:
+            yield from _check_rate("in the table", during["rate"], tables, requests, [(from_s, until_s)])
+        if _count(selection.possible) == 1 and during["p99"] != "-":
+            yield "a single request has percentiles", str(row)
+    before = {name: cell.split(" → ")[0] for name, cell in row.items()}
+    if answer.incident_s is not None and before["errors"] != "-":
+        for name in _SHARES:
+            # A shared unit is printed once.
+            if before[name][-1].isdigit():
+                before[name] += " " + during[name].split()[-1]
+        span = tables.warmup_s if tables.warmup_s < from_s else 0.0, from_s
+        yield from _check_values("before the incident", before, _select_ended(requests, *span))
+        yield from _check_rate("before the incident", before["rate"], tables, requests, [span])
+
+
+def _check_accounts(tables: Tables, load: str, requests: list[Requests]) -> Iterator[Finding]:
+    """The failures that a load counts itself must be among its requests."""
+    failed = _count([request for request in requests if request.has_failed])
+    for kind in ("fuxi.load_account", "fuxi.service_account"):
+        for account in _list_facts(tables, kind, load):
+            if account["failed"] + account.get("rejected", 0) > failed:
+                yield "a load counts failures that no request shows", f"{account}: {failed}"
+
+
+def _check_timeline(answer: Answer, load: str, requests: list[Requests]) -> Iterator[Finding]:
+    if answer.incident_s is None:
+        return
+    since = _select_ended(requests, answer.incident_s[0], math.inf).possible
+    if errors := [link.cause for link in answer.timeline if link.what == f"{load}: errors"]:
+        failed = _count([request for request in since if request.has_failed])
+        yield from _compare("the timeline's error count", sum(map(_parse, errors)), 1, failed)
+    for link in answer.timeline:
+        if link.what in (f"{load}: slow", f"{load}: blocked"):
+            limit_s = _parse(link.cause.partition(" took ")[2]) * (1 - _ROUNDING)
+            slow = _count([request for request in since if request.latency_s > limit_s])
+            yield from _compare("the timeline's count of slow requests", _parse(link.cause), 1, slow)
+
+
+def _select_started(tables: Tables, answer: Answer, requests: list[Requests], spans: Spans) -> Selection:
+    """A request belongs to the time of its start, or of the last fault that it met."""
+    faults_s = {answer.timeline[0].start_s, *tables.column("faults.started", "time_s").tolist()}
+    selection = Selection([], [])
+    for request in requests:
+        first_s = max([request.first_start_s, *(time_s for time_s in faults_s if time_s <= request.from_s)])
+        last_s = max([request.last_start_s, *(time_s for time_s in faults_s if time_s <= request.until_s)])
+        if any(from_s <= first_s and last_s < until_s for from_s, until_s in spans):
+            selection.certain.append(request)
+        if any(from_s <= last_s and first_s < until_s for from_s, until_s in spans):
+            selection.possible.append(request)
+    return selection
+
+
+def _check_hidden_stall(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
+    """No time between two milestones of the raw facts may have a far higher p99 than any that the summary states."""
+    if not answer.timeline or load.during is None or load.during.p99_s is None:
+        return
+    worst = None if load.worst_phase is None else load.phases[load.worst_phase]
+    if worst is not None and worst.errors:
+        return
+    shown_s = max(stats.p99_s or 0.0 for stats in (load.before, load.during, worst) if stats is not None)
+    kinds = ("faults.started", "pangu.server_dead")
+    milestones_s = sorted({float(min(tables.column(kind, "time_s"), default=tables.duration_s)) for kind in kinds})
+    for span in pairwise([*milestones_s, tables.duration_s]):
+        selection = _select_started(tables, answer, requests, [span])
+        if _count(selection.certain) >= 20 and (p99_s := _bound_percentile(selection, 0.99)[0]) > 3 * shown_s:
+            yield "the summary hides a stall", f"{load.name}: p99 is {p99_s:g} s in {span}, but at most {shown_s:g} s"
+
+
+def _check_worst_phase(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
+    if load.worst_phase is None:
+        return
+    spans = answer.phases[load.worst_phase].spans_s
+    sentence = text.format_worst_phase(answer, load)
+    cells = {"errors": "0", **dict(re.findall(r"(rate|errors|p99|max) (.+?)(?=, |$)", sentence.rpartition(": ")[2]))}
+    yield from _check_values("of the worst phase", cells, _select_started(tables, answer, requests, spans))
+    yield from _check_rate("of the worst phase", cells.get("rate", ""), tables, requests, spans)
