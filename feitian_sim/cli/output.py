@@ -47,7 +47,7 @@ def print_table(
     for row in rows:
         table.add_row(*map(escape, row))
     # A pipe has no width: lines that a script will read are never folded.
-    width = None if sys.stdout.isatty() else 200
+    width = None if sys.stdout.isatty() else 100_000
     console = Console(highlight=False, width=width, color_system=None, file=io.StringIO())
     console.print(table)
     assert isinstance(console.file, io.StringIO)

@@ -7,6 +7,7 @@ until the summary fits on a screen.
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
@@ -36,6 +37,7 @@ _DECISION_COUNTS = (8, 3, 1)
 _MARGIN = 9
 #: The answer of a failed query starts with its error code.
 _FAILED = "ODPS-"
+_NO_BREAK = "\N{NO-BREAK SPACE}"
 
 Lines = list[str]
 
@@ -59,6 +61,7 @@ def print_summary(
         "incident": _incident(done),
         "decisions": [_format_decisions(done, count) for count in _DECISION_COUNTS],
         "loads": _loads(done),
+        "worst": _format_worst(done),
         "simulated": [_simulated(done)],
         "moves": [_labelled("Moves", (text + " (run 0)" * (done.summary.runs > 1) for text in done.answer.moves))],
         "bottlenecks": [_labelled("Limit", (f"{what}: {text}" for what, text in done.answer.bottlenecks))],
@@ -70,12 +73,13 @@ def print_summary(
         sections = {"verdict": sections["verdict"], **sections}
     if everything:
         sections["headlines"] = [_all_metrics(done)]
+        sections["worst"] = [sections["worst"][0] + _format_phases(done)]
         sections["decisions"] = [_format_decisions(done, len(done.answer.decisions))]
     else:
         # In a scenario without an incident, the query answers are the main result.
         first = ["queries"] if done.answer.timeline else []
         order = [*first, "verdict", "headlines", "decisions", "incident", "queries", "verdict"]
-        order += [*["headlines"] * len(sections["headlines"]), "decisions", "loads", "incident"]
+        order += [*["headlines"] * len(sections["headlines"]), "decisions", "loads", "incident", "worst"]
         sections["notes"] = [format_notes(notes, _list_shown(done, scenario, sections))]
         if sections["notes"][0]:
             # Notes take the room of the expectations' long form.
@@ -162,11 +166,16 @@ def _labelled(label: str, lines: Iterable[str]) -> Lines:
 
 
 def _aligned(rows: Sequence[Sequence[str]], width: int | None = _WIDTH - 2) -> Lines:
-    """Format rows as aligned, indented columns cut at ``width``; a row's last cell does not widen its column."""
+    """Format rows as aligned, indented columns wrapped at ``width``; a row's last cell does not widen its column."""
     columns = max(map(len, rows), default=0)
     widths = [max((len(row[at]) for row in rows if at < len(row) - 1), default=0) for at in range(columns)]
     lines = ["  ".join(cell.ljust(size) for cell, size in zip(row, widths, strict=False)).rstrip() for row in rows]
-    return [f"  {line if width is None or len(line) <= width else line[: width - 1] + '…'}" for line in lines]
+    if width is not None:
+        indent = " " * min(sum(widths) + 2 * (columns - 1), width // 2)
+        wrapper = textwrap.TextWrapper(width, subsequent_indent=indent, break_on_hyphens=False)
+        # A line never breaks between a number and its unit.
+        lines = [part for line in lines for part in wrapper.wrap(re.sub(r"(?<=[\d>]) (?=\S)", _NO_BREAK, line))]
+    return [f"  {line.replace(_NO_BREAK, ' ')}" for line in lines]
 
 
 def _packed(label: str, items: Iterable[str]) -> Lines:
@@ -261,6 +270,22 @@ def _loads(done: Experiment) -> list[Lines]:
     return [[*lines, *notes, *backlogs], [*_cut(lines, 6), *notes, *backlogs[:2]]]
 
 
+def _format_worst(done: Experiment) -> list[Lines]:
+    from feitian_sim.experiments.answer.text import list_worst_phases
+
+    wrapper = textwrap.TextWrapper(_WIDTH - _MARGIN, subsequent_indent="  ", break_on_hyphens=False)
+    run = " (run 0)" if done.summary.runs > 1 else ""
+    lines = _labelled("Worst", (line for phrase in list_worst_phases(done.answer) for line in wrapper.wrap(phrase + run)))
+    return [lines, _cut(lines, 2)]
+
+
+def _format_phases(done: Experiment) -> Lines:
+    from feitian_sim.experiments.answer.text import PHASE_COLUMNS, list_phase_rows
+
+    rows = list_phase_rows(done.answer)
+    return ["Phases", *_aligned([PHASE_COLUMNS, *rows], width=None)] if rows else []
+
+
 def _simulated(done: Experiment) -> Lines:
     from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 
@@ -278,8 +303,10 @@ def _headlines(done: Experiment) -> list[Lines]:
     if not shown:
         return [[]]
     rows = [(headline.label, _value(estimate), headline.name) for headline, estimate in shown]
-    head = _labelled("Metrics", [f"{'mean (95 % interval); ' if done.summary.runs > 1 else ''}--all prints the others"])
-    lines: Lines = []
+    scope = "over the whole run; " if done.answer.timeline and done.answer.loads else ""
+    statistic = "mean (95 % interval); " if done.summary.runs > 1 else ""
+    head = _labelled("Metrics", [f"{scope}{statistic}--all prints the others"])
+    lines = _labelled("Metrics", [f"means of {done.summary.runs} runs"] if done.summary.runs > 1 else [])
     for subsystem, group in groupby(shown, lambda pair: pair[0].name.partition(".")[0]):
         items = [f"{headline.label} {_value(estimate, interval=False)}" for headline, estimate in group]
         lines += _packed(subsystem[: _MARGIN - 1], items)[: None if done.answer.has_show else 1]
@@ -298,7 +325,7 @@ def _value(estimate: Estimate | None, *, interval: bool = True) -> str:
 
 def _all_metrics(done: Experiment) -> Lines:
     rows = [(estimate.name, _value(estimate)) for estimate in done.summary.metrics]
-    return ["Metrics", *_aligned(rows, width=None)]
+    return ["Metrics  mean (95 % interval)" if done.summary.runs > 1 else "Metrics", *_aligned(rows, width=None)]
 
 
 def _query_answers(done: Experiment) -> list[Lines]:

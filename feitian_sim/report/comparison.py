@@ -332,7 +332,7 @@ def latency_curves(compared: Compared, layout: Layout) -> Drawing | Omitted:
 
 
 def _has_line(curves: Mapping[int, Series]) -> bool:
-    return any(np.count_nonzero(np.isfinite(series.y)) > 1 for series in curves.values())
+    return any(series.measured_count > 1 for series in curves.values())
 
 
 def _online(data: RunData) -> dict[str, Latencies]:

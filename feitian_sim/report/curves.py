@@ -18,7 +18,7 @@ from feitian_sim.kernel.shortfall import find_shortfall, read_shortfalls
 from feitian_sim.kernel.tables import Column
 from feitian_sim.report import series
 from feitian_sim.report.byte_rates import align_to_samples, copy_rate
-from feitian_sim.report.latency_samples import LatencySample, sample_latencies
+from feitian_sim.report.latency_samples import LatencySample, sample_latencies, trace_percentile
 from feitian_sim.report.machine_views import STATES, Changes, states
 from feitian_sim.report.series import Floats
 from feitian_sim.report.stored_run import NotRecorded, StoredRun, failed
@@ -133,13 +133,13 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
     for label, start_s, end_s, is_failed, is_open, sample in _loads(run):
         ended[label] = series.counts(end_s[~is_failed], edges) / widths_s
         errors[label] = series.counts(end_s[is_failed], edges) / widths_s
-        medians[label] = series.window_percentiles(sample.end_s, sample.latency_s, edges, 50, sample.weights)
+        medians[label] = trace_percentile(sample, edges, 50).y
         # A request that had not ended counts at the end of the run, with its age.
         all_end_s = np.append(end_s, np.full(int(is_open.sum()), run.duration_s))
         all_start_s = np.append(start_s, open_s[is_open])
         slowest[label] = np.fmax(
             series.window_largest(all_end_s, all_end_s - all_start_s, edges),
-            series.window_largest(sample.end_s, sample.latency_s, edges),
+            trace_percentile(sample, edges, 100).y,
         )
         steps = np.concatenate([np.ones(len(end_s)), open_counts[is_open], -np.ones(len(end_s))])
         in_flight[label] = series.peaks(np.append(all_start_s, end_s), steps, edges)
@@ -149,10 +149,15 @@ def _requests(run: StoredRun) -> Iterator[Curves]:
             own = rows_with(binned.columns(kind), load=label)
             end_s, took_s, is_failed, counts = own["time_s"], own["time_s"] - own["start_s"], failed(own), weights(own)
             ended[label] = series.counts(end_s, edges, counts * ~is_failed) / widths_s
+            served = series.Series(edges, np.append(ended[label], 0.0))
+            served = series.add_sampling_error(served, select(own, ~is_failed), "weight")
+            if served.low is not None and served.high is not None:
+                ended[f"{label}, 95 % low"] = served.low[:-1]
+                ended[f"{label}, 95 % high"] = served.high[:-1]
             errors[label] = series.counts(end_s, edges, counts * is_failed) / widths_s
             sample = sample_latencies(binned, kind, own)
-            medians[label] = series.window_percentiles(sample.end_s, sample.latency_s, edges, 50, sample.weights)
-            slowest[label] = series.window_largest(sample.end_s, sample.latency_s, edges)
+            medians[label] = trace_percentile(sample, edges, 50).y
+            slowest[label] = trace_percentile(sample, edges, 100).y
             # The mean, by Little's law: histograms do not show the peak.
             in_flight[label] = series.counts(end_s, edges, counts * took_s) / widths_s
     yield Curves("Requests served", "/s", edges[:-1], ended)

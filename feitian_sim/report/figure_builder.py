@@ -165,6 +165,11 @@ class Panel:
             else:
                 self.axes.fill_between(x, low, high, step=step, **shade)
         self.builder.note(self, label, series)
+        if series.is_bound is not None and series.is_bound.any():
+            hollow: dict[str, Any] = {"marker": "o", "markersize": 2.8, "markerfacecolor": "white", "linestyle": "none"}
+            self.axes.plot(x[series.is_bound], y[series.is_bound], color=series_style.colour, mew=0.6, zorder=4, **hollow)
+            self.builder.mark_hollow("few answers: bound")
+            self.builder.note(self, f"bound of {label}", Series(series.x[series.is_bound], series.y[series.is_bound]))
         return line
 
     def mark_bounds(self, line: Line2D, is_bound: Column) -> None:

@@ -150,6 +150,7 @@ def _opening(data: RunData) -> dict[str, Any]:
         "decisions": [("system", "decision"), *((decision.subsystem, decision.text) for decision in answer.decisions)],
         "load_window": answer_text.load_window_sentence(answer),
         "loads": [answer_text.LOAD_COLUMNS, *answer_text.load_rows(answer)],
+        "phases": [answer_text.PHASE_COLUMNS, *answer_text.list_phase_rows(answer)],
         "incident": answer_text.incident_sentence(answer.timeline[0]) if answer.timeline else "",
         "timeline": [answer_text.TIMELINE_COLUMNS, *answer_text.timeline_rows(answer.timeline)],
     }

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
 import numpy as np
 
 from feitian_sim.experiments.answer.requests import classify_requests
-from feitian_sim.kernel.columns import peek, row_count, select
+from feitian_sim.kernel.columns import among, blocks, peek, row_count, select
 from feitian_sim.kernel.metric import Column, Floats, Tables, rows
-from feitian_sim.kernel.request_bins import request_count, weights
+from feitian_sim.kernel.request_bins import request_count, weights, with_bins
 from feitian_sim.kernel.request_latency import dropped_in_flight, has_requests, loads_of
+from feitian_sim.report.series import BAND_ERRORS, Series, window_largest, window_of, window_percentiles
 
 #: For the captions of figures.
-FAILURES_NOTE = " A request that failed or was dropped counts as no faster than any other of the run."
+FAILURES_NOTE = (
+    " A request that failed or was dropped counts as no faster than any other of the run. A hollow point is a bound: "
+    "too few requests ended in its window, and those still waiting count with their age."
+)
 
 
 class LatencySample(NamedTuple):
@@ -26,6 +30,10 @@ class LatencySample(NamedTuple):
     simulated: Column
     #: The latency of these rows is a lower bound.
     failed: Column
+    #: The true starts of the failed rows.
+    failed_start_s: Floats = np.zeros(0)
+    #: The starts of the requests that had not ended with the run. They are in none of the other arrays.
+    open_start_s: Floats = np.zeros(0)
 
 
 Latencies = Callable[[Tables], LatencySample]
@@ -43,6 +51,7 @@ def sample_latencies(run: Tables, fact: str, chosen: Mapping[str, Column], start
     """
     if not row_count(chosen):
         return LatencySample(np.zeros(0), np.zeros(0), weights({}), weights({}), np.zeros(0, dtype=np.bool_))
+    open_start_s = _list_open_starts_s(run, fact, chosen)
     ok, failed = classify_requests(fact, chosen)
     ended, failed = select(chosen, ok | failed), failed[ok | failed]
     end_s = ended["time_s"]
@@ -56,6 +65,90 @@ def sample_latencies(run: Tables, fact: str, chosen: Mapping[str, Column], start
             times_s, counts = arrivals["time_s"][counts > 0], counts[counts > 0]
             parts.append((times_s, np.zeros(len(counts)), counts, counts, np.ones(len(counts), dtype=np.bool_)))
     sample = LatencySample(*(parts[0] if len(parts) == 1 else map(np.concatenate, zip(*parts, strict=True))))
+    sample = sample._replace(
+        failed_start_s=sample.end_s[sample.failed] - sample.latency_s[sample.failed],
+        open_start_s=open_start_s,
+    )
     slowest_s = np.max(sample.latency_s, where=~sample.failed | sample.failed.all(), initial=0.0)
     np.maximum(sample.latency_s, slowest_s, out=sample.latency_s, where=sample.failed)
     return sample
+
+
+def _list_open_starts_s(run: Tables, fact: str, chosen: Mapping[str, Column]) -> Floats:
+    """Return the starts of the unfinished requests that have the loads and operations of the ``chosen`` rows."""
+    unfinished = rows(run.columns("run.unfinished"), ends_as=fact)
+    if row_count(unfinished) and has_requests(fact, chosen):
+        loads = tuple(dict.fromkeys(loads_of(chosen)))
+        unfinished = rows(unfinished, load=loads)
+        ended = with_bins(run).columns(fact)
+        if "op" in chosen and np.count_nonzero(among(loads_of(ended), loads)) > row_count(chosen):
+            unfinished = rows(unfinished, what=tuple(dict.fromkeys(peek(chosen, "op"))))
+    return np.repeat(unfinished["start_s"], unfinished["count"]) if row_count(unfinished) else np.zeros(0)
+
+
+def trace_percentile(sample: LatencySample, windows: Floats, percent: float) -> Series:
+    """Return a percentile of the requests that ended in each window, at its middle; 100 gives the slowest request.
+
+    Few requests end while they stall. A window with too few for the percentile gets a bound: the value of that rank
+    among them, or among them and the ages of those still waiting if that is higher. Only an idle window is NaN. If the
+    simulated requests stand for more, the band is their sampling error.
+    """
+    if percent == 100:
+        values_s = window_largest(sample.end_s, sample.latency_s, windows)
+    else:
+        values_s = window_percentiles(sample.end_s, sample.latency_s, windows, percent, sample.weights, sample.simulated)
+    is_sparse = np.isnan(values_s)
+    if is_sparse.any():
+        values_s[is_sparse] = list(_bound_sparse_windows(sample, windows, is_sparse, percent / 100))
+    middles_s = (windows[:-1] + windows[1:]) / 2
+    is_bound = is_sparse & np.isfinite(values_s)
+    if percent == 100 or np.sum(sample.simulated) >= np.sum(sample.weights) - 0.5:
+        return Series(middles_s, values_s, is_bound=is_bound)
+    low_s, high_s = _estimate_rank_error(sample, windows, percent / 100)
+    return Series(middles_s, values_s, np.minimum(low_s, values_s), np.maximum(high_s, values_s), is_bound)
+
+
+def _find_ranked(values: Floats, repeats: Column, share: float) -> float:
+    """Return the smallest value that more than ``share`` of all do not exceed; NaN if there is none."""
+    if not len(values):
+        return np.nan
+    order = np.argsort(values, kind="stable")
+    totals = np.cumsum(repeats[order])
+    return float(values[order[np.searchsorted(totals[:-1], share * totals[-1], side="right")]])
+
+
+def _bound_sparse_windows(sample: LatencySample, windows: Floats, is_sparse: Column, share: float) -> Iterator[float]:
+    start_s = sample.end_s - sample.latency_s
+    start_s[sample.failed] = sample.failed_start_s
+    # Of millions of requests, few touch a sparse window.
+    sparse_before = np.append(0, np.cumsum(is_sparse))
+    touches = np.empty(len(start_s), dtype=np.bool_)
+    for block in blocks(len(start_s)):
+        first = window_of(start_s[block], windows)
+        touches[block] = sparse_before[window_of(sample.end_s[block], windows) + 1] > sparse_before[first]
+    open_count = len(sample.open_start_s)
+    start_s = np.append(start_s[touches], sample.open_start_s)
+    last = np.append(window_of(sample.end_s[touches], windows), np.full(open_count, len(windows)))
+    latency_s = np.append(sample.latency_s[touches], np.zeros(open_count))
+    repeats = np.append(sample.weights[touches], np.ones(open_count))
+    for window in np.flatnonzero(is_sparse):
+        has_ended = last == window
+        is_present = has_ended | ((last > window) & (start_s < windows[window + 1]))
+        lasted_s = np.where(has_ended, latency_s, windows[window + 1] - start_s)
+        of_ended_s = _find_ranked(lasted_s[has_ended], repeats[has_ended], share)
+        yield float(np.fmax(of_ended_s, _find_ranked(lasted_s[is_present], repeats[is_present], share)))
+
+
+def _estimate_rank_error(sample: LatencySample, windows: Floats, share: float) -> tuple[Floats, Floats]:
+    """Return the 95 % interval of a percentile in each window, from that of its rank (Woodruff, JASA 47, 1952)."""
+    low_s = np.full(len(windows) - 1, np.nan)
+    high_s = low_s.copy()
+    ended_in = window_of(sample.end_s, windows)
+    for window in np.unique(ended_in):
+        is_inside = ended_in == window
+        repeats = sample.weights[is_inside].astype(np.float64)
+        excess = max(0.0, float(np.sum(repeats**2 / sample.simulated[is_inside] - repeats)))
+        half = BAND_ERRORS * np.sqrt(share * (1 - share) * excess) / np.sum(repeats)
+        low_s[window] = _find_ranked(sample.latency_s[is_inside], repeats, share - half)
+        high_s[window] = _find_ranked(sample.latency_s[is_inside], repeats, share + half)
+    return low_s, high_s

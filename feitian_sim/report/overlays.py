@@ -113,10 +113,16 @@ class _Span:
 
 
 def average_steps(runs: Sequence[Series]) -> Series:
-    """Return the mean of step curves, up to the end of the shortest."""
+    """Return the mean of step curves, up to the end of the shortest. A single run keeps its sampling error."""
+    if len(runs) == 1 and runs[0].low is not None:
+        return runs[0]
     times_s = np.unique(np.concatenate([run.x for run in runs]))
     times_s = times_s[times_s <= min(run.x[-1] for run in runs)]
     return mean_over_runs(times_s, [held(run.x, run.y, times_s) for run in runs])
+
+
+def _limit_to_whole(shares: Series) -> Series:
+    return shares if shares.high is None else replace(shares, high=np.minimum(shares.high, np.maximum(shares.y, 1.0)))
 
 
 def _draw_over_time(
@@ -130,10 +136,14 @@ def _draw_over_time(
     firsts = [variants.read_runs(point)[0] for point in variants.shown]
     span = _Span(max(run.duration_s for run in firsts), min(run.warmup_s for run in firsts))
     faults = [dict.fromkeys(replace(window, target="") for window in run.faults) for run in firsts]
+    has_sampling_error = False
     with paper_style():
         for name in names:
             label, unit, curves = panels[name]
             means = {point: average_steps(runs) for point, runs in curves.items()}
+            if unit == "ratio":
+                means = {point: _limit_to_whole(series) for point, series in means.items()}
+            has_sampling_error |= any(len(runs) == 1 and runs[0].low is not None for runs in curves.values())
             largest = max(float(series.y.max()) for series in means.values())
             scale = scale_of(unit, largest)
             panel = builder.panel(name, time_scale(span), scale, label if len(names) == 1 else fill(label, 20))
@@ -147,6 +157,7 @@ def _draw_over_time(
         shared = tuple(window for window in faults[0] if all(window in others for others in faults))
         draw_faults(builder, shared, time_scale(span))
     name, title, caption = texts
+    note += " Band: the 95 % sampling error of the simulated requests." * has_sampling_error
     return builder.finish(name, title, caption + note + " Faults: those that all variants have in run 0." * any(faults))
 
 

@@ -18,7 +18,7 @@ from feitian_sim.report.axis_units import round_window_s
 from feitian_sim.report.byte_rates import align_to_samples, operation_rate
 from feitian_sim.report.figures.operations import step_series
 from feitian_sim.report.run_data import read_document
-from feitian_sim.report.series import Floats, Series, counts, edges, held, window_largest
+from feitian_sim.report.series import Floats, Series, add_sampling_error, counts, edges, held, window_largest
 
 #: The shares at which distributions are evaluated: each percent, and ten for each decade of the tail.
 SHARES: Floats = np.array(sorted({round(share, 12) for share in (*np.linspace(0, 1, 101), *1 - np.logspace(-2, -7, 51))}))
@@ -119,4 +119,5 @@ def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str], win
         if _OPERATION in kinds or not kinds:
             aligned = align_to_samples(run, windows)
             done = rows(with_bins(run, aligned).columns(_OPERATION), load=load, ok=True)
-            curves.byte_rates[load] = step_series(aligned, [operation_rate(run, done, progress, aligned)])
+            moved = step_series(aligned, [operation_rate(run, done, progress, aligned)])
+            curves.byte_rates[load] = add_sampling_error(moved, done, "size_bytes")

@@ -7,9 +7,10 @@ variants show the mean with its confidence interval instead, as the tables of a 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from itertools import pairwise
+from statistics import NormalDist
 
 import numpy as np
 import numpy.typing as npt
@@ -18,16 +19,25 @@ from feitian_sim.experiments.results.statistics import CONFIDENCE
 from feitian_sim.kernel.metric import Column, Durations
 
 Floats = npt.NDArray[np.float64]
+#: Standard errors on each side of a band of sampling error.
+BAND_ERRORS = NormalDist().inv_cdf((1 + CONFIDENCE) / 2)
 
 
 @dataclass(frozen=True, slots=True)
 class Series:
-    """A data series. ``low`` and ``high`` bound its spread across runs, and are None for a single run."""
+    """A data series. ``low`` and ``high`` bound its spread across runs, or the sampling error of a single run."""
 
     x: Floats
     y: Floats
     low: Floats | None = None
     high: Floats | None = None
+    #: A mask of the points that rest on too few requests, or on requests that were still waiting.
+    is_bound: Column | None = None
+
+    @property
+    def measured_count(self) -> int:
+        """The number of points that have a value and are no bounds."""
+        return int(np.count_nonzero(np.isfinite(self.y if self.is_bound is None else self.y[~self.is_bound])))
 
     @property
     def largest(self) -> float:
@@ -117,6 +127,24 @@ def over_runs(x: Floats, runs: Sequence[Floats]) -> Series:
     low[known] = np.nanmin(stacked[:, known], axis=0)
     high[known] = np.nanmax(stacked[:, known], axis=0)
     return Series(x, middle, low, high)
+
+
+def add_sampling_error(steps: Series, rows: Mapping[str, Column], amount: str) -> Series:
+    """Add the 95 % band of sampling error to one run's step curve, which is proportional to the column ``amount``.
+
+    ``rows`` are the requests behind it, divided at the steps by ``with_bins``. The curve has no band if all of them
+    were simulated. The variance is that of the Horvitz-Thompson total under Poisson sampling (JASA 47, 1952). Arrivals
+    that are more regular, as in a closed loop, vary less.
+    """
+    if "simulated" not in rows or np.allclose(rows["simulated"], rows["weight"]):
+        return steps
+    amounts = rows[amount].astype(np.float64)
+    variances = amounts**2 * np.maximum(1 / rows["simulated"] - 1 / rows["weight"], 0.0)
+    window = window_of(rows["time_s"], steps.x)
+    totals = np.bincount(window, amounts, len(steps.x) - 1)
+    errors = np.sqrt(np.bincount(window, variances, len(totals))) / np.where(totals > 0, totals, np.inf)
+    half = BAND_ERRORS * steps.y * np.append(errors, errors[-1])
+    return replace(steps, low=np.maximum(steps.y - half, 0.0), high=steps.y + half)
 
 
 def mean_over_runs(x: Floats, runs: Sequence[Floats]) -> Series:

@@ -75,16 +75,18 @@ class MetricTable:
             raise ValueError(f"{head} has no statistic {tail!r}{suggestion(tail, allowed)}")
         return metric, tail
 
-    def label(self, name: str) -> str:
+    def label(self, name: str, runs: int = 1) -> str:
         """Return a readable label, such as ``read latency, p99`` for ``pangu.read_latency_s.p99``.
 
-        If the metric is unknown, return ``name`` unchanged.
+        If the metric is unknown, return ``name`` unchanged. ``runs``: the number of runs that the value is a mean of.
         """
         try:
             metric, statistic = self.split(name)
         except ValueError:
             return name
         label = f"{metric.label} ({kind_of(name)})" if kind_of(name) else metric.label
+        if statistic == "max" and runs > 1:
+            return f"{label}, mean of maxima"
         return label if statistic is None else f"{label}, {'p99.9' if statistic == 'p999' else statistic}"
 
     def _of_kind(self, name: str) -> tuple[Metric, str | None]:

@@ -16,6 +16,7 @@ from feitian_sim.experiments.answer.goals import main_values, value_names
 from feitian_sim.experiments.answer.requests import WindowStats, measure_rate, requests_of, window_stats
 from feitian_sim.experiments.answer.timeline import MOVE_NAMES, Link, incident_window, outage_spans, timeline
 from feitian_sim.experiments.answer.withheld import COPY_TIMES, MOVE_TIMES, is_load_withheld, is_tail_withheld
+from feitian_sim.experiments.answer.worst_phase import IncidentPhase, divide_incident, measure_phases, select_worst
 from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel.metric import Metric, Tables
@@ -29,8 +30,10 @@ from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.metrics import declared
 
 _MAX_HEADLINES = 4
+#: A run states it among its conditions, not among its results.
+_FILL = "pangu.fill_ratio"
 #: A rate over fewer expected requests is mostly chance: a Poisson count of 20 has a standard error of 22 %.
-_MIN_REQUESTS = 20
+MIN_RATE_REQUESTS = 20
 #: Rates cover only the faults if one of them is then below this share of its mean over the whole incident.
 _NOTABLE_RATIO = 0.9
 
@@ -51,6 +54,10 @@ class LoadResult:
     recovery: Recovery | None = None
     #: Whether too few of its requests were simulated for any statistic.
     is_withheld: bool = False
+    #: Its statistics in each of ``Answer.phases``; None where it had no request.
+    phases: tuple[WindowStats | None, ...] = ()
+    #: The index of its worst phase; None if no phase was worse than the time before the incident.
+    worst_phase: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +94,9 @@ class Answer:
     moves: tuple[str, ...] = ()
     #: What the subsystems decided in the first run.
     decisions: tuple[Decision, ...] = ()
+    #: The parts of the time from the start of the incident to the end of the first run.
+    phases: tuple[IncidentPhase, ...] = ()
+    warmup_s: float = 0.0
 
     def document(self) -> dict[str, Any]:
         """Serialize the findings as the ``answer`` entry of summary.json."""
@@ -120,6 +130,8 @@ def answer_of(
         # The timeline and the end of the incident would show how long the copies took.
         links = ()
     window = incident_window(tables, links)
+    phases = divide_incident(tables, links)
+    phase_starts_s = [start_s for phase in phases for start_s, _ in phase.spans_s]
     hides_outage = False
     loads, outages, outage_rates = [], outage_spans(tables, links), {}
     for name, found in requests.items():
@@ -127,7 +139,7 @@ def answer_of(
             loads.append(LoadResult(name, None, None, is_withheld=True))
             continue
         if found is not None and found.weight is not None and (cuts_s := [*(window or ()), *trigger_times_s(tables)]):
-            found = requests_of(tables, name, binned, scenario.used, [*cuts_s, *chain(*outages)])
+            found = requests_of(tables, name, binned, scenario.used, [*cuts_s, *chain(*outages), *phase_starts_s])
         if found is None:
             loads.append(LoadResult(name, None, None, has_requests=False))
             continue
@@ -136,15 +148,18 @@ def answer_of(
         else:
             from_s = tables.warmup_s if tables.warmup_s < window[0] else 0.0
             before, during = window_stats(found, from_s, window[0], ended_only=True), window_stats(found, *window)
+        by_phase = measure_phases(found, phases)
         if name in without_tail:
             before, during = (stats and replace(stats, p99_s=None) for stats in (before, during))
-        loads.append(LoadResult(name, before, during, recovery=recovery_of(found)))
+            by_phase = tuple(stats and replace(stats, p99_s=None) for stats in by_phase)
+        worst = select_worst(phases, by_phase, before)
+        loads.append(LoadResult(name, before, during, recovery=recovery_of(found), phases=by_phase, worst_phase=worst))
         if outages and during is not None and (rate := measure_rate(found, outages)) is not None:
             outage_rates[name] = replace(during, rate_per_s=rate)
             hides_outage |= rate < _NOTABLE_RATIO * during.rate_per_s
     outage_s = fsum(end_s - start_s for start_s, end_s in outages)
     expected = outage_s * fsum(stats.rate_per_s for load in loads if (stats := load.before or load.during))
-    if shows_outage := hides_outage and expected >= _MIN_REQUESTS:
+    if shows_outage := hides_outage and expected >= MIN_RATE_REQUESTS:
         loads = [replace(load, during=outage_rates.get(load.name, load.during)) for load in loads]
     headlines = default_headlines(declared(scenario.used), values, after_incident=has_incident)
     names = value_names(scenario.show, loaded.metrics) or headlines
@@ -156,15 +171,19 @@ def answer_of(
         loads=tuple(loads),
         bottlenecks=describe_bottlenecks(values, tables, has_load=bool(scenario.load), moves=moves),
         headlines=tuple(
-            Headline(name, loaded.metrics.label(name)) for name in names if not find_shortfall(shortfalls, name)
+            Headline(name, loaded.metrics.label(name, runs=scenario.runs))
+            for name in names
+            if not find_shortfall(shortfalls, name)
         ),
-        fill_ratio=values.get("pangu.fill_ratio"),
+        fill_ratio=values.get(_FILL),
         has_show=bool(scenario.show),
         shares_layout=scenario.shares_layout and scenario.runs > 1,
         outage_s=outage_s if shows_outage else None,
         degraded=tuple(format_degraded(tables)),
         moves=tuple(describe_moves(tables, moves)),
         decisions=collect_decisions(tables, scenario.used),
+        phases=phases,
+        warmup_s=tables.warmup_s,
     )
 
 
@@ -192,7 +211,7 @@ def default_headlines(metrics: Sequence[Metric], values: Mapping[str, float], *,
     incident, where "nothing was lost" is informative.
     """
     by_subsystem: dict[str, list[str]] = {}
-    for metric in (metric for metric in metrics if metric.headline):
+    for metric in (metric for metric in metrics if metric.headline and metric.id != _FILL):
         names = by_subsystem.setdefault(metric.id.partition(".")[0], [])
         shows_zero = after_incident and metric.category == "loss"
         names += [name for name in main_values(metric) if name in values and (values[name] or shows_zero)]

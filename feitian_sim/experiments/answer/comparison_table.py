@@ -168,6 +168,10 @@ def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]
             low, high = (percent * end for end in difference["interval"])
             below, above = value - low, high - value
             is_symmetric = max(below, above) < 1.5 * min(below, above)
+            if low < -100 <= value and baseline["value"] > 0:
+                # An amount cannot fall by more than all of it.
+                low = -100.0
+                is_symmetric = False
             spread = f"±{_rounded(max(below, above))}" if is_symmetric else f" ({_signed(low)} to {_signed(high)})"
             # The interval of skewed values can include zero although their ratios or ranges show the difference.
             if not (difference["significant"] and low <= 0 <= high):

@@ -7,7 +7,7 @@ needs no declaration to appear in the summary.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 
@@ -40,6 +40,19 @@ class WindowStats:
     offered_per_s: float | None = None
     #: The latency fields that are lower bounds.
     lower_bounds: tuple[str, ...] = ()
+    mean_s: float | None = None
+    #: The open requests that have outlasted every answered one, and a second. The others have no outcome yet.
+    overdue: int = 0
+
+    @property
+    def count(self) -> int:
+        """The number of all requests."""
+        return self.succeeded + self.errors + self.open
+
+    @property
+    def error_ratio(self) -> float:
+        """The errors as a share of the requests that ended or are overdue, as in ``ace.errors_ratio``."""
+        return self.errors / max(1, self.succeeded + self.errors + self.overdue)
 
     def latency(self, field: str) -> float | None:
         """Return the latency statistic ``field``, wrapped in ``AtLeast`` if it is only a lower bound."""
@@ -78,25 +91,37 @@ def window_stats(
     ended_within = (end_s >= from_s) & (end_s <= until_s)
     chosen = ended_within if ended_only else (end_s >= from_s) & (start_s <= until_s)
     del end_s  # Arrays of millions of requests are released as soon as possible.
-    found = requests.latency(chosen)
-    values = {"p50_s": found.quantile(0.5), "p99_s": found.quantile(0.99), "max_s": found.longest()} if found else {}
-    del found
+    stats = summarize_requests(requests, chosen, requests.count(ended_within & answered) / span_s)
     sample = Durations(requests.lasted_s(chosen & answered), recurring=requests.lasted_s(chosen & requests.in_flight))
     sample = sample.repeated(requests.weights(chosen & answered))
-    arrived = requests.count((start_s >= from_s) & (start_s <= until_s))
-    p50_s, p99_s, max_s = map(float, values.values()) if values else (None, None, None)
+    if not sample.has_backlog or requests.tables.are_closed(requests.load[:1]).any():
+        return stats
+    return replace(stats, offered_per_s=requests.count((start_s >= from_s) & (start_s <= until_s)) / span_s)
+
+
+def summarize_requests(requests: LoadRequests, chosen: Column, rate_per_s: float) -> WindowStats:
+    """Return the counts and latencies of the requests in the mask ``chosen``."""
+    sample = requests.latency(chosen)
+    if not sample:
+        return WindowStats(rate_per_s, succeeded=0, errors=0, open=0, p50_s=None, p99_s=None, max_s=None)
+    values = {
+        "p50_s": sample.quantile(0.5),
+        "p99_s": sample.quantile(0.99),
+        "max_s": sample.longest(),
+        "mean_s": sample.mean(),
+    }
+    waiting_s = requests.lasted_s(chosen & requests.in_flight)
     return WindowStats(
-        requests.count(ended_within & answered) / span_s,
-        sample.ended_count,
-        requests.count(chosen & requests.failed),
-        len(sample.recurring),
-        p50_s,
-        p99_s,
-        max_s,
-        offered_per_s=arrived / span_s
-        if sample.has_backlog and not requests.tables.are_closed(requests.load[:1]).any()
-        else None,
+        rate_per_s=rate_per_s,
+        succeeded=sample.ended_count,
+        errors=requests.count(chosen & requests.failed),
+        open=len(waiting_s),
+        p50_s=float(values["p50_s"]),
+        p99_s=float(values["p99_s"]),
+        max_s=float(values["max_s"]),
         lower_bounds=tuple(name for name, value in values.items() if isinstance(value, AtLeast)),
+        mean_s=float(values["mean_s"]),
+        overdue=int(np.count_nonzero(waiting_s > np.max(sample.ended, initial=1.0))),
     )
 
 

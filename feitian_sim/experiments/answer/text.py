@@ -6,22 +6,25 @@ from collections.abc import Callable, Sequence
 from itertools import groupby
 from operator import attrgetter
 
-from feitian_sim.experiments.answer.answer import Answer, LoadResult
+from feitian_sim.experiments.answer.answer import MIN_RATE_REQUESTS, Answer, LoadResult
 from feitian_sim.experiments.answer.requests import WindowStats
 from feitian_sim.experiments.answer.timeline import Link
+from feitian_sim.experiments.answer.worst_phase import IncidentPhase
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds
 
 Row = tuple[str, ...]
 TIMELINE_COLUMNS = ("layer", "event", "after", "lasted", "detail")
+#: A single request has a duration, but no rate and no percentiles.
 _LOAD_COLUMNS: dict[str, Callable[[WindowStats], str]] = {
-    "rate": lambda stats: format_quantity(stats.rate_per_s, "1/s"),
+    "rate": lambda stats: "-" if stats.count == 1 and stats.rate_per_s else format_quantity(stats.rate_per_s, "1/s"),
     "errors": lambda stats: _errors(stats),
-    "p50": lambda stats: format_seconds(stats.latency("p50_s")),
-    "p99": lambda stats: format_seconds(stats.latency("p99_s")),
+    "p50": lambda stats: "-" if stats.count == 1 else format_seconds(stats.latency("p50_s")),
+    "p99": lambda stats: "-" if stats.count == 1 else format_seconds(stats.latency("p99_s")),
     "max": lambda stats: format_seconds(stats.latency("max_s")),
 }
 LOAD_COLUMNS = ("load", *_LOAD_COLUMNS)
+PHASE_COLUMNS = ("load", "phase", *_LOAD_COLUMNS)
 
 
 def verdict_word(verdict: Verdict) -> str:
@@ -52,6 +55,8 @@ def found_text(verdict: Verdict) -> str:
     text = format_quantity(verdict.found, verdict.unit)
     if not verdict.held and not verdict.runs_failed:
         text += ", not finished or failed" if "_latency_s" in verdict.metric else ", not finished"
+    if verdict.held and verdict.runs > 1 and verdict.metric.endswith(".max"):
+        text += " (mean of maxima)"
     missed = verdict.runs_failed or verdict.runs - verdict.runs_held
     return f"{text} (worst; missed in {missed} of {verdict.runs} runs)" if missed and verdict.runs > 1 else text
 
@@ -88,7 +93,7 @@ def _lasted(link: Link) -> str:
 def load_window_sentence(answer: Answer) -> str:
     """Describe the time window that the table of loads covers."""
     if answer.incident_s is None:
-        return "after the warm-up"
+        return "after the warm-up" if answer.warmup_s else "over the whole run"
     start_s, end_s = answer.incident_s
     lasted = format_seconds(end_s - start_s)
     if answer.outage_s is None or format_seconds(answer.outage_s) == lasted:
@@ -99,6 +104,43 @@ def load_window_sentence(answer: Answer) -> str:
 def load_rows(answer: Answer) -> list[Row]:
     """A row for each load, with the columns ``LOAD_COLUMNS``."""
     return [_load_row(load, compared=answer.incident_s is not None) for load in answer.loads]
+
+
+def list_phase_rows(answer: Answer) -> list[Row]:
+    """Return a row for each load and each phase in which it had requests, with the columns ``PHASE_COLUMNS``."""
+    return [
+        (load.name, _format_phase(phase), *_format_phase_cells(load, phase, stats).values())
+        for load in answer.loads
+        for phase, stats in zip(answer.phases, load.phases, strict=False)
+        if stats is not None
+    ]
+
+
+def list_worst_phases(answer: Answer) -> list[str]:
+    """Return a phrase for each load that had a phase worse than the time before the incident."""
+    return [phrase for load in answer.loads if (phrase := format_worst_phase(answer, load))]
+
+
+def format_worst_phase(answer: Answer, load: LoadResult) -> str:
+    """Describe a load's worst phase, as in ``web before detection (15 min from 1 h): p99 6 s``; empty without one."""
+    if load.worst_phase is None or (stats := load.phases[load.worst_phase]) is None:
+        return ""
+    phase = answer.phases[load.worst_phase]
+    cells = _format_phase_cells(load, phase, stats)
+    values = [f"{name} {cells[name]}" for name in ("errors", "p99", "max", "rate") if cells[name] not in ("-", "0")]
+    return f"{load.name} {_format_phase(phase)}: {', '.join(values)}"
+
+
+def _format_phase(phase: IncidentPhase) -> str:
+    when = f"in {len(phase.spans_s):,} periods" if phase.spans_s[1:] else f"from {format_seconds(phase.spans_s[0][0])}"
+    return f"{phase.name} ({format_seconds(phase.duration_s)} {when})"
+
+
+def _format_phase_cells(load: LoadResult, phase: IncidentPhase, stats: WindowStats) -> dict[str, str]:
+    cells = {name: cell(stats) for name, cell in _LOAD_COLUMNS.items()}
+    if max(stats.count, (load.before or stats).rate_per_s * phase.duration_s) < MIN_RATE_REQUESTS:
+        cells["rate"] = "-"
+    return cells
 
 
 def lower_bound_notes(answer: Answer) -> list[str]:
@@ -152,8 +194,7 @@ def _change(texts: Sequence[str]) -> str:
 def _errors(stats: WindowStats) -> str:
     if not stats.errors:
         return "0"
-    share = stats.errors / (stats.errors + stats.succeeded + stats.open)
-    return f"{format_number(stats.errors)} ({format_quantity(float(f'{share:.2g}'), 'ratio')})"
+    return f"{format_number(stats.errors)} ({format_quantity(stats.error_ratio, 'ratio')})"
 
 
 def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
@@ -168,6 +209,7 @@ def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
         sentences += [f"Its effects {effects}."] if answer.timeline[1:] else []
     sentences += [f"The run ended degraded: {'; '.join(answer.degraded)}."] if answer.degraded else []
     sentences += [_load_sentence(load.name, load.before, load.during) for load in answer.loads[:3] if load.during]
+    sentences += [f"Worst phase: {phrase}." for phrase in list_worst_phases(answer)[:3]]
     sentences += [f"Load {sentence}." for sentence in backlog_sentences(answer)]
     sentences += [f"The {phrase}." for phrase in answer.moves]
     sentences += [f"Bottleneck of {what}: {text}." for what, text in answer.bottlenecks]
@@ -177,6 +219,9 @@ def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
 
 def _load_sentence(name: str, before: WindowStats | None, during: WindowStats) -> str:
     errors = f"{_errors(during)} errors" if during.errors else "no errors"
+    if during.count == 1 and before is None:
+        outcome = "failed" if during.errors else f"took {format_seconds(during.latency('max_s'))}"
+        return f"The only request of load {name} {outcome}."
     if during.p99_s is None:
         return f"Load {name} completed {format_quantity(during.rate_per_s, '1/s')} with {errors}."
     p99 = format_seconds(during.latency("p99_s"))

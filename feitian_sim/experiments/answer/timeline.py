@@ -8,9 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import islice
 
 import numpy as np
 
+from feitian_sim.experiments.answer.detections import find_detections
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
 from feitian_sim.experiments.bottleneck import MAX_ELECTION_S
 from feitian_sim.experiments.results.rollout_history import rollouts_of
@@ -27,6 +29,11 @@ _SLOW = 2.0
 #: After the recovery, slow requests count only if they are this many times as frequent as chance explains, within this
 #: many seconds on either side. By the rule of three, what none of n requests did has a probability below 3 / n.
 _BEYOND_CHANCE, _NEAR_S = 3.0, 30.0
+#: Slow requests were blocked if the longest waited for this share of their whole wave, and this many times the limit
+#: of a slow one: they ended when their cause did. Source: own choice.
+_BLOCKED_SHARE = 2 / 3
+_BLOCKED = 10.0
+_MAX_DETECTIONS = 3
 #: The number of layers from which an incident gets the figure of layers.
 _MIN_LAYERS = 4
 _MAX_TARGETS = 3
@@ -45,6 +52,11 @@ class Link:
     start_s: float
     end_s: float | None
     cause: str
+
+    @property
+    def is_outage(self) -> bool:
+        """Whether a part of the layer did not serve. Layers name such entries ``no master`` or ``partitions down``."""
+        return self.layer != _USERS and (self.what.startswith("no ") or self.what.endswith(" down"))
 
 
 _Layer = Callable[[Incident], Iterator[Span]]
@@ -90,7 +102,7 @@ def incident_window(run: Tables, links: Sequence[Link]) -> tuple[float, float] |
     recovery = [link for link in links[1:] if link.layer not in (_MONITORING, _USERS)]
     # Misplaced chunks that wait for the hardware to return are no activity.
     recovery = [link for link in recovery if link.what != _MISPLACED or link.end_s is not None]
-    first_waves = {link.what: link for link in reversed(links) if link.layer == _USERS}
+    first_waves = {link.what.replace(": blocked", ": slow"): link for link in reversed(links) if link.layer == _USERS}
     ends = [link.end_s for link in (*recovery, *first_waves.values())]
     if not recovery or trigger.layer != "hardware":
         ends.append(trigger.end_s if trigger.end_s != trigger.start_s or ends else None)
@@ -231,31 +243,41 @@ def _explain_no_master(incident: Incident, subsystem: str, start_s: float, end_s
     return "; ".join([*causes, *loading]) or "failover waits for its Nuwa session to end"
 
 
+def _detections(incident: Incident, kind: str, column: str, noun: str, verdict: str) -> Iterator[Span]:
+    """Yield the detection of each fault; of many, only the first."""
+    detections = find_detections(incident.run, kind, column, incident.start_s)
+    more = f"; the first of {len(detections):,} times" if len(detections) > _MAX_DETECTIONS else ""
+    for detection in detections[:1] if more else detections:
+        cause = f"{counted(detection.machines, noun)} declared {verdict}{more}"
+        yield "detection", detection.fault_s, detection.detected_s, cause
+
+
 def _pangu(incident: Incident) -> Iterator[Span]:
     yield from _no_master(incident, "pangu")
-    dead = incident.after("pangu.server_dead")
-    if dead:
-        yield (
-            "detection",
-            incident.start_s,
-            first_time(dead),
-            f"{counted(len(dead['time_s']), 'chunk server')} declared dead",
-        )
+    yield from _detections(incident, "pangu.server_dead", "server", noun="chunk server", verdict="dead")
     since_s, until_s, misplaced = _while_positive(incident, "pangu.misplaced", "time_s", "chunks")
     if len(misplaced):
         left, most = int(incident.run.column("pangu.misplaced", "chunks")[-1]), int(misplaced.max())
         cause = f"{left:,} still break the spread rule" if left else f"up to {most:,} broke the spread rule"
         yield overall_span(_MISPLACED, since_s, until_s, cause)
     since_s, until_s, at_risk = _while_positive(incident, "pangu.at_risk", "since_s", "at_risk")
+    repairs = incident.after("pangu.repair")
+    lost = int(incident.run.last("pangu.survival", "lost") or 0)
+    # Lost chunks stay below full redundancy for good, but no repair waits for them.
+    has_only_losses = lost > 0 and lost == incident.run.last("pangu.survival", "under_replicated")
     if len(at_risk):
         cause = "until all replicas exist, even if misplaced" if len(misplaced) else "until full redundancy"
+        if has_only_losses:
+            kinds = ("pangu.repair", "pangu.chunk_lost", "pangu.server_dead", "pangu.server_returned")
+            settled_s = max(np.max(incident.run.column(kind, "time_s"), initial=since_s[-1]) for kind in kinds)
+            until_s = np.minimum(until_s, settled_s)
+            cause = f"{counted(lost, 'chunk')} lost for good; no other is at risk"
         yield overall_span("chunks at risk", since_s, until_s, cause)
-    repairs = incident.after("pangu.repair")
     if repairs and (started := repairs["started_s"] >= incident.start_s).any():
         cause = f"{counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
         if missing := _under_replicated_at_end(incident):
             cause += f", {counted(missing, 'chunk')} degraded when the fault ended"
-        end_s = None if incident.run.last("pangu.at_risk", "at_risk") else last_time(repairs)
+        end_s = None if incident.run.last("pangu.at_risk", "at_risk") and not has_only_losses else last_time(repairs)
         yield "re-replication", float(repairs["started_s"][started].min()), end_s, cause
     for reason, what in MOVE_NAMES.items():
         summary = summarize_moves(reason, incident.run)
@@ -284,9 +306,7 @@ def _under_replicated_at_end(incident: Incident) -> int:
 
 def _fuxi(incident: Incident) -> Iterator[Span]:
     yield from _no_master(incident, "fuxi")
-    lost = incident.after("fuxi.machine_lost")
-    if lost:
-        yield "detection", incident.start_s, first_time(lost), f"{counted(len(lost['time_s']), 'machine')} declared lost"
+    yield from _detections(incident, "fuxi.machine_lost", "machine", noun="machine", verdict="lost")
     yield from _reruns(incident)
 
 
@@ -344,7 +364,12 @@ def _load(incident: Incident, load: str, requests: LoadRequests, recovered_s: fl
         slow = since & ~requests.failed & (requests.end_s - start_s > limit_s)
         if (late := slow & (start_s - requests.spread_s > recovered_s + _NEAR_S)).any():
             slow[late] = _is_burst(requests, late, slow, float(np.sum(requests.weights(before))))
-        yield from spans("slow", slow, f"took over {format_seconds(limit_s)}")
+        lasted_s = requests.lasted_s(slow)
+        for what, from_s, until_s, cause in spans("slow", slow, f"took over {format_seconds(limit_s)}"):
+            end_s = incident.run.duration_s if until_s is None else until_s
+            longest_s = np.max(lasted_s, where=(start_s[slow] >= from_s) & (start_s[slow] <= end_s), initial=0.0)
+            is_blocked = longest_s >= max(_BLOCKED_SHARE * (end_s - from_s), _BLOCKED * limit_s)
+            yield f"{load}: blocked" if is_blocked else what, from_s, until_s, cause
 
 
 def _is_burst(requests: LoadRequests, chosen: Column, slow: Column, before_count: float) -> Column:
@@ -372,12 +397,22 @@ def _alarm_times(facts: Mapping[str, Column]) -> Iterator[tuple[tuple[str, str, 
         yield (rule, subject, fired_s), time_s
 
 
+def _first_alarm(run: Tables) -> Iterator[Span]:
+    """Yield the time to the first alarm that noticed a fault, as in ``shennong.detect_s``; others are no detection."""
+    from feitian_sim.shennong.truth import alarms_of, faults_of, noticing
+
+    alarms = alarms_of(run) if run.count("shennong.watched") else []
+    faults = faults_of(run)
+    for alarm, fault in islice(noticing(alarms, faults), 1):
+        yield "detection", faults[fault].start_s, alarms[alarm].fired_s, "until the first alarm"
+
+
 def _alarms(incident: Incident) -> Iterator[Span]:
     fired = incident.after("shennong.alarm_fired")
     if fired:
         resolved_s = dict(_alarm_times(incident.after("shennong.alarm_resolved")))
         end_s = np.array([resolved_s.get(alarm, np.inf) for alarm, _ in _alarm_times(fired)])
-        yield "detection", incident.start_s, first_time(fired), "until the first alarm"
+        yield from _first_alarm(incident.run)
         yield overall_span("alarms", fired["time_s"], end_s, counted(len(end_s), "alarm"))
 
 

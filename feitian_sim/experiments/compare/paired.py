@@ -17,7 +17,7 @@ from typing import Literal
 
 import numpy as np
 
-from feitian_sim.experiments.results.statistics import CONFIDENCE, interval, mean
+from feitian_sim.experiments.results.statistics import CONFIDENCE, compute_metric_interval, interval, mean
 from feitian_sim.kernel.metric import AtLeast, upper_bound
 
 Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "one layout", "none"]
@@ -125,7 +125,7 @@ def interval_of(name: str, values: Sequence[float]) -> tuple[float, float] | Non
         found = bootstrapped(name, values, CONFIDENCE)
         if found is not None:
             return found
-    return interval(values)
+    return compute_metric_interval(name, values)
 
 
 def runs_needed(values: Sequence[float], precision: float) -> int:

@@ -401,7 +401,7 @@ class Evaluator:
         evaluation.figures["time_at_risk_s"] = means.get(AT_RISK)
         names = dict.fromkeys((AT_RISK, self._p99_metric, *(line.metric for line in self.requirements("incident"))))
         figures = {
-            name: (means[name], statistics.interval([metrics[name] for metrics in runs if name in metrics]))
+            name: (means[name], statistics.compute_metric_interval(name, [run[name] for run in runs if name in run]))
             for name in names
             # The end of a run says nothing of the time of a repair.
             if name in means and not (name == AT_RISK and any(map(_is_unfinished, runs)))

@@ -73,7 +73,8 @@ def check_runs(expectation: Expectation, runs: Sequence[Mapping[str, float]]) ->
     values = [metrics[expectation.metric] for metrics in runs if expectation.metric in metrics]
     if not values:
         return check_requirement(expectation, None)
-    found = check_requirement(expectation, statistics.mean(values), statistics.interval(values))
+    interval = statistics.compute_metric_interval(expectation.metric, values)
+    found = check_requirement(expectation, statistics.mean(values), interval)
     outcomes = [expectation.check(metrics) for metrics in runs]
     failed = sum(outcome.failed for outcome in outcomes)
     if len(values) < len(runs):

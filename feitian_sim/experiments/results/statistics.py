@@ -70,11 +70,35 @@ def over_runs(runs: Sequence[Mapping[str, float]], units: Mapping[str, str]) -> 
 
 
 def _estimate(name: str, unit: str, values: list[float]) -> Estimate:
+    return Estimate(name, unit, mean(values), compute_metric_interval(name, values), len(values))
+
+
+def compute_metric_interval(name: str, values: Sequence[float]) -> tuple[float, float] | None:
+    """Return the :func:`interval` of the metric value ``name``, cut to its range: not below 0, and a share up to 1.
+
+    Student's interval of a few skewed values reaches beyond the range. The true mean does not, so the cut loses no
+    coverage. A metric that has a negative value has no lower limit.
+    """
     low_high = interval(values)
-    if low_high and unit and min(values) >= 0:
-        # Student's interval of a few skewed times or sizes reaches below zero.
-        low_high = max(0.0, low_high[0]), low_high[1]
-    return Estimate(name, unit, mean(values), low_high, len(values))
+    if low_high is None:
+        return None
+    low, high = low_high
+    if min(values) >= 0:
+        low = max(0.0, low)
+    if max(values) <= 1 < high and _is_share(name):
+        high = 1.0
+    return low, high
+
+
+def _is_share(name: str) -> bool:
+    from feitian_sim.scenario.metrics import library
+
+    try:
+        metric, statistic = library().split(name)
+    except ValueError:
+        return False
+    is_ratio_of_losses = metric.category in ("loss", "failure") and metric.unit == "ratio"
+    return (metric.category == "share" or is_ratio_of_losses) and statistic not in ("count", "open")
 
 
 def wilson(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:

@@ -48,7 +48,7 @@ def table(summary: Part, max_metrics: int | None = None) -> tuple[list[str], lis
         [*(point["axes"].get(key, "") for key in axes), *(_cell(name, point) for name in shown)]
         for point in summary["points"]
     ]
-    return [*axes, *map(library().label, shown)], rows
+    return [*axes, *(library().label(name, runs=summary["runs"]) for name in shown)], rows
 
 
 def _cell(name: str, point: Part) -> str:
@@ -61,8 +61,13 @@ def _cell(name: str, point: Part) -> str:
 
 
 def _mean(row: Part) -> str:
-    """Format a mean, with the distance to the upper end of its 95 % interval as a share of it."""
-    high = (row["interval"] or (None, None))[1]
-    has_spread = row["value"] and high is not None and high != row["value"] and not row["at_least"]
-    spread = f" ±{math.ceil(100 * abs(high / row['value'] - 1))} %" if has_spread else ""
-    return format_quantity(measured(row), row["unit"]) + spread
+    """Format a mean with its 95 % interval: as ± a share, or by its ends if the metric's range has cut it."""
+    text = format_quantity(measured(row), row["unit"])
+    low, high = row["interval"] or (None, None)
+    if not row["value"] or low is None or high is None or low == high or row["at_least"]:
+        return text
+    percent = math.ceil(100 * abs(high / row["value"] - 1))
+    exceeds_whole = row["unit"] == "ratio" and high <= 1 < row["value"] * (1 + percent / 100)
+    if exceeds_whole or not math.isclose((low + high) / 2, row["value"]):
+        return f"{text} ({format_quantity(low, row['unit'])} to {format_quantity(high, row['unit'])})"
+    return f"{text} ±{percent} %"

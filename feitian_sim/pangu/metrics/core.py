@@ -345,7 +345,7 @@ METRICS: tuple[Metric, ...] = (
             label=f"Pangu {op.replace('-', ' ')} latency",
             category="duration",
             better="lower",
-            headline=("p99",) if op in ("read", "write") else False,
+            headline=False if op == "block-flush" else ("p99",),
             statistics=True,
             tail=op in _ONLINE,
         )

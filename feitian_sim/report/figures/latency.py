@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 
 import numpy as np
@@ -20,9 +21,9 @@ from feitian_sim.report.figures.operations import (
     shows_services,
 )
 from feitian_sim.report.figures.throughput import format_binned, format_internal, format_runs
-from feitian_sim.report.latency_samples import FAILURES_NOTE, Latencies, LatencySample, sample_latencies
+from feitian_sim.report.latency_samples import FAILURES_NOTE, Latencies, LatencySample, sample_latencies, trace_percentile
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, counts, edges, over_runs, window_largest, window_percentiles
+from feitian_sim.report.series import Floats, Series, counts, edges, over_runs
 from feitian_sim.report.style import BLACK, BLUE, DASHED, DOTTED, SOLID, VERMILLION, SeriesStyle, baseline, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -98,7 +99,7 @@ class Percentiles:
         """Mark, in each window, the lowest percentile that falls among the failed requests."""
         windows, shares = self._windows, []
         for run in self._data.runs:
-            end_s, _, weight, _, failed = self._latencies_of(with_bins(run, windows))
+            end_s, _, weight, _, failed, *_ = self._latencies_of(with_bins(run, windows))
             shares.append(counts(end_s[failed], windows, weight[failed]) / np.maximum(counts(end_s, windows, weight), 1))
         for window, share in enumerate(np.median(shares, axis=0)):
             for percent, series in self.curves.items():
@@ -135,26 +136,31 @@ def latency_panel(builder: FigureBuilder, data: RunData, name: str, curves: _Cur
 
 def percentile_curves(runs: tuple[Tables, ...], latencies_of: Latencies, windows: Floats) -> dict[int, Series]:
     """The curve of each percentile; percentiles for which no window has enough operations are left out."""
-    middles = (windows[:-1] + windows[1:]) / 2
-    curves = {}
     # One run's requests at a time.
     per_run = [
-        {percent: window_percentiles(times_s, took_s, windows, percent, weight, simulated) for percent in _PERCENTILES}
-        for times_s, took_s, weight, simulated, _ in (latencies_of(with_bins(run, windows)) for run in runs)
+        {percent: trace_percentile(sample, windows, percent) for percent in _PERCENTILES}
+        for sample in (latencies_of(with_bins(run, windows)) for run in runs)
     ]
-    for percent in _PERCENTILES:
-        series = over_runs(middles, [run[percent] for run in per_run])
-        if np.isfinite(series.y).any():
-            curves[percent] = series
-    return curves
+    return {
+        percent: _combine_runs([run[percent] for run in per_run])
+        for percent in _PERCENTILES
+        if any(run[percent].measured_count for run in per_run)
+    }
 
 
 def slowest_curve(runs: tuple[Tables, ...], latencies_of: Latencies, windows: Floats) -> Series:
-    """The maximum latency of the operations that ended in each window; NaN where none ended."""
-    ended = (latencies_of(with_bins(run, windows)) for run in runs)
-    return over_runs(
-        (windows[:-1] + windows[1:]) / 2, [window_largest(run.end_s, run.latency_s, windows) for run in ended]
-    )
+    """The maximum latency of the operations that ended in each window, or else the age of the oldest that waited."""
+    return _combine_runs([trace_percentile(latencies_of(with_bins(run, windows)), windows, 100) for run in runs])
+
+
+def _combine_runs(runs: list[Series]) -> Series:
+    """Return the median of the runs' curves, which is a bound where at least half of its values are."""
+    if len(runs) == 1:
+        return runs[0]
+    combined = over_runs(runs[0].x, [run.y for run in runs])
+    bounds = np.sum([run.is_bound for run in runs if run.is_bound is not None], axis=0)
+    values = np.sum([np.isfinite(run.y) for run in runs], axis=0)
+    return replace(combined, is_bound=2 * bounds >= np.maximum(values, 1))
 
 
 def percentile_windows(data: RunData, busiest: int) -> Floats:
@@ -166,8 +172,8 @@ def percentile_windows(data: RunData, busiest: int) -> Floats:
 def _caption(data: RunData, window_s: float, names: list[str]) -> str:
     return (
         f"Percentiles of the duration of operations ({', '.join(names)}) that ended in each window of "
-        f"{format_seconds(window_s)}. A percentile is left out of windows with too few operations to make it up: 20 for "
-        "p95, 100 for p99. A triangle at the end: the oldest operation that had not ended, if older than a window."
+        f"{format_seconds(window_s)}. A window needs 20 operations for p95, and 100 for p99. "
+        "A triangle at the end: the oldest operation that had not ended, if older than a window."
         + format_internal(data)
         + format_binned(data)
         + FAILURES_NOTE

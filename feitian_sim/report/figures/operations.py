@@ -16,6 +16,7 @@ from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import (
     Floats,
     Series,
+    add_sampling_error,
     counts,
     edges,
     held_over_runs,
@@ -80,14 +81,16 @@ def throughput(runs: tuple[Tables, ...], name: str, windows: Floats) -> Series:
     for run in runs:
         done = rows(foreground(with_bins(run, windows)), op=name, ok=True)
         rates.append(operation_rate(run, done, rows(foreground(run, _PROGRESS), op=name), windows))
-    return step_series(windows, rates)
+    series = step_series(windows, rates)
+    return add_sampling_error(series, done, "size_bytes") if len(runs) == 1 else series
 
 
 def failures(runs: tuple[Tables, ...], windows: Floats) -> Series:
     """Failed operations of loads per window, as in ``pangu.operations_failed_count``."""
     failed = [rows(with_bins(run, windows).columns("pangu.operation"), ok=False) for run in runs]
     failed = [select(run, peek(run, "load") != "") if run else run for run in failed]
-    return step_series(windows, [counts(run.get("time_s", np.zeros(0)), windows, weights(run)) for run in failed])
+    series = step_series(windows, [counts(run.get("time_s", np.zeros(0)), windows, weights(run)) for run in failed])
+    return add_sampling_error(series, failed[0], "weight") if len(runs) == 1 else series
 
 
 def step_series(windows: Floats, runs: list[Floats]) -> Series:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from functools import partial
 
-import numpy as np
-
 from feitian_sim.kernel.columns import among, peek, select
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
@@ -54,7 +52,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
 
 def _is_curve(series: Series) -> bool:
     """Return whether the series has values in more than a quarter of its windows, enough to draw a line."""
-    return int(np.count_nonzero(np.isfinite(series.y))) > len(series.y) // 4
+    return series.measured_count > len(series.y) // 4
 
 
 def _space(builder: FigureBuilder, data: RunData) -> None:

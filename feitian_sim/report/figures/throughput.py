@@ -79,7 +79,11 @@ def format_binned(data: RunData) -> str:
     """Return the caption sentence about the resolution of histograms; empty if single operations were recorded."""
     if not any(run.count("pangu.operation_bin") for run in data.runs):
         return ""
-    return " The batched model records operations per sampling interval, so shorter changes are averaged out."
+    text = " The batched model records operations per sampling interval, so shorter changes are averaged out."
+    simulated, count = (data.runs[0].total("pangu.operation_bin", column) for column in ("simulated", "count"))
+    if len(data.runs) == 1 and simulated < count:
+        text += " Only a sample of them was simulated. Band: its sampling error, 95 % for independent requests."
+    return text
 
 
 def format_runs(data: RunData) -> str:

@@ -273,7 +273,8 @@ def _check_latencies(
             own[name].to_numpy() for name in ("from_s", "time_s", "latency_s", "count", "ok")
         )
         edges_s = np.append(2 * series.x[0] * np.arange(len(series.x)), np.inf)
-        for (start_s, end_s), shown_s in zip(pairwise(edges_s), series.y, strict=True):
+        assert series.is_bound is not None
+        for (start_s, end_s), shown_s, is_bound in zip(pairwise(edges_s), series.y, series.is_bound, strict=True):
             overlaps = ((until_s > start_s) | (from_s >= start_s)) & (from_s < end_s)
             inside = overlaps & (from_s >= start_s) & (until_s <= end_s)
             is_waiting = (ok | failed) & (until_s - latency_s < start_s) & (from_s >= start_s)
@@ -287,7 +288,8 @@ def _check_latencies(
                 slower = (ok | failed) & (np.where(failed, np.maximum(latency_s, slowest_s), latency_s) > 1.001 * shown_s)
                 faster, total = ok & (latency_s < 0.999 * shown_s), count[overlaps].sum()
                 is_wrong = count[inside & slower].sum() > (1 - share) * total + 2
-                is_wrong |= not has_drops and count[inside & faster].sum() > share * total + 2
+                # A bound also counts the requests that still wait.
+                is_wrong |= not (has_drops or is_bound) and count[inside & faster].sum() > share * total + 2
             if is_wrong:
                 lost = count[inside & failed].sum()
                 problem = "leaves out failed requests" if lost else "shows a wrong percentile"

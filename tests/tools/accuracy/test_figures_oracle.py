@@ -39,8 +39,8 @@ def test_right_figures_have_no_finding(reads):
         (throughput, "throughput", lambda y: np.roll(y, 8), "the throughput figure misses reads that the disks served"),
         (throughput, "throughput", lambda y: 0.9 * y, "the throughput figure misses finished operations"),
         (traffic, "growth", lambda y: np.full_like(y, y.mean()), "the traffic figure exceeds the counters"),
-        (latency, "over_runs", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
-        (latency, "over_runs", lambda y: y / 2, "the latency figure shows a wrong percentile"),
+        (latency, "trace_percentile", lambda y: 2 * y, "the latency figure shows a wrong percentile"),
+        (latency, "trace_percentile", lambda y: y / 2, "the latency figure shows a wrong percentile"),
     ],
 )
 def test_a_distorted_curve_is_found(reads, monkeypatch, module, function, distort, cause):
