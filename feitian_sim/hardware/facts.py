@@ -210,6 +210,14 @@ class Busiest(Fact):
     busy_ratio: float
 
 
+@fact("hardware.setup_traffic", canonical=False)
+class SetupTraffic(Fact):
+    """The bytes that the links of one class had carried when a service had loaded the scenario's initial data."""
+
+    link_class: str
+    bytes: int
+
+
 @fact("hardware.traffic", canonical=False)
 class Traffic(Fact):
     """A sample of the total bytes that all links of one class have carried since the start."""

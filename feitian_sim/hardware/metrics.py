@@ -44,10 +44,12 @@ def flows_failed(tables: Tables) -> Measured:
 
 
 def carried_bytes(link_class: str, tables: Tables) -> Measured:
-    """Return the bytes carried by one link class after the warm-up; a lower bound if work is unfinished."""
+    """Return the bytes carried by one link class after warm-up and set-up; a lower bound if work is unfinished."""
     carried = tables.growth("hardware.traffic", "bytes", link_class=link_class)
     if carried is None:
         return None
+    if len(setup_bytes := tables.settled("hardware.setup_traffic", link_class=link_class).get("bytes", ())):
+        carried = float(rows(tables.columns("hardware.traffic"), link_class=link_class)["bytes"][-1] - max(setup_bytes))
     unfinished = rows(tables.columns("run.unfinished"), ends_as=_MOVES_DATA)
     finite = ("", *tables.column("run.load_complete", "load").tolist())
     has_more = len(rows(unfinished, load=finite).get("load", ())) > 0
@@ -231,8 +233,8 @@ METRICS: tuple[Metric, ...] = (
         "hardware.uplink_bytes",
         "B",
         "Bytes of transfers and messages on links between racks and core, up and down (class rack in hardware.traffic), "
-        "after the warm-up: a byte from rack to rack counts twice. A lower bound while a repair, a move or a finite "
-        "load is unfinished.",
+        "after the warm-up and the loading of ODPS's initial tables: a byte from rack to rack counts twice. A lower "
+        "bound while a repair, a move or a finite load is unfinished.",
         partial(carried_bytes, "rack"),
         label="uplink traffic, up plus down",
         category="total",

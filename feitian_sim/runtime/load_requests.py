@@ -6,7 +6,7 @@ one list, which includes both answered and unanswered requests.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -153,6 +153,11 @@ class LoadRequests:
     def count(self, chosen: Column) -> int:
         """Return the number of requests that the rows in the mask ``chosen`` stand for."""
         return int(np.sum(self.weights(chosen)))
+
+    def mark_rejections(self, answers: Collection[str] = ("",)) -> LoadRequests:
+        """Return these requests with every error as ``rejected``, but for ``answers`` and the loads' regular answers."""
+        rejected = self.where("error", lambda errors: _without_answers(self.tables, self.facts, ~among(errors, answers)))
+        return replace(self, rejected=rejected)
 
     def count_rejections_as_failures(self) -> LoadRequests:
         """Return these requests as the table of loads shows them."""

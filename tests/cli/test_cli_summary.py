@@ -60,7 +60,17 @@ def test_the_sections_come_in_order_and_before_the_figures(
     before_drawing = []
     monkeypatch.setattr(execution, "draw", lambda folder: before_drawing.append(capsys.readouterr().out) or [])
     assert _run(incident) == ExitCode.DONE
-    assert _heads(before_drawing[0]) == ["What", "PASS", "Health", "Incident", "Loads", "Limit", "Metrics", "Note"]
+    assert _heads(before_drawing[0]) == [
+        "What",
+        "PASS",
+        "Health",
+        "Incident",
+        "Loads",
+        "Worst",
+        "Limit",
+        "Metrics",
+        "Note",
+    ]
     assert "machine-crash r3/m0 at 10 s" in before_drawing[0]
     footer = capsys.readouterr().out
     assert _heads(footer) == ["Run", "Results", "Next"]

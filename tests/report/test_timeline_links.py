@@ -54,7 +54,7 @@ def test_each_layer_has_its_span_since_the_first_fault() -> None:
         ("RDS", "no primary"): (10.0, 21.0),
         ("ACE", "retries"): (11.0, 19.0),
         ("users", "web: errors"): (11.0, 19.0),
-        ("users", "web: slow"): (12.0, 15.0),
+        ("users", "web: blocked"): (12.0, 15.0),
     }
     assert spans_layers(found)
     assert incident_window(run, found) == (10.0, 100.0)

@@ -9,7 +9,7 @@ from operator import attrgetter
 from feitian_sim.experiments.answer.answer import MIN_RATE_REQUESTS, Answer, LoadResult
 from feitian_sim.experiments.answer.requests import WindowStats
 from feitian_sim.experiments.answer.timeline import Link
-from feitian_sim.experiments.answer.worst_phase import IncidentPhase
+from feitian_sim.experiments.answer.worst_phase import IncidentPhase, compute_slowdown
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds
 
@@ -117,8 +117,15 @@ def list_phase_rows(answer: Answer) -> list[Row]:
 
 
 def list_worst_phases(answer: Answer) -> list[str]:
-    """Return a phrase for each load that had a phase worse than the time before the incident."""
-    return [phrase for load in answer.loads if (phrase := format_worst_phase(answer, load))]
+    """Return a phrase for each load that has a worst phase: first by error rate, then by the rise of its latency."""
+
+    def rank(load: LoadResult) -> tuple[float, float]:
+        stats = None if load.worst_phase is None else load.phases[load.worst_phase]
+        return (stats.error_ratio, compute_slowdown(stats, load.before or stats)) if stats else (0.0, 0.0)
+
+    return [
+        phrase for load in sorted(answer.loads, key=rank, reverse=True) if (phrase := format_worst_phase(answer, load))
+    ]
 
 
 def format_worst_phase(answer: Answer, load: LoadResult) -> str:

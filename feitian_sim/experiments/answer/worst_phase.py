@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from math import fsum
+from operator import attrgetter
 
 import numpy as np
 
@@ -36,8 +37,14 @@ _UNDETECTED = "before detection"
 _REPAIR = "during repair"
 _FAILOVER = "during failover"
 _FAULT = "during the fault"
+_EARLY = "early in the fault"
 #: What follows a phase while the fault is still in force.
-_FOLLOWING = {_UNDETECTED: "after detection", _REPAIR: "after repair", _FAILOVER: "after failover"}
+_FOLLOWING = {
+    _UNDETECTED: "after detection",
+    _REPAIR: "after repair",
+    _FAILOVER: "after failover",
+    _EARLY: "later in the fault",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,9 +119,19 @@ def _list_activities(run: Tables, links: Sequence[Link], onsets_s: Sequence[floa
             f"during the {what}": [(link.start_s, find_end_s(link)) for link in links if link.what == what]
             for what in MOVE_NAMES.values()
         },
+        _EARLY: [] if undetected else list(_list_early_waves(run, links)),
         _FAULT: [(fault.start_s, fault.end_s) for fault in fault_windows(run, run.duration_s)],
         "during the rollout": [(link.start_s, find_end_s(link)) for link in links if link.layer == "Dayu"],
     }
+
+
+def _list_early_waves(run: Tables, links: Sequence[Link]) -> Iterator[Interval]:
+    """Yield the time that clients took to get around a fault by themselves, if that was less than half of the fault."""
+    waves = [(link.start_s, link.end_s) for link in links if link.layer == "users" and link.end_s is not None]
+    for fault in fault_windows(run, run.duration_s):
+        for start_s, end_s in waves:
+            if 0 <= start_s - fault.start_s <= _MAX_LEAD_S and end_s < (fault.start_s + fault.end_s) / 2:
+                yield fault.start_s, end_s
 
 
 def _list_undetected(run: Tables, onsets_s: Sequence[float]) -> list[Interval]:
@@ -126,7 +143,12 @@ def _list_undetected(run: Tables, onsets_s: Sequence[float]) -> list[Interval]:
         detected_s.setdefault(onsets_s[bisect_right(onsets_s, time_s) - 1], time_s)
     for detection in find_detections(run, "fuxi.machine_lost", "machine", onsets_s[0]):
         detected_s.setdefault(detection.fault_s, detection.detected_s)
-    return list(detected_s.items())
+    # What is found after a fault has ended, as by a new master, still starts a repair. But nobody waited for it.
+    ends_s = {fault.start_s: fault.end_s for fault in sorted(fault_windows(run, np.inf), key=attrgetter("end_s"))}
+    return [
+        (time_s if fault_s < ends_s.get(fault_s, np.inf) < time_s else fault_s, time_s)
+        for fault_s, time_s in detected_s.items()
+    ]
 
 
 def _list_repairs(run: Tables, detections_s: Sequence[float]) -> Iterator[Interval]:
@@ -183,7 +205,7 @@ def select_worst(
         before = min(active.values(), key=lambda stats: (stats.error_ratio, stats.mean_s or 0.0))
     usual_ratio = _SIMILAR * before.error_ratio
     errors = {index: stats.error_ratio for index, stats in active.items() if stats.error_ratio > usual_ratio}
-    slowdowns = {index: _compute_slowdown(stats, before) for index, stats in active.items()}
+    slowdowns = {index: compute_slowdown(stats, before) for index, stats in active.items()}
     scores = (
         {index: ratio for index, ratio in errors.items() if ratio >= _MIN_ERROR_RATIO}
         or {index: slowdown for index, slowdown in slowdowns.items() if slowdown > _SIMILAR}
@@ -193,6 +215,7 @@ def select_worst(
     return max(worst, key=lambda index: phases[index].duration_s, default=None)
 
 
-def _compute_slowdown(stats: WindowStats, before: WindowStats) -> float:
+def compute_slowdown(stats: WindowStats, before: WindowStats) -> float:
+    """Return the factor by which the p99 or the mean latency has risen, whichever is larger."""
     pairs = (stats.p99_s, before.p99_s), (stats.mean_s, before.mean_s)
     return max((now_s / usual_s for now_s, usual_s in pairs if now_s and usual_s), default=1.0)

@@ -147,6 +147,8 @@ def run_figures(assessment: Assessment) -> dict[str, Estimate]:
             )
             found |= {"durability.cross_zone_bytes": crossed, "durability.cross_zone_usd": cost}
             usd += cost * (1e12 / layout.data_bytes)
+    if "durability.unavailable_s" in found:
+        found["durability.unavailable_s"] = _capped(found["durability.unavailable_s"], YEAR_S)
     fill = Estimate.exact(assessment.fill_ratio)
     return {**found, "durability.fill_ratio": fill, "durability.usable_ratio": usable, "durability.usd_per_tb_year": usd}
 

@@ -140,7 +140,7 @@ def metric_row(estimate: Estimate) -> dict[str, Any]:
     low_high = None if estimate.interval is None else [plain(bound) for bound in estimate.interval]
     return {
         "name": estimate.name,
-        "label": library().label(estimate.name),
+        "label": library().label(estimate.name, runs=estimate.runs),
         "value": plain(estimate.value),
         "at_least": isinstance(estimate.value, AtLeast),
         "unit": estimate.unit,

@@ -60,6 +60,9 @@ def _errors(tables: Tables) -> Measured:
 
 def _errors_ratio(tables: Tables) -> Measured:
     served, failed, overdue = _outcomes(tables)
+    if tables.count("workloads.dropped"):
+        loads = tuple(dict.fromkeys(tables.column(_PAGE, "load")))
+        failed += len(tables.settled("workloads.dropped", load=loads)["load"])
     requests = served + failed + overdue
     return AtLeast(failed / requests, (failed + overdue) / requests) if overdue else ratio(failed, requests)
 
@@ -129,8 +132,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ace.errors_ratio",
         "ratio",
-        "Share of the requests after the warm-up that had an error (ace.page). A lower bound if requests were overdue at "
-        "the end (ace.requests_failed_count).",
+        "Share of the requests after the warm-up that had an error (ace.page) or were dropped on arrival. A lower bound "
+        "if requests were overdue at the end (ace.requests_failed_count).",
         _errors_ratio,
         label="page error rate",
         category="share",

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from functools import partial
 
 import numpy as np
@@ -33,9 +32,7 @@ def load_requests(tables: Tables) -> LoadRequests | None:
         op_column="name",
         is_setup=lambda load, name: (load, name) in setup,
     )
-    if statements is None:
-        return None
-    return replace(statements, rejected=statements.answered & ~statements.succeeded())
+    return None if statements is None else statements.mark_rejections()
 
 
 _measured = partial(measured, load_requests)

@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import Machine
+from feitian_sim.hardware.facts import SetupTraffic
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
@@ -80,6 +81,9 @@ class OdpsCell:
         machine = self._context.datacenter.setup_machine
         written = [self._sim.process(self._write(machine, table, partitions)) for table, partitions in self._tables]
         yield self._sim.all_of(written)
+        if written:
+            for link_class, size_bytes in self._context.datacenter.network.traffic().items():
+                self._sim.emit(SetupTraffic(link_class, size_bytes))
         self._ready.open()
 
     def _write(self, machine: Machine, table: Table, partitions: tuple[FirstPartition, ...]) -> Generator[Any, Any, None]:

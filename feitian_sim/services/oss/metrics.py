@@ -40,7 +40,8 @@ def is_failure(code: str) -> bool:
 
 def load_requests(tables: Tables) -> LoadRequests | None:
     """The requests of loads to OSS."""
-    return LoadRequests.of(tables, _OPERATION, is_failure, min_overdue_s=1.0, is_setup=lambda _, op: op in _SETUP)
+    requests = LoadRequests.of(tables, _OPERATION, is_failure, min_overdue_s=1.0, is_setup=lambda _, op: op in _SETUP)
+    return None if requests is None else requests.mark_rejections(_ANSWERS)
 
 
 _measured = partial(measured, load_requests)

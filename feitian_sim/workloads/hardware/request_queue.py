@@ -6,6 +6,7 @@ validation scenario compares the two.
 
 from __future__ import annotations
 
+from feitian_sim.hardware.facts import MachineCrashed
 from feitian_sim.kernel import Unfinished
 from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.completion import Completion
@@ -25,6 +26,7 @@ class RequestQueue:
         self.served = 0
         # Arrival times of the requests that have not been served, by number.
         self._open: dict[int, int] = {}
+        self._last_lost = 0
 
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
@@ -32,6 +34,7 @@ class RequestQueue:
         self._machine = context.datacenter.machine(self.config.machine or context.datacenter.machines[0].name)
         self._completion = Completion(context, self.name, self._is_over, lambda: not self._open)
         self._sim.final_probes.append(self._emit_open)
+        self._sim.facts.subscribe(MachineCrashed, self._note_crash)
         self._owner = context.sim.owner(f"load.{self.name}")
         self._service = context.stream(self.name, "arrivals", "service")
         self._arrivals = Arrivals(
@@ -76,7 +79,20 @@ class RequestQueue:
             return service_ns
 
         self._machine.cpu.submit(start, self._owner, self._served, self.arrived, started_ns)
+        if not self._machine.up:
+            self._emit_lost()
         self._schedule()
+
+    def _note_crash(self, _time_ns: int, crash: MachineCrashed) -> None:
+        if crash.machine == self._machine.name:
+            self._emit_lost()
+
+    def _emit_lost(self) -> None:
+        """Report the open requests as failed, each once. For the metrics of waiting they stay unfinished."""
+        for number in range(self._last_lost + 1, self.arrived + 1):
+            if number in self._open:
+                self._sim.emit(RequestEnded(self.name, self._open[number], ok=False, error="the machine is down"))
+        self._last_lost = self.arrived
 
     def _served(self, number: int, started_ns: list[int]) -> None:
         self.served += 1

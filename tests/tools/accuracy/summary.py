@@ -78,13 +78,18 @@ def check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
 def _list_facts(tables: Tables, kind: str, load: str) -> list[dict[str, Any]]:
     columns = {name: column.tolist() for name, column in tables.columns(kind).items()}
     facts = [dict(zip(columns, values, strict=True)) for values in zip(*columns.values(), strict=True)]
-    return [fact for fact in facts if fact.get("load", fact.get("owner", "").rpartition("-")[0]) == load]
+    return [fact for fact in facts if fact.get("load", re.sub(r"-\d+$", "", fact.get("owner", ""))) == load]
 
 
 def _list_requests(result: RunResult, load: str) -> list[Requests]:
     tables = result.tables
-    answers = {"NoSuchKey", *(fact["error"] for fact in _list_facts(tables, "workloads.regular_answer", load))}
+    answers = {
+        "NoSuchKey",
+        "NotModified",
+        *(fact["error"] for fact in _list_facts(tables, "workloads.regular_answer", load)),
+    }
     setup = {fact["name"] for fact in _list_facts(tables, "odps.setup_statement", load)}
+    setup |= {"create-bucket", "set-versioning", "delete-bucket"}
     kinds = ["workloads.request"] if tables.count("workloads.request", load=load) else result.facts.kinds()
     requests = []
     for kind in kinds:
@@ -92,7 +97,7 @@ def _list_requests(result: RunResult, load: str) -> list[Requests]:
         if "start_s" not in names or not names & {"ok", "error"}:
             continue
         for fact in _list_facts(tables, kind, load):
-            if fact.get("name") not in setup:
+            if fact.get("name", fact.get("op")) not in setup:
                 has_failed = not fact.get("ok", not fact.get("error")) and fact.get("error") not in answers
                 start_s = fact["start_s"]
                 end_s = fact["time_s"]

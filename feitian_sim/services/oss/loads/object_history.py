@@ -30,6 +30,7 @@ from feitian_sim.services.oss.messages import Conditions, ObjectInfo
 from feitian_sim.services.oss.object_rows import NULL
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import RegularAnswer
 from feitian_sim.workloads.history_recorder import AGAIN_NS, HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.invalid_requests.tenant import error_of
 from feitian_sim.workloads.readiness import awaiting
@@ -83,6 +84,9 @@ class ObjectHistory(HistoryOfSteps):
     def _start(self) -> Steps:
         """Create the bucket, start the clients, and optionally read and delete everything at the end."""
         yield from self._prepared(self._create())
+        # Its clients race each other on purpose.
+        for code in (NO_SUCH_BUCKET, NO_SUCH_UPLOAD, NO_SUCH_VERSION, PRECONDITION_FAILED):
+            self._sim.trace(RegularAnswer, self.name, code)
         self._recorder.start()
         if self.config.read_back is not None:
             yield from self._read_back(self.config, self.config.read_back)

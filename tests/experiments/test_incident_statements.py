@@ -1,0 +1,207 @@
+"""What the summary and the curves say of an incident: its worst phase, stalls, errors, and intervals."""
+
+import numpy as np
+import pytest
+
+from feitian_sim.cli.output import print_table
+from feitian_sim.cli.summary import _aligned
+from feitian_sim.experiments.answer import text
+from feitian_sim.experiments.answer.answer import Answer, LoadResult, default_headlines
+from feitian_sim.experiments.answer.requests import requests_of, window_stats
+from feitian_sim.experiments.answer.timeline import timeline
+from feitian_sim.experiments.answer.worst_phase import divide_incident, measure_phases, select_worst
+from feitian_sim.experiments.compare.paired import interval_of
+from feitian_sim.experiments.results.statistics import over_runs
+from feitian_sim.pangu.subsystem import PANGU
+from feitian_sim.report.latency_samples import latencies, trace_percentile
+from feitian_sim.scenario import build, load
+from feitian_sim.scenario.load import load_text
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from tests.support.load_requests import requests_at
+from tests.support.paths import REPOSITORY
+from tests.support.report.incidents import started, tables
+from tests.tools.accuracy.plotted import collect_answer, collect_lines
+from tests.tools.accuracy.summary import check_summary
+
+CASES = REPOSITORY / "tests/data/statements"
+
+
+def _facts(**columns):
+    return {name: np.array(values) for name, values in columns.items()}
+
+
+def _build_crash(**facts):
+    """A crash at 10 s of 100 s, which is detected at 20 s and repaired at 60 s."""
+    return tables(
+        faults_started=started("machine-crash", 10.0, target="r0/m0"),
+        pangu_server_dead=_facts(time_s=[20.0], server=["r0/m0"]),
+        pangu_repair=_facts(time_s=[60.0], started_s=[21.0], chunks=[3]),
+        **facts,
+    )
+
+
+@pytest.mark.parametrize(
+    ("slow_s", "failing_s", "phrases"),
+    [
+        ((19, 20), (0, 0), ["web before detection (10 s from 10 s): p99 6 s, max 6 s, rate 9/s"]),
+        ((30, 40), (0, 0), ["web during repair (40 s from 20 s): p99 6 s, max 6 s, rate 10/s"]),
+        (
+            (19, 20),
+            (70, 74),
+            ["web after repair (40 s from 1 min): errors 40 (10 %), p99 > 10 ms, max > 10 ms, rate 9/s"],
+        ),
+        ((0, 0), (0, 0), []),
+    ],
+)
+def test_the_worst_phase_is_that_in_which_the_bad_requests_started(slow_s, failing_s, phrases):
+    run = _build_crash()
+    start_s = np.arange(1000) / 10
+    lasted_s = np.where((start_s >= slow_s[0]) & (start_s < slow_s[1]), 6.0, 0.01)
+    requests = requests_at(start_s, start_s + lasted_s, (start_s >= failing_s[0]) & (start_s < failing_s[1]), 100.0)
+    phases = divide_incident(run, timeline(run, {}))
+    before = window_stats(requests, 0.0, 10.0, ended_only=True)
+    measured = measure_phases(requests, phases)
+    result = LoadResult("web", before, None, phases=measured, worst_phase=select_worst(phases, measured, before))
+    answer = Answer.from_document(Answer(loads=(result,), phases=phases).document())
+    assert text.list_worst_phases(answer) == phrases
+
+
+def test_the_phases_of_many_faults_are_pooled():
+    run = tables(
+        faults_started=started("disk-slow", *range(10, 100, 5)), faults_ended=started("disk-slow", *range(11, 100, 5))
+    )
+    phases = divide_incident(run, timeline(run, {}))
+    assert [(phase.name, phase.duration_s) for phase in phases] == [("during the fault", 18), ("after the fault", 72)]
+
+
+def test_each_crash_has_its_own_detection():
+    run = tables(
+        faults_started=started("machine-crash", 10.0, 20.0) | _facts(target=["r0/m0", "r1/m0"]),
+        pangu_server_dead=_facts(time_s=[32.0, 42.0, 90.0], server=["r0/m0", "r1/m0", "r0/m0"]),
+    )
+    spans = [(link.start_s, link.end_s, link.cause) for link in timeline(run, {})[1:]]
+    assert spans == [(10, 32, "1 chunk server declared dead"), (20, 42, "1 chunk server declared dead")]
+
+
+@pytest.mark.parametrize(("under_replicated", "end_s"), [(2, 60.0), (3, None)])
+def test_lost_chunks_leave_no_repair_unfinished(under_replicated, end_s):
+    run = _build_crash(
+        pangu_at_risk=_facts(time_s=[10.0], since_s=[10.0], at_risk=[1]),
+        pangu_survival=_facts(time_s=[100.0], lost=[2], under_replicated=[under_replicated]),
+    )
+    assert [link.end_s for link in timeline(run, {})[2:]] == [end_s, end_s]
+
+
+def test_an_alarm_about_another_machine_is_no_detection():
+    times_s = [15.0, 40.0]
+    run = _build_crash(
+        shennong_watched=_facts(time_s=[0.0], rule=["down"], detects=[""], period_s=[1.0], metric=["disk.latency_s"]),
+        shennong_alarm_fired=_facts(
+            time_s=times_s, fired_s=times_s, since_s=times_s, rule=["down"] * 2, subject=["r1/m0", "r0/m0"]
+        ),
+    )
+    assert [link.end_s for link in timeline(run, {}) if link.cause == "until the first alarm"] == [40]
+
+
+def test_requests_are_blocked_if_they_wait_for_the_end_of_the_outage():
+    start_s = np.arange(50.0)
+    loads = {
+        name: requests_at(start_s, np.where(start_s < 10, start_s + 0.01, end_s), start_s < 0, 100.0)
+        for name, end_s in (("put", 50.0), ("get", start_s + 6))
+    }
+    assert [link.what for link in timeline(_build_crash(), loads)[-2:]] == ["put: blocked", "get: slow"]
+
+
+def test_a_percentile_is_a_bound_while_requests_wait_and_missing_only_when_idle():
+    """After 200 fast requests, one waits from 12 s to 25 s, and another from 45 s to the end."""
+    start_s = np.append(np.arange(200) / 25, 12.0)
+    run = tables(
+        ace_page=_facts(start_s=start_s, time_s=np.append(start_s[:-1] + 0.1, 25), load=["web"] * 201, error=[""] * 201),
+        run_unfinished=_facts(start_s=[45.0], load=["web"], ends_as=["ace.page"], count=[1]),
+    )
+    curve = trace_percentile(latencies("ace.page")(run), np.array([0.0, 10, 20, 30, 40, 100]), 99)
+    assert curve.y == pytest.approx([0.1, 8, 13, np.nan, 55], nan_ok=True)
+    assert curve.is_bound.tolist() == [False, True, True, False, True]
+
+
+@pytest.mark.slow
+def test_a_sampled_run_shows_its_stall_and_its_sampling_error():
+    loaded = load(CASES / "stall-before-detection.yaml")
+    result = build(loaded).run()
+    answer = collect_answer(loaded, result)
+    (reads,) = answer.loads
+    assert answer.phases[reads.worst_phase].name == "before detection"
+    assert reads.during.p99_s < 1 < 6 < reads.phases[reads.worst_phase].p99_s
+    assert not list(check_summary(loaded, result))
+    curve = collect_lines(result, "throughput")["throughput", "read"]
+    assert 0.88 < np.mean((curve.low < 40 * 2**20) & (curve.high > 40 * 2**20)) < 1
+
+
+@pytest.mark.slow
+def test_a_failed_statement_is_an_error_and_loading_tables_is_no_traffic():
+    loaded = load(CASES / "failed-statement-shows-no-error.yaml", ("duration=30s",))
+    result = build(loaded).run()
+    assert text.load_rows(collect_answer(loaded, result))[0][2] == "1 (33.3 %)"
+    assert result.metrics["hardware.uplink_bytes"] < 1e7
+
+
+def test_requests_that_a_crash_loses_are_errors_and_the_oracle_reads_the_text(monkeypatch):
+    """Ten arrive each second: 20 while the machine is down, and one is on the CPU when it crashes."""
+    loaded = load_text(
+        "name: crash\nduration: 9s\ncluster: {racks: 1, machines_per_rack: 1}\n"
+        "load: [{kind: requests, arrival: {kind: constant, rate: 10/s}, service: 100ms}]\n"
+        "faults: [{kind: machine-crash, at: 3020ms, duration: 2s, target: {machine: r0/m0}}]"
+    )
+    result = build(loaded).run()
+    assert collect_answer(loaded, result).loads[0].during.errors == 21
+    assert not list(check_summary(loaded, result))
+    monkeypatch.setattr(text, "format_number", lambda count: str(count + 1))
+    assert "the error count of the worst phase differs from the facts" in dict(check_summary(loaded, result))
+
+
+def test_an_object_that_is_rejected_is_an_error():
+    errors = ["NoSuchKey", "EntityTooLarge"]
+    run = tables(oss_operation=_facts(load=["web"] * 2, op=["put"] * 2, start_s=[0, 1], time_s=[1, 2], error=errors))
+    assert window_stats(requests_of(run, "web", ["oss.operation"], SUBSYSTEMS), 0, 100).errors == 1
+
+
+def test_a_request_that_has_just_started_does_not_lower_the_error_rate():
+    requests = requests_at([0.0, 1.0, 9.9], [0.5, 2.0, np.inf], [False, True, False], 10.0)
+    assert window_stats(requests, 0, 10).error_ratio == 0.5
+
+
+def test_a_single_job_has_only_a_duration():
+    answer = Answer(loads=(LoadResult("job", None, window_stats(requests_at([0.0], [5.0], [False], 10.0), 0, 10)),))
+    assert text.load_rows(answer) == [("job", "-", "0", "-", "-", "5 s")]
+    assert text.load_window_sentence(answer) == "over the whole run"
+
+
+def test_no_table_cuts_a_value(capsys):
+    cell = "a long detail " * 20 + "17.3 min"
+    print_table(["detail"], [[cell]], fold=False)
+    assert cell in capsys.readouterr().out
+    assert " ".join(_aligned([("users", cell)])).split() == ["users", *cell.split()]
+
+
+def test_the_headline_of_a_block_load_is_its_latency():
+    values = {"pangu.block_write_latency_s.p99": 0.01, "pangu.fill_ratio": 1e-7}
+    assert default_headlines(PANGU.metrics, values, after_incident=False) == ["pangu.block_write_latency_s.p99"]
+
+
+def test_a_mean_over_runs_is_not_called_a_maximum():
+    assert library().label("pangu.failover_s.max", runs=5) == "Pangu master failover, mean of maxima"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "values", "expected"),
+    [
+        ("nuwa.sessions_expired_count", [0, 0, 0, 0, 10], (0, 7.553)),
+        ("oss.available_ratio", [1, 1, 1, 1, 0], (0.2447, 1)),
+        ("nuwa.sessions_expired_count", [1, 1, 1, 1, 0], (0.2447, 1.355)),
+    ],
+)
+def test_an_interval_stays_in_the_range_of_its_metric(name, values, expected):
+    (estimate,) = over_runs([{name: value} for value in values], {})
+    assert estimate.interval == interval_of(name, values) == pytest.approx(expected, rel=1e-3)
