@@ -132,7 +132,8 @@ def test_a_sampled_run_shows_its_stall_and_its_sampling_error():
     answer = collect_answer(loaded, result)
     (reads,) = answer.loads
     assert answer.phases[reads.worst_phase].name == "before detection"
-    assert reads.during.p99_s < 1 < 6 < reads.phases[reads.worst_phase].p99_s
+    assert reads.during.p99_s < 0.2
+    assert 1 < reads.phases[reads.worst_phase].p99_s < 6.1
     assert not list(check_summary(loaded, result))
     curve = collect_lines(result, "throughput")["throughput", "read"]
     assert 0.88 < np.mean((curve.low < 40 * 2**20) & (curve.high > 40 * 2**20)) < 1

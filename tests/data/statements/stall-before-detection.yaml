@@ -1,4 +1,4 @@
-# Reads that try a dead server wait 6 s until it is detected. The much longer repair hides that in the incident's p99.
+# Reads that try a dead server wait up to 6 s until it is detected. The longer repair hides that in the incident's p99.
 name: stall-before-detection
 duration: 1h
 cluster: {racks: 5, machines_per_rack: 2, machine: {disks: 4}}

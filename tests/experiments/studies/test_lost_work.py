@@ -211,4 +211,6 @@ def test_a_sweep_shows_intervals_and_says_if_its_points_are_identical(
     for axis, is_identical in (("question=a,b", True), ("load[0].service.mean=1ms,2ms", False)):
         invoke([*arguments, "--vary", axis])
         printed = capsys.readouterr().out
-        assert ("The runs are identical at all points" in printed, printed.count("s ±") >= 2) == (is_identical, True)
+        assert ("The runs are identical at all points" in printed) == is_identical
+        # An interval that is cut at zero is given by its ends.
+        assert printed.count("s ±") + printed.count("s (0 s to ") >= 2
