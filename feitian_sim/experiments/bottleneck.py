@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from feitian_sim.hardware import bottleneck_metrics as hardware
-from feitian_sim.hardware.facts import Busiest
+from feitian_sim.experiments.load_limit import find_load_limit
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.remedy import Direction, Remedy, format_remedies
@@ -15,11 +14,9 @@ from feitian_sim.pangu.metrics.moves import find_blocked_drains, measure_paused_
 from feitian_sim.pangu.move_facts import MoveLimited
 from feitian_sim.pangu.placement.policy import DISKS_FULL
 from feitian_sim.pangu.repair_limits import DISK_SPACE, LIMITS, NO_TARGET
-from feitian_sim.runtime.subsystem import resource_types
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from feitian_sim.runtime.load_limits import MeteredRun
+from feitian_sim.scenario.model import Scenario
 
-#: Below this utilisation a resource does not count as limiting: an M/M/1 queue then waits less than it is served.
-_BUSY = 0.5
 #: A Paxos group that is leaderless for longer has no majority. Assumption: an election takes well under a second.
 MAX_ELECTION_S = 10.0
 #: By the reason of moves: the section with their limits.
@@ -121,43 +118,73 @@ def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
     return Bottleneck("detection", min(1.0, detection_s / at_risk_s), "pangu.heartbeat.timeout")
 
 
-def load_bottleneck(values: Mapping[str, float], tables: Tables | None = None) -> Bottleneck | None:
-    """Return the busiest resource, however low its utilisation, or None if none was measured.
+@dataclass(frozen=True, slots=True)
+class LoadBottleneck(Bottleneck):
+    """The limit of the loads. If nothing ``is_saturated``, it is their largest cost or else the busiest resource."""
 
-    If ``tables`` is given, the result includes the name of the specific resource.
+    is_saturated: bool = True
+    #: Remedies that raise the throughput of closed loads, but do not shorten a request.
+    more_clients: tuple[Remedy, ...] = ()
+
+    @property
+    def text(self) -> str:
+        """See :attr:`Bottleneck.text`."""
+        text = super(LoadBottleneck, self).text
+        if not self.is_saturated:
+            # An average says nothing about a short incident.
+            text = f"nothing is saturated on average; {text}"
+        if self.more_clients:
+            text += f"; for more throughput, {format_remedies(self.more_clients)}"
+        return text
+
+
+def load_bottleneck(
+    values: Mapping[str, float], tables: Tables | None = None, scenario: Scenario | None = None
+) -> LoadBottleneck | None:
+    """Return the limit of the loads, or None if nothing was measured.
+
+    Without ``tables`` and ``scenario`` the result is a type of resource with its general key.
     """
-    busiest = max(
-        resource_types(SUBSYSTEMS), key=lambda resource_type: values.get(hardware.metric_id(resource_type), 0.0)
-    )
-    share = values.get(hardware.metric_id(busiest), 0.0)
-    if not share > 0:
+    run = None if tables is None or scenario is None else MeteredRun(scenario, values, tables)
+    limit = find_load_limit(values, run)
+    if limit is None:
         return None
-    name = "" if tables is None else tables.lookup(Busiest.kind, "resource_type", "resource").get(busiest.name, "")
-    # The workers of OTS are those of a Fuxi service that OTS configures.
-    is_ots = busiest.name == "worker" and any(value for metric, value in values.items() if metric.startswith("ots."))
-    resource = f"{busiest.label} {name}" if name and name != busiest.name else f"busiest {busiest.label}"
-    return Bottleneck(
-        resource,
-        share,
-        "ots.threads" if is_ots else busiest.key,
-        "busy",
-        "lower" if busiest.name in ("proxy", "rpc_server") else "raise",
+    direction, key = limit.remedies[0] if limit.remedies else (None, limit.key)
+    return LoadBottleneck(
+        resource=limit.resource,
+        share=limit.share,
+        key=key,
+        measure=limit.measure,
+        direction=direction,
+        alternatives=limit.remedies[1:],
+        is_saturated=limit.is_saturated,
+        more_clients=limit.more_clients,
     )
 
 
 def find_bottlenecks(
-    values: Mapping[str, float], tables: Tables, *, has_load: bool, moves: Iterable[str] = _MOVES
+    values: Mapping[str, float],
+    tables: Tables,
+    *,
+    has_load: bool,
+    moves: Iterable[str] = _MOVES,
+    scenario: Scenario | None = None,
 ) -> dict[str, Bottleneck]:
     """Return a run's bottlenecks by subject; see :func:`describe_bottlenecks`."""
     limits = {"time at risk": detection_bottleneck(values), "repair": repair_bottleneck(values)}
     limits |= {reason: move_bottleneck(reason, tables) for reason in moves}
     if has_load:
-        limits["load"] = load_bottleneck(values, tables)
+        limits["load"] = load_bottleneck(values, tables, scenario)
     return {subject: limit for subject, limit in limits.items() if limit is not None}
 
 
 def describe_bottlenecks(
-    values: Mapping[str, float], tables: Tables, *, has_load: bool, moves: Iterable[str] = _MOVES
+    values: Mapping[str, float],
+    tables: Tables,
+    *,
+    has_load: bool,
+    moves: Iterable[str] = _MOVES,
+    scenario: Scenario | None = None,
 ) -> tuple[tuple[str, str], ...]:
     """Return a run's bottlenecks as (subject, description) pairs.
 
@@ -167,11 +194,11 @@ def describe_bottlenecks(
     limits = find_bottlenecks(values, tables, has_load=False, moves=moves)
     found = [(subject, limit.text) for subject, limit in limits.items()]
     if has_load and len(full_s := tables.column("pangu.cluster_full", "time_s")):
-        found.append(("load", f"disk space, full after {format_seconds(full_s[0])} (cluster.machine.disk.capacity)"))
-    elif has_load and (load := load_bottleneck(values, tables)):
-        # An average says nothing about a short incident, so a low one is not reported as "no bottleneck".
-        prefix = "" if load.share >= _BUSY else "on average the busiest is "
-        found.append(("load", prefix + (load.text.removeprefix("busiest ") if prefix else load.text)))
+        found.append(
+            ("load", f"disk space, full after {format_seconds(full_s[0])} (raise cluster.machine.disk.capacity)")
+        )
+    elif has_load and (load := load_bottleneck(values, tables, scenario)):
+        found.append(("load", load.text))
     return tuple(found)
 
 
@@ -183,7 +210,7 @@ def compare_bottlenecks(values: Mapping[str, Mapping[str, float]]) -> list[str]:
         groups: dict[tuple[str, str, str], dict[str, float]] = {}
         for variant, means in values.items():
             found = find(means)
-            if found is not None and (find is not load_bottleneck or found.share >= _BUSY):
+            if found is not None and (not isinstance(found, LoadBottleneck) or found.is_saturated):
                 groups.setdefault((found.resource, found.measure, found.advice), {})[variant] = found.share
         clauses = []
         for (resource, measure, key), shares in groups.items():

@@ -6,7 +6,8 @@ from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
+from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack, resolved
 
 if TYPE_CHECKING:
@@ -23,6 +24,11 @@ def _features(config: FuxiConfig, subsystems: Collection[str]) -> Iterator[str]:
         yield "fuxi-files"
     if config.packages:
         yield "fuxi-packages"
+
+
+def _advise_on_virtual(scenario: Any) -> Iterator[Remedy]:
+    names = list(scenario.fuxi.resources.virtual)
+    yield Remedy("raise", f"fuxi.resources.virtual.{names[0]}" if len(names) == 1 else "fuxi.resources.virtual")
 
 
 def _build(context: CellContext, config: FuxiConfig, **options: Any) -> object:
@@ -77,10 +83,20 @@ FUXI = Subsystem(
             "Units of resources that applications have requested and not been granted; of the active FuxiMaster.",
         ),
     ),
-    thread_pools=(
+    resources=(
         ResourceType("scheduler", "scheduler", "fuxi.concurrent_decisions"),
         ResourceType("worker", "worker threads", "load.service.roles.threads"),
+        ResourceType("fuxi_cpu", "Fuxi's cores", "cluster.machine.cores", meter="queue"),
+        ResourceType("fuxi_memory", "Fuxi's memory", "cluster.machine.memory", meter="queue"),
+        ResourceType("fuxi_storage", "Fuxi's storage", "fuxi.resources.storage", meter="queue"),
+        ResourceType("fuxi_gpu", "Fuxi's GPUs", "cluster.machine.gpus", meter="queue"),
+        ResourceType(
+            "fuxi_virtual", "virtual resource", "fuxi.resources.virtual", meter="queue", advise=_advise_on_virtual
+        ),
+        ResourceType("fuxi_quota", "quota of group", "fuxi.schedule.groups.maximum", meter="queue"),
+        ResourceType("fuxi_masters", "share of JobMasters", "fuxi.schedule.master_share", meter="queue"),
     ),
+    load_limits="feitian_sim.fuxi.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.fuxi.metrics:METRICS",
     load_metrics="fuxi.job_completion_s fuxi.request_latency_s",
     loads=(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.hardware.facts import Busiest
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel.metric import Metric, Tables
 
 
@@ -21,13 +21,17 @@ def _busy_ratio(resource_type: ResourceType, tables: Tables) -> float | None:
 
 def utilization_metric(resource_type: ResourceType) -> Metric:
     """Return the metric of the busiest resource of this type."""
+    meaning = (
+        "the time in which requests wait for it"
+        if resource_type.meter == "queue"
+        else "the time that its work takes at full capacity (of a link, in its busier direction)"
+    )
     return Metric(
         metric_id(resource_type),
         "ratio",
-        f"Utilisation of the busiest resource of this type: {resource_type.label} ({resource_type.key}). It is the busy "
-        "time, integrated over all work after the warm-up while a load is active (from its start until it is "
-        "complete; without loads, always), over that time; of a link in its busier direction, of cores and threads the "
-        f"mean. {Busiest.kind} names the resource.",
+        f"Utilisation of the busiest resource of this type: {resource_type.label} ({resource_type.key}). It is "
+        f"{meaning}, as a share of the time after the warm-up in which a load is active (from the end of its set-up "
+        f"until it is complete; without loads, always). {Busiest.kind} names the resource.",
         partial(_busy_ratio, resource_type),
         label=f"busiest {resource_type.label}",
         category="share",

@@ -11,22 +11,19 @@ from typing import Any
 
 from feitian_sim.hardware.power.draw import PowerDraw
 from feitian_sim.hardware.service_queue import QueueAccount, Service, ServiceQueue
-from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Owner, Simulation
 
 
 class Cpu:
     """The cores of one machine."""
 
-    __slots__ = ("_fault_factor", "_halted", "_on_pace", "_queue", "_variation", "thread_pools")
+    __slots__ = ("_fault_factor", "_halted", "_on_pace", "_queue", "_variation")
 
     def __init__(self, sim: Simulation, cores: int) -> None:
         self._queue = ServiceQueue(sim, cores)
         self._halted = False
         self._fault_factor = self._variation = 1.0
         self._on_pace: list[Callable[[], object]] = []
-        #: The thread pools of its processes by type and name: their threads, and the integral of the busy ones.
-        self.thread_pools: dict[tuple[str, str], tuple[int, TimeIntegral]] = {}
 
     @property
     def cores(self) -> int:
@@ -50,12 +47,6 @@ class Cpu:
     def book(self, account: QueueAccount) -> None:
         """Attach usage counters that are notified when jobs start and end."""
         self._queue.account = account
-
-    def thread_pool(self, sim: Simulation, resource_type: str, name: str, threads: int, owner: Owner) -> TimeIntegral:
-        """The meter of a process's busy threads, for :mod:`.utilization`. It falls to 0 when the owner dies."""
-        _, busy = self.thread_pools.setdefault((resource_type, name), (threads, TimeIntegral(sim)))
-        owner.on_death(lambda: busy.change(-busy.level))
-        return busy
 
     @property
     def waiting(self) -> int:

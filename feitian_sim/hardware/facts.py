@@ -218,6 +218,18 @@ class SetupTraffic(Fact):
     bytes: int
 
 
+@fact("hardware.metered", canonical=False)
+class Metered(Fact):
+    """The total of a meter over the same time as ``hardware.busiest``: seconds, or a count if its name says so.
+
+    A meter is a type of resource or a cause of service time. ``resource`` is one of the busiest, or empty for all.
+    """
+
+    meter: str
+    resource: str
+    total: float
+
+
 @fact("hardware.traffic", canonical=False)
 class Traffic(Fact):
     """A sample of the total bytes that all links of one class have carried since the start."""

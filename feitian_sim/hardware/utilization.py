@@ -1,7 +1,8 @@
-"""Utilisation: the share of the measured time for which each resource was busy, and the busiest one of each type.
+"""Utilisation: the used share of the capacity of each resource, and the busiest one of each type.
 
-Busy time is integrated as the work is done. The measured time starts at the end of the warm-up or the start of the first
-load, whichever is later. It leaves out the *pauses*, in which every load is complete or has yet to start.
+Busy time is integrated as the work is done. The measured time starts at the end of the warm-up or when the first
+load has finished its set-up, whichever is later.
+It leaves out the *pauses*, in which every load is complete or has yet to start.
 """
 
 from __future__ import annotations
@@ -9,41 +10,21 @@ from __future__ import annotations
 import math
 from array import array
 from collections import defaultdict
-from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, NamedTuple
+from collections.abc import Callable, Collection, Iterator, Mapping
+from typing import TYPE_CHECKING
 
-from feitian_sim.hardware.facts import Busiest
+from feitian_sim.hardware.facts import Busiest, Metered
 from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND, LoadComplete
 from feitian_sim.kernel.unfinished import LoadPeriod
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.datacenter import DataCenter
+    from feitian_sim.hardware.disk.disk import Disk
 
 
-class ResourceType(NamedTuple):
-    """A type of resource: its name in facts and metric ids, its label, and the scenario key that sets its capacity."""
-
-    name: str
-    label: str
-    key: str
-
-
-#: The resources that belong to no subsystem. Subsystems declare theirs in ``Subsystem.thread_pools``.
-RESOURCE_TYPES = (
-    ResourceType("disk", "disk", "cluster.machine.disk"),
-    ResourceType("nic", "NIC", "cluster.machine.nic"),
-    ResourceType("uplink", "uplink", "cluster.network.uplink"),
-    ResourceType("core", "network core", "cluster.network.core"),
-    ResourceType("zone_link", "zone link", "cluster.zones.bandwidth"),
-    ResourceType("fabric", "fat-tree link", "cluster.network.link"),
-    ResourceType("client_nic", "client NIC", "cluster.clients.nic"),
-    ResourceType("client_uplink", "client uplink", "cluster.clients.uplink"),
-    ResourceType("cpu", "CPU", "cluster.machine.cores"),
-    ResourceType("proxy", "RPC proxy", "kuafu.cpu_per_message"),
-    ResourceType("rpc_server", "server thread", "load.rpc.service"),
-)
-
+#: The channel of totals that are no resource's busy time: costs and counts.
+_TOTAL = -1
 
 _BusySeconds = dict[tuple[str, str, int], float]
 
@@ -51,7 +32,8 @@ _BusySeconds = dict[tuple[str, str, int], float]
 class Utilization:
     """Finds the busiest resources of a data centre.
 
-    A model without messages gives the busy seconds of links by ``by_link()``, of RPC threads by ``by_proxy(machine)``.
+    A model without messages gives the busy seconds of links by ``by_link()``, of RPC threads by ``by_proxy(machine)``,
+    and by ``spare_s()`` the part of each disk's busy seconds that used no capacity (:attr:`.DiskQueue.spare_ns`).
     """
 
     def __init__(
@@ -59,7 +41,9 @@ class Utilization:
         datacenter: DataCenter,
         by_link: Callable[[], defaultdict[int, float]] | None = None,
         by_proxy: Callable[[int], float] | None = None,
+        spare_s: Callable[[], Mapping[str, float]] = dict,
     ) -> None:
+        self._spare_s = spare_s
         self._has_messages = by_link is None
         self._by_proxy = by_proxy
         self._by_link = by_link or datacenter.network.link_busy_now_s
@@ -73,16 +57,30 @@ class Utilization:
         # The start of each load that is not complete, and the periods of those that are.
         self._starts_ns: dict[str, int] = {}
         self._periods: list[LoadPeriod] = []
+        # The loads that report the end of their set-up, and have not done so yet.
+        self._preparing: set[str] = set()
         # During a pause, the reading at its start; and the time and busy seconds of the pauses that have ended.
         self._paused: tuple[int, _BusySeconds] | None = None
         self._idle_ns = 0
         self._idle_s: _BusySeconds = {}
 
-    def follow(self, starts_ns: Mapping[str, int]) -> None:
-        """Pause while none of these loads is active. The caller must :meth:`resume` at each of their starts."""
+    def follow(self, starts_ns: Mapping[str, int], preparing: Collection[str] = ()) -> None:
+        """Pause while none of these loads is active.
+
+        The caller must :meth:`resume` at each of their starts, and call :meth:`end_setup` for those in ``preparing``.
+        """
+        self._preparing = set(preparing)
         self._starts_ns = dict(starts_ns)
         if self._datacenter.sim.facts.wants(Busiest):
             self._datacenter.sim.facts.subscribe(LoadComplete, self._note_complete)
+
+    def end_setup(self, load: str) -> None:
+        """Restart the measurement if ``load`` is the first to issue requests, and does so later than its ``start``."""
+        sim = self._datacenter.sim
+        due = {name for name, start_ns in self._starts_ns.items() if start_ns < sim.now}
+        if due and due <= self._preparing and not self._periods and sim.facts.wants(Busiest):
+            self.reset()
+        self._preparing.discard(load)
 
     def _note_complete(self, _time_ns: int, complete: LoadComplete) -> None:
         if complete.load not in self._starts_ns:
@@ -121,8 +119,10 @@ class Utilization:
 
     def emit_since(self, warmup_ns: int) -> None:
         """Emit the busiest resources again, measured from the :meth:`mark` nearest to ``warmup_ns``."""
-        self._since_ns, busy_s = self._marks[min(self._marks, key=lambda time_ns: abs(time_ns - warmup_ns))]
-        self._before_s = dict(zip(self._channels, busy_s, strict=False))
+        since_ns, busy_s = self._marks[min(self._marks, key=lambda time_ns: abs(time_ns - warmup_ns))]
+        if since_ns >= self._since_ns:
+            self._since_ns = since_ns
+            self._before_s = dict(zip(self._channels, busy_s, strict=False))
         self.emit(with_idle=True)
 
     def reset(self) -> None:
@@ -149,7 +149,7 @@ class Utilization:
         channels: dict[str, int] = {}
         for (resource_type, name, channel), total_s in totals_s.items():
             busy_s = total_s - self._before_s.get((resource_type, name, channel), 0.0)
-            if busy_s > busiest.get(resource_type, (-1.0 if with_idle and total_s else 0.0, ""))[0]:
+            if channel != _TOTAL and busy_s > busiest.get(resource_type, (-1.0 if with_idle and total_s else 0.0, ""))[0]:
                 busiest[resource_type] = max(0.0, busy_s), name
                 channels[resource_type] = channel
         for uplink, nic in (("uplink", "nic"), ("client_uplink", "client_nic")):
@@ -163,6 +163,36 @@ class Utilization:
             if busy_ratio > 1.0 and (self._has_messages or math.isclose(busy_ratio, 1.0, rel_tol=1e-6)):
                 busy_ratio = 1.0
             sim.emit(Busiest(resource_type, name, busy_ratio))
+        sim.emit(Metered("measured", "", (measured_ns - self._since_ns) / SECOND))
+        self._emit_totals(totals_s, {name for _, name in busiest.values()})
+
+    def _emit_totals(self, totals_s: _BusySeconds, busiest: Collection[str]) -> None:
+        """Emit the growth of each meter, in all and at the ``busiest`` resources; of a pool, summed over its servers."""
+        sim = self._datacenter.sim
+        servers = {key: capacity for key, (capacity, _) in sim.meters.items()}
+        servers |= {("cpu", machine.name): machine.cpu.cores for machine in self._datacenter.machines}
+        sums: defaultdict[tuple[str, str], float] = defaultdict(float)
+        for key, total_s in totals_s.items():
+            meter, name, _ = key
+            growth = (total_s - self._before_s.get(key, 0.0)) * servers.get((meter, name), 1)
+            sums[meter, ""] += growth
+            if name in busiest:
+                sums[meter, name] += growth
+        for (meter, name), total in sums.items():
+            sim.emit(Metered(meter, name, max(0.0, total)))
+
+    def _read_meters(self) -> Iterator[tuple[tuple[str, str, int], float]]:
+        """Yield the totals that the software has metered. A meter without the name of a resource is not one."""
+        sim = self._datacenter.sim
+        messenger = self._datacenter.network.messenger
+        for (resource_type, name), (capacity, meter) in sim.meters.items():
+            yield (resource_type, name, 0 if name else _TOTAL), meter.total / capacity / SECOND
+        for (cost, name), cost_ns in sim.costs_ns.items():
+            yield (cost, name, _TOTAL), cost_ns / SECOND
+        for name, count in (*sim.counts.items(), ("messages_count", messenger.sent_count)):
+            yield (name, "", _TOTAL), count
+        for level, latency_ns in messenger.sum_latencies_ns():
+            yield (f"latency.{level}", "", _TOTAL), latency_ns / SECOND
 
     def _busy_s(self, time_ns: int) -> _BusySeconds:
         """Return the busy seconds so far by (resource type, name, channel).
@@ -174,6 +204,9 @@ class Utilization:
         network, clients = datacenter.network, f"{datacenter.client_rack.name}/"
         by_link = self._by_link()
         found: defaultdict[tuple[str, str, int], float] = defaultdict(float)
+        spare_s = self._spare_s()
+        for key, total in self._read_meters():
+            found[key] += total
         for machine in (*datacenter.machines, *datacenter.client_machines):
             sent_ns, received_ns, thread_ns = network.messenger.busy_ns(machine)
             if sent_ns or received_ns:
@@ -185,13 +218,13 @@ class Utilization:
                 found["proxy", machine.name, 0] = self._by_proxy(machine.index)
             if machine.cpu.power is not None:
                 found["cpu", machine.name, 0] = machine.cpu.power.busy_ns / SECOND
-            for (resource_type, name), (threads, busy) in machine.cpu.thread_pools.items():
-                found[resource_type, name, 0] += busy.total / threads / SECOND
             for disk in machine.disks:
                 bulk_s = max(by_link.get(link, 0.0) for link in (*disk.read_links, *disk.write_links))
                 if bulk_s or disk.queue_busy_ns or disk.scrub_share:
                     # The time of other work includes the scrubbing that continues meanwhile.
-                    work_s = bulk_s + disk.queue_busy_ns / SECOND
+                    work_s = bulk_s + (disk.queue_busy_ns - disk.queue.spare_ns) / SECOND - spare_s.get(disk.name, 0.0)
+                    if self._has_messages and work_s:
+                        _add_disk_costs(found, disk, by_link)
                     found["disk", disk.name, 0] = work_s + disk.scrub_share * (time_ns / SECOND - work_s)
         types = {NIC: "nic", RACK: "uplink", CORE: "core", ZONE: "zone_link"}
         for link, busy_s in by_link.items():
@@ -199,7 +232,7 @@ class Utilization:
             if link_type is None:
                 if "/shuffle/" in name:
                     # The disks of a rack, which the bundles of a shuffle use as one.
-                    found["disk", name, link] = busy_s
+                    found["disk", name, link] = found["disk.read", name, _TOTAL] = busy_s
                 continue
             if name.startswith(clients):
                 link_type = f"client_{link_type}"
@@ -208,3 +241,18 @@ class Utilization:
             name = name.removesuffix("/up").removesuffix("/down").removesuffix("/nic").removesuffix("/uplink")
             found[link_type, name, link] = busy_s
         return found
+
+
+def _add_disk_costs(totals_s: _BusySeconds, disk: Disk, by_link: Mapping[int, float]) -> None:
+    """Add what the time of a disk was spent on to ``totals_s``, which defaults to 0."""
+    queue = disk.queue
+    read_s = by_link.get(disk.read_link, 0.0)
+    write_s = by_link.get(disk.write_link, 0.0)
+    # What the head does for bulk transfers beyond reading and writing is seeking.
+    seek_s = max(0.0, by_link.get(disk.read_links[-1], 0.0) - read_s - write_s)
+    seek_ns = disk.queue_busy_ns - queue.spare_ns - queue.read_ns - queue.write_ns - queue.sync_ns
+    totals_s["disk.seek", disk.name, _TOTAL] = seek_s + seek_ns / SECOND
+    totals_s["disk.seek", "", _TOTAL] += queue.parallel_seek_ns / SECOND
+    totals_s["disk.read", disk.name, _TOTAL] = read_s + queue.read_ns / SECOND
+    totals_s["disk.write", disk.name, _TOTAL] = write_s + queue.write_ns / SECOND
+    totals_s["disk.sync", disk.name, _TOTAL] = queue.sync_ns / SECOND

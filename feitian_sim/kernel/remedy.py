@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Literal, NamedTuple
 
-Direction = Literal["raise", "lower"]
+Direction = Literal["raise", "lower", "enable"]
 
 
 class Remedy(NamedTuple):

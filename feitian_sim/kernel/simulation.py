@@ -10,6 +10,7 @@ from __future__ import annotations
 import gc
 import math
 from bisect import bisect_left
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import lru_cache
@@ -108,6 +109,12 @@ class Simulation(simpy.Environment):
         self.probes: list[Callable[[], None]] = []
         #: Operations that have started and not ended.
         self.unfinished = UnfinishedWork()
+        #: By type and name of a resource, its capacity and its meter (:func:`feitian_sim.hardware.resources.open_meter`).
+        self.meters: dict[tuple[str, str], tuple[int, Any]] = {}
+        #: Time spent so far, by cause and by the resource that was busy, or "" (:mod:`feitian_sim.runtime.load_limits`).
+        self.costs_ns: defaultdict[tuple[str, str], float] = defaultdict(float)
+        #: Counts to which those times relate.
+        self.counts: defaultdict[str, float] = defaultdict(float)
         #: Functions that are called once, when the run is over.
         self.final_probes: list[Callable[[], None]] = []
         #: Injected delays by point (sync, reply, timer) and machine: each maps a due time to a delay.

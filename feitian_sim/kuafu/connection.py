@@ -18,6 +18,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kuafu.call import Envelope, Request, Response
 from feitian_sim.kuafu.credits import Credits
 from feitian_sim.kuafu.facts import WindowExhausted
@@ -137,6 +138,7 @@ class ConnectionEnd:
         if self.ready and not account.waiting and account.take(size_bytes):
             self._send(request)
         else:
+            self._start_wait(account)
             account.wait(request.caller, size_bytes, request, self._kuafu.config.quantum)
             if self.needs_own_syn:
                 self.near.join_handshake(self)
@@ -152,7 +154,21 @@ class ConnectionEnd:
         if self.ready and not account.waiting and account.take(response.credit_bytes):
             self._send(response)
         else:
+            self._start_wait(account)
             account.wait(response.request.address, response.credit_bytes, response, self._kuafu.config.quantum)
+
+    def _start_wait(self, account: Credits) -> None:
+        # The account of bulk requests has another size, which is no setting of flow control.
+        if self.ready and account.waiting_since_ns is None and account.window == self._kuafu.config.window:
+            account.waiting_since_ns = self._sim.now
+
+    def _meter_wait(self, account: Credits) -> None:
+        if account.waiting_since_ns is not None:
+            meter = open_meter(self._sim, "window", f"from {self.machine.name} to {self.peer.name}")
+            meter.add(self._sim.now - account.waiting_since_ns)
+            account.waiting_since_ns = None
+        if account.waiting:
+            self._start_wait(account)
 
     def send_waiting(self) -> None:
         """Send queued messages until the credits run out."""
@@ -166,6 +182,7 @@ class ConnectionEnd:
             return
         while waiting and account.take(waiting.next_size()):
             self._send(waiting.pop())
+        self._meter_wait(account)
         if not waiting:
             # Most connections have a queue only during the handshake, and it is larger than all the rest of them.
             account.waiting = None
@@ -180,11 +197,14 @@ class ConnectionEnd:
             return
         near = self.near
         # A pool of threads, as for receiving (:mod:`feitian_sim.hardware.network.messages`).
-        leaves_ns, turn_ns = now_ns + kuafu.socket_ns + near.send_ns, near.free_ns + near.send_ns // near.threads
-        near.free_ns = leaves_ns = turn_ns if turn_ns > leaves_ns else leaves_ns
+        earliest_ns, turn_ns = now_ns + kuafu.socket_ns + near.send_ns, near.free_ns + near.send_ns // near.threads
+        near.free_ns = leaves_ns = turn_ns if turn_ns > earliest_ns else earliest_ns
         # Only one thread at a time writes to a connection.
         turn_ns = self.free_ns + near.send_ns
         self.free_ns = leaves_ns = turn_ns if turn_ns > leaves_ns else leaves_ns
+        if leaves_ns > earliest_ns and leaves_ns > near.queued_until_ns:
+            near.send_queue.add(leaves_ns - max(earliest_ns, near.queued_until_ns))
+            near.queued_until_ns = leaves_ns
         take_ns = self.far.take_ns
         if kuafu.extra_cpu_ns and request is envelope:
             take_ns += int(kuafu.extra_cpu_ns.get(type(request.message), 0) * self.peer.cpu.pace_of(self.far.owner))

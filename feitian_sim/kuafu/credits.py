@@ -19,7 +19,7 @@ from feitian_sim.kuafu.fair_queue import FairQueue
 class Credits:
     """Flow-control account: the bytes in use out of a window, and the messages waiting for credit."""
 
-    __slots__ = ("held", "returned", "transit", "used", "waiting", "window")
+    __slots__ = ("held", "returned", "transit", "used", "waiting", "waiting_since_ns", "window")
 
     def __init__(self, window: int) -> None:
         self.window = window
@@ -32,6 +32,8 @@ class Credits:
         #: Total returned since the start.
         self.returned = 0
         self.waiting: FairQueue | None = None
+        #: The time up to which the wait of those messages is metered; None if they wait only for the handshake.
+        self.waiting_since_ns: int | None = None
 
     def wait(self, flow: Hashable, size_bytes: int, envelope: Any, quantum_bytes: int) -> None:
         """Queue an envelope until there is credit. ``flow`` identifies the sender for fair queueing."""

@@ -17,6 +17,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from feitian_sim.hardware import Flow, Machine
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner, Simulation, Timer
 from feitian_sim.kuafu.call import CallError, IncomingCall, Once, PendingCall, Request, Response
 from feitian_sim.kuafu.client import CallEvent, CallFuture
@@ -46,6 +47,7 @@ class Endpoint:
     __slots__ = (
         "_admits",
         "_backlog",
+        "_backlog_since_ns",
         "_checks_ns",
         "_entry",
         "_handlers",
@@ -106,6 +108,7 @@ class Endpoint:
         # Requests that wait for the end of a pause or of their permission check, by the call's number.
         self._unadmitted: dict[int, Request] = {}
         self._backlog: FairQueue | None = None
+        self._backlog_since_ns = 0
         # Whether requests from the backlog are being admitted now.
         self._admits = False
         self._once: dict[type, None] = {}
@@ -477,6 +480,7 @@ class Endpoint:
         if self._held_bytes and self._held_bytes + request.size_bytes > self._kuafu.inbox_bytes:
             if self._backlog is None:
                 self._backlog = FairQueue(self._kuafu.config.quantum)
+                self._backlog_since_ns = self.sim.now
             self._backlog.push(request.end, request.size_bytes, request)
         else:
             self._handle(request)
@@ -545,6 +549,8 @@ class Endpoint:
 
     def _admit_more(self, backlog: FairQueue) -> None:
         """Handle backlogged requests while the inbox has room. Iterative, since many may expire in a row."""
+        open_meter(self.sim, "inbox", self.address.removeprefix("tcp://")).add(self.sim.now - self._backlog_since_ns)
+        self._backlog_since_ns = self.sim.now
         self._admits = True
         while backlog and (not self._held_bytes or self._held_bytes + backlog.next_size() <= self._kuafu.config.inbox):
             self._handle(backlog.pop())

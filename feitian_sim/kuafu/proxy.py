@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.network.messages import SLOW_THREAD_NS
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner
 from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 from feitian_sim.kuafu.messages import RESET_BYTES
@@ -42,7 +43,9 @@ class Proxy:
         "machine",
         "name",
         "owner",
+        "queued_until_ns",
         "send_ns",
+        "send_queue",
         "take_ns",
         "threads",
     )
@@ -62,6 +65,9 @@ class Proxy:
         machine.cpu.on_pace(self._paced)
         self.threads = kuafu.config.count_threads(machine.cpu.cores, machine.config.disk_count)
         kuafu.messenger.set_threads(machine, self.threads)
+        #: Meters the time in which a message waits to be sent, up to ``queued_until_ns``.
+        self.send_queue = open_meter(kuafu.sim, "sender", machine.name)
+        self.queued_until_ns = 0
         #: Time at which its last message leaves the sending threads.
         self.free_ns = 0
         #: The open ports that it serves, by address.

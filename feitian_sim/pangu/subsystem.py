@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.pangu.batched import metrics as batched_metrics
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
@@ -22,7 +22,16 @@ from feitian_sim.pangu.replica_selection import SELECTORS, ReplicaSelector
 from feitian_sim.pangu.survey import metrics as survey_metrics
 from feitian_sim.runtime.decisions import describe_log_catch_ups
 from feitian_sim.runtime.failure_detector import DETECTORS, DetectionPolicy
-from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack, quorum_choice
+from feitian_sim.runtime.subsystem import (
+    Choice,
+    LoadKind,
+    Number,
+    Subsystem,
+    every_server,
+    log_window,
+    one_per_rack,
+    quorum_choice,
+)
 from feitian_sim.workloads.metrics import TRACE_METRICS
 
 PANGU = Subsystem(
@@ -69,7 +78,11 @@ PANGU = Subsystem(
             "Under-replicated chunks that wait for repair or are being repaired; of the active master.",
         ),
     ),
-    thread_pools=(ResourceType("chunk_server", "read threads", "pangu.admission.threads"),),
+    resources=(
+        log_window("pangu", "Pangu log"),
+        ResourceType("chunk_server", "read threads", "pangu.admission.threads", meter="slots"),
+    ),
+    load_limits="feitian_sim.pangu.load_limits:LOAD_LIMITS",
     metrics=(
         *metrics.METRICS,
         *move_metrics.METRICS,

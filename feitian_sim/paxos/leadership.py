@@ -108,6 +108,13 @@ class Leadership:
         self.propose(ticket, change, change.size_bytes, now_ns)
         return ""
 
+    @property
+    def has_full_batch(self) -> bool:
+        """Whether the commands that wait for the window fill a batch, if they are as large as the first."""
+        config = self._context.config
+        count = len(self._queue)
+        return count > 0 and (count >= config.batch_commands or count * self._queue[0][1] >= config.batch_bytes)
+
     def advance(self, now_ns: int) -> None:
         """Send pending proposals in batches, up to the limit on batches in flight."""
         while len(self._rounds) < self._context.config.window and not self._barrier and self._campaign.is_won:

@@ -126,6 +126,11 @@ class Replica:
         return self._context.acceptor
 
     @property
+    def has_full_batch(self) -> bool:
+        """Whether this replica leads, and a full batch of commands waits for its window."""
+        return self._role.leadership is not None and self._role.leadership.has_full_batch
+
+    @property
     def is_leader(self) -> bool:
         """Whether this replica is the leader and has applied all entries chosen before its term."""
         return self._role.leadership is not None and self._role.leadership.established

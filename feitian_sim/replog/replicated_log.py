@@ -15,6 +15,7 @@ from typing import Any, Protocol
 
 from feitian_sim.hardware import DataCenter, Disk, Machine
 from feitian_sim.hardware.disk.streaming import stream_file
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner, Simulation, Timer, noop
 from feitian_sim.kuafu import Endpoint, Need
 from feitian_sim.paxos import (
@@ -101,6 +102,7 @@ class ReplicatedLog:
 
     __slots__ = (
         "_answer_timer",
+        "_backlog",
         "_catch_up",
         "_clock",
         "_closed_ballot",
@@ -116,6 +118,7 @@ class ReplicatedLog:
         "_newcomer",
         "_owner",
         "_proposals",
+        "_propose_cost",
         "_sim",
         "_store",
         "_timer",
@@ -169,6 +172,9 @@ class ReplicatedLog:
         # The number of the unfinished recovery; -1 if the member had nothing to recover.
         self._loading = -1
         self._cpu = self.machine.cpu
+        subsystem = group.name.partition(".")[0]
+        self._backlog = open_meter(sim, f"{subsystem}_log", self.machine.name, owner=owner)
+        self._propose_cost = f"{subsystem}.propose", self.machine.name
         self._proposals: deque[tuple[Any, Any, int, int]] = deque()
         self.state = state
         self.on_lead: list[Callable[[int], object]] = []
@@ -338,6 +344,7 @@ class ReplicatedLog:
         # The members apply this very object, many in one event.
         self._sim.starts(id(command))
         self._proposals.append(((on_result, on_lost), command, size_bytes, self.epoch))
+        self._sim.costs_ns[self._propose_cost] += self.config.propose_cpu
         self._cpu.submit(cost_ns, self._owner, self._propose)
 
     def _propose(self) -> None:
@@ -347,6 +354,8 @@ class ReplicatedLog:
             ticket[1]("this member does not lead")
             return
         self._execute(self.replica.propose(ticket, command, size_bytes, self._clock.monotonic_ns))
+        if self.replica.has_full_batch:
+            self._backlog.set(1)
 
     def read(self, on_ready: Callable[[], object], on_lost: Callable[[str], object]) -> None:
         """Call ``on_ready`` once local reads are safe: at once under a lease, else after a quorum confirms."""
@@ -459,6 +468,8 @@ class ReplicatedLog:
             # part of what the replica has chosen.
             self._effects += effects
             return
+        if self._backlog.level and not self.replica.has_full_batch:
+            self._backlog.set(0)
         self._effects = effects
         for effect in effects:
             kind = type(effect)

@@ -17,6 +17,7 @@ from typing import Annotated, Any, Generic, Literal, Self, TypeVar
 
 from pydantic import Field, model_validator
 
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.config_types import Duration, StrictModel, WithOwnPolicy, written
@@ -337,7 +338,7 @@ class HandlerAdmission:
         meter = None
         if resource_type:
             name = endpoint.address.removeprefix("tcp://")
-            meter = endpoint.machine.cpu.thread_pool(endpoint.sim, resource_type, name, config.threads, endpoint.owner)
+            meter = open_meter(endpoint.sim, resource_type, name, config.threads, endpoint.owner)
         self._threads = Admission(endpoint.sim, config, config.threads, self._start, self._drop, meter)
         #: The calls that hold a thread, and since when.
         self.in_service: dict[IncomingCall, int] = {}

@@ -71,6 +71,9 @@ class CellContext:
         self.at_start: list[Callable[[], object]] = []
         #: Called when the ``stop`` of a load has come.
         self.at_load_stop: list[Callable[[], object]] = []
+        #: The loads that call ``at_setup_end`` with their name before their first request.
+        self.driven_loads: list[str] = []
+        self.at_setup_end: list[Callable[[str], object]] = []
         #: Called at the end of a run that is checked, to emit facts about the last state.
         self.at_end: list[Callable[[], object]] = []
         #: Called at each inspection of a run that is checked, to emit facts about the current state.

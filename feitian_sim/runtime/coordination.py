@@ -11,7 +11,7 @@ from feitian_sim.replog import metrics as log_metrics
 from feitian_sim.runtime.decisions import describe_log_catch_ups
 from feitian_sim.runtime.health import inspect_log
 from feitian_sim.runtime.limitations import Limitation
-from feitian_sim.runtime.subsystem import Number, Subsystem, one_per_rack, quorum_choice
+from feitian_sim.runtime.subsystem import Number, Subsystem, log_window, one_per_rack, quorum_choice
 
 if TYPE_CHECKING:
     from feitian_sim.nuwa.wiring import NuwaCell
@@ -77,6 +77,8 @@ NUWA = Subsystem(
     invariants="feitian_sim.nuwa.invariants:invariants",
     roles={ROLE: one_per_rack("servers", place=1, has_first_leader=True)},
     quorums=(ROLE,),
+    resources=(log_window("nuwa", "Nuwa log"),),
+    load_limits="feitian_sim.runtime.coordination_limits:LOAD_LIMITS",
     choices=(quorum_choice("nuwa"),),
     decisions=lambda tables: describe_log_catch_ups("nuwa", tables),
     health=lambda cell: inspect_log(ROLE, cell.group),

@@ -15,13 +15,15 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, get_args
 
 from pydantic import BaseModel
 
+from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
 from feitian_sim.hardware.server_placement import place_leader_first, spread_over_racks
-from feitian_sim.hardware.utilization import RESOURCE_TYPES, ResourceType
 from feitian_sim.kernel.metric import Metric
+from feitian_sim.kernel.remedy import Remedy
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
     from feitian_sim.runtime.limitations import Limitation
+    from feitian_sim.runtime.load_limits import Cost, Wait
 
 #: An object, or where it is: ``"module:name"``, imported when it is first needed.
 Reference = str | Callable[..., Any]
@@ -206,9 +208,11 @@ class Subsystem:
     #: Roles whose servers keep a replicated log: quorums of them must run. See :func:`quorum_choice`.
     quorums: tuple[str, ...] = ()
     metrics: Lazy[tuple[Metric, ...]] = Lazy(())
-    #: The types of its thread pools (:meth:`feitian_sim.hardware.Cpu.thread_pool`). Each gets a metric of utilisation,
-    #: ``hardware.busiest_NAME_ratio``.
-    thread_pools: tuple[ResourceType, ...] = ()
+    #: The types of its pools and caps (:func:`feitian_sim.hardware.resources.open_meter`), the innermost first. Each
+    #: gets a metric of utilisation, ``hardware.busiest_NAME_ratio``, and can be named as the limit of a load.
+    resources: tuple[ResourceType, ...] = ()
+    #: The costs and waits that can be named as well.
+    load_limits: Lazy[tuple[Cost | Wait, ...]] = Lazy(())
     #: Gauges that its processes export to monitoring.
     numbers: tuple[Number, ...] = ()
     #: Whether it reads the accounts of machines (:mod:`feitian_sim.hardware.accounts`): they are kept only then.
@@ -274,9 +278,17 @@ class Subsystem:
         return any(name != "nuwa" for name in self.needs)
 
 
+def log_window(subsystem: str, label: str) -> ResourceType:
+    """Return the type of the pipeline of a subsystem's replicated log, which its section ``log`` configures."""
+    remedies = [Remedy("raise", f"{subsystem}.log.{key}") for key in ("batch_commands", "batch_bytes", "window")]
+    return ResourceType(
+        f"{subsystem}_log", label, remedies[0].key, meter="queue", advise=lambda _: remedies, is_batching=True
+    )
+
+
 def resource_types(subsystems: Iterable[Subsystem]) -> tuple[ResourceType, ...]:
-    """Return the types of resources whose utilisation is measured: the hardware's, then the subsystems' thread pools."""
-    return (*RESOURCE_TYPES, *(pool for subsystem in subsystems for pool in subsystem.thread_pools))
+    """Return the types of resources whose utilisation is measured: the hardware's, then those of the subsystems."""
+    return (*RESOURCE_TYPES, *(pool for subsystem in subsystems for pool in subsystem.resources))
 
 
 def building_order(subsystems: Iterable[Subsystem]) -> tuple[Subsystem, ...]:

@@ -11,6 +11,7 @@ from functools import partial
 
 import simpy
 
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import SECOND, DurationDistribution, Simulation
 from feitian_sim.workloads.arrival import Arrivals, RecordedArrivals
 from feitian_sim.workloads.completion import Completion
@@ -66,6 +67,8 @@ class LoadDriver:
         self.dropped = 0
         #: The sum of the durations of the operations that ended.
         self._lasted_ns = 0
+        self._in_flight_meter = open_meter(self._sim, "load.in_flight", "")
+        context.cells.driven_loads.append(name)
         self._completion = Completion(context, name, lambda: not self._may_start(), lambda: not self.in_flight)
 
     @classmethod
@@ -97,6 +100,7 @@ class LoadDriver:
 
     def start(self) -> None:
         """Start the load now."""
+        self._end_setup()
         if self._workers is None:
             assert self._arrival is not None, "a load is open or closed"
             if self._curve is not None:
@@ -120,6 +124,7 @@ class LoadDriver:
 
     def replay(self, times_ns: Iterator[int]) -> None:
         """Start an open-loop load whose operations arrive at these ascending times, instead of :meth:`start`."""
+        self._end_setup()
         self._arrivals = RecordedArrivals(times_ns)
         self._schedule_arrival()
 
@@ -148,6 +153,15 @@ class LoadDriver:
         ended = self.succeeded + self.failed
         self._sim.emit(LoadAccount(self._name, self.started, ended, self._lasted_ns, 0))
 
+    def _end_setup(self) -> None:
+        for notify in self._context.cells.at_setup_end:
+            notify(self._name)
+
+    def _count_start(self) -> None:
+        self.started += 1
+        self._sim.counts["load.started_count"] += 1
+        self._in_flight_meter.change(1)
+
     def _may_start(self) -> bool:
         in_time = self._stop_ns is None or self._sim.now < self._stop_ns
         return in_time and (self._limit is None or self.started + self.dropped < self._limit)
@@ -158,12 +172,13 @@ class LoadDriver:
         if (event := self.blocked_on(worker)) is not None:
             event.callbacks.append(lambda _: self._next(worker))
             return
-        self.started += 1
+        self._count_start()
         started_ns = self._sim.now
 
         def ended(ok: bool) -> None:
             self._ended(started_ns, ok)
             pause_ns = self._think.sample(self._pauses[worker]) if self._think is not None else 0
+            self._sim.costs_ns["load.think", ""] += pause_ns
             if not ok and self._sim.now == started_ns:
                 pause_ns = max(pause_ns, _ERROR_BACKOFF_NS)
             if pause_ns:
@@ -184,16 +199,18 @@ class LoadDriver:
         op, reason = self.on_arrival()
         if self.in_flight >= self._max_in_flight:
             reason = f"{self.in_flight} were in flight"
+            self._sim.counts["load.dropped_count"] += 1
         if reason:
             self.dropped += 1
             self._sim.emit(OperationDropped(self._name, number, op, reason))
             self._completion.check()
         else:
-            self.started += 1
+            self._count_start()
             self._start(number, partial(self._ended, self._sim.now))
         self._schedule_arrival()
 
     def _ended(self, started_ns: int, ok: bool) -> None:
+        self._in_flight_meter.change(-1)
         self._lasted_ns += self._sim.now - started_ns
         if ok:
             self.succeeded += 1

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.experiments.bottleneck import Bottleneck, load_bottleneck, repair_bottleneck
 from feitian_sim.experiments.durability.formatting import remarks, table_rows
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel.metric import measure
 from feitian_sim.pangu.metrics import bottleneck as bottleneck_metrics
 from feitian_sim.pangu.repair_limits import LIMITS
@@ -212,7 +212,7 @@ def test_every_key_exists() -> None:
 
 def test_a_thread_pool_that_a_subsystem_declares_gets_a_metric() -> None:
     pool = ResourceType("indexer", "indexer threads", "pangu.admission.threads")
-    assert library((replace(PANGU, thread_pools=(pool,)),)).find("hardware.busiest_indexer_ratio")
+    assert library((replace(PANGU, resources=(pool,)),)).find("hardware.busiest_indexer_ratio")
     assert library().find("hardware.busiest_rds_member_ratio")
     assert not library((PANGU,)).find("hardware.busiest_rds_member_ratio")
 

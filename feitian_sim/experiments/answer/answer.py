@@ -169,7 +169,7 @@ def answer_of(
         timeline=links,
         incident_s=window,
         loads=tuple(loads),
-        bottlenecks=describe_bottlenecks(values, tables, has_load=bool(scenario.load), moves=moves),
+        bottlenecks=describe_bottlenecks(values, tables, has_load=bool(scenario.load), moves=moves, scenario=scenario),
         headlines=tuple(
             Headline(name, loaded.metrics.label(name, runs=scenario.runs))
             for name in names

@@ -18,6 +18,7 @@ from feitian_sim.fuxi.job.facts import (
     JobLaunched,
     JobOpen,
     JobStarted,
+    TaskCapped,
     TaskEnded,
     TaskPhases,
     TaskStarted,
@@ -153,6 +154,8 @@ class UniformJob:
     def _open(self, task: UniformTask) -> None:
         after = ",".join([self._plan.tasks[edge.source].name for edge in task.plan.edges])
         self._sim.emit(TaskStarted(self._plan.name, task.plan.name, task.plan.instances, after))
+        if 0 < task.plan.workers < task.plan.instances:
+            self._sim.emit(TaskCapped(self._plan.name, task.plan.name, 1 - task.plan.workers / task.plan.instances))
         self._changed[task] = None
 
     def _start_workers(self, task: UniformTask, maximum: int) -> int:

@@ -39,6 +39,15 @@ class TaskStarted(Fact):
     after: str
 
 
+@fact("fuxi.task_capped", canonical=False)
+class TaskCapped(Fact):
+    """A task has started of whose instances the share ``waiting_ratio`` must wait, because its workers are limited."""
+
+    job: str
+    task: str
+    waiting_ratio: float
+
+
 @fact("fuxi.task_ended")
 class TaskEnded(Fact):
     """Every instance of a task is committed."""

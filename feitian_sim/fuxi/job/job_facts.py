@@ -23,6 +23,7 @@ from feitian_sim.fuxi.job.facts import (
     JobStarted,
     MachineAvoided,
     OutputLost,
+    TaskCapped,
     TaskEnded,
     TaskPhases,
     TaskPlanned,
@@ -139,6 +140,8 @@ class JobRecorder:
             task = self._core.tasks[number]
             after = ",".join(self._core.plan.tasks[edge.source].name for edge in task.plan.edges)
             self._sim.emit(TaskStarted(self._app, task.plan.name, task.table.count, after))
+            if 0 < task.plan.workers < task.table.count:
+                self._sim.emit(TaskCapped(self._app, task.plan.name, 1 - task.plan.workers / task.table.count))
         if effects.dispatches and not self._is_launched:
             self._is_launched = True
             self._sim.emit(JobLaunched(self._app))

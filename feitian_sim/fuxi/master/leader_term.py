@@ -32,6 +32,7 @@ from feitian_sim.fuxi.messages import (
     Submit,
 )
 from feitian_sim.fuxi.trace_facts import GroupCharged
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Simulation, Timer, Unfinished
 from feitian_sim.kuafu import CallError, IncomingCall
 from feitian_sim.runtime.admission import Admission, Reason
@@ -80,7 +81,7 @@ class LeaderTerm:
         self._requests = RequestTable()
         self._admission = Admission(sim, config.admission, config.concurrent_decisions, self._start, self._drop)
         machine = process.machine
-        self._threads = machine.cpu.thread_pool(sim, "scheduler", machine.name, config.concurrent_decisions, self._owner)
+        self._threads = open_meter(sim, "scheduler", machine.name, config.concurrent_decisions, self._owner)
         self._flushing = False
         self._reported_ready = False
         self._wake: Timer | None = None
@@ -158,11 +159,15 @@ class LeaderTerm:
     def _start(self, ticket: int) -> None:
         config, message = self._config, self._calls[ticket][0].message
         self._threads.change(1)
+        meter = "fuxi.message"
         cost_ns = config.message
         if isinstance(message, _DECIDING):
+            meter = "fuxi.decision"
             cost_ns = config.decision
         elif isinstance(message, MachineUpdates) and message.freed:
+            meter = "fuxi.offer"
             cost_ns = config.offer
+        self._sim.costs_ns[meter, ""] += cost_ns
         self._machine.cpu.submit(cost_ns, self._owner, self._decide, ticket, self._sim.now)
 
     def _decide(self, ticket: int, started_ns: int) -> None:

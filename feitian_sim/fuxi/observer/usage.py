@@ -5,13 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from feitian_sim.fuxi.facts import MastersLimited, QuotaRestored, QuotaSampled, UsageSampled
-from feitian_sim.fuxi.resources import Vector, other_than
+from feitian_sim.fuxi.resources import GPU, PHYSICAL, Vector, other_than
 from feitian_sim.fuxi.scheduler.quota import Group
 from feitian_sim.fuxi.scheduler.scheduler import Scheduler
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import SECOND, Simulation
 
 #: A group is below its quota when more than this share of the cell is missing. Less may be one unit that does not fit.
 _QUOTA_SLACK = 0.02
+#: Fragmentation wastes less than half of a resource. With less demand, requests wait for certain machines.
+_MIN_DEMAND_RATIO = 0.5
 #: Of one resource: capacity, wanted, planned, obtained, used.
 Level = tuple[int, int, int, int, int]
 
@@ -29,6 +32,9 @@ class UsageMeter:
         self._since_ns = sim.now
         # Groups that are below their quota: since when, and the number of that unfinished wait.
         self._below_quota: dict[str, tuple[int, int]] = {}
+        # The type and name of each resource, and of the one for which requests wait now.
+        self._resources = [_name_resource(name) for name in names]
+        self._scarce: tuple[str, str] | None = None
 
     def integrate(self, levels: Sequence[Level]) -> None:
         """Add ``levels`` for the time since the last call."""
@@ -44,10 +50,42 @@ class UsageMeter:
                     sums[4] += used * elapsed_ns
 
     def check_quotas(self, scheduler: Scheduler) -> None:
-        """Note the quota groups that have fallen below their minimum or have regained it."""
+        """Note the quota groups that have fallen below their minimum or have regained it, and what is scarce."""
+        scarce = self._find_scarce(scheduler)
+        if scarce != self._scarce:
+            for resource, level in ((self._scarce, 0), (scarce, 1)):
+                if resource is not None:
+                    open_meter(self._sim, *resource).set(level)
+            open_meter(self._sim, "fuxi.waiting", "").set(int(scarce is not None))
+            self._scarce = scarce
         for name, group in scheduler.groups.items():
             if name in self._below_quota or (any(group.wanted) and group.config.minimum):
                 self._check_quota(group, scheduler.capacity())
+
+    def _find_scarce(self, scheduler: Scheduler) -> tuple[str, str] | None:
+        """Return the type and name of the resource or quota that waiting requests exceed the most."""
+        if not scheduler.has_waiting:
+            return ("fuxi_masters", "fuxi_masters") if scheduler.count_unadmitted() else None
+        capacity = scheduler.capacity()
+        scarce = None
+        highest = _MIN_DEMAND_RATIO
+        for place in self.places:
+            demand = 0
+            is_wanted = False
+            for group in scheduler.groups.values():
+                own = group.used[place] + group.wanted[place]
+                if group.maximum is not None and group.wanted[place] and own > group.maximum[place]:
+                    own = group.maximum[place]
+                    # The quota limits unless the cluster is too small even for what the quotas allow.
+                    if highest <= 1:
+                        scarce = "fuxi_quota", group.name
+                        highest = 1
+                demand += own
+                is_wanted |= group.wanted[place] > 0
+            if is_wanted and demand > highest * capacity[place] > 0:
+                scarce = self._resources[place]
+                highest = demand / capacity[place]
+        return scarce
 
     def _check_quota(self, group: Group, capacity: Vector) -> None:
         share, wanted = _shares(group, capacity)
@@ -74,6 +112,12 @@ class UsageMeter:
                 sim.emit(QuotaSampled(name, share, group.config.minimum, wanted))
             if scheduler.count_unadmitted() and not scheduler.has_waiting:
                 sim.emit(MastersLimited(scheduler.count_unadmitted()))
+
+
+def _name_resource(dimension: str) -> tuple[str, str]:
+    if dimension in (*PHYSICAL, GPU):
+        return f"fuxi_{dimension}", f"fuxi_{dimension}"
+    return "fuxi_gpu" if dimension.startswith(f"{GPU}.") else "fuxi_virtual", dimension
 
 
 def _shares(group: Group, capacity: Vector) -> tuple[float, float]:

@@ -42,6 +42,7 @@ from feitian_sim.fuxi.service.served_partitions import (
 )
 from feitian_sim.fuxi.service.shared import ServiceCell
 from feitian_sim.fuxi.worker.work import Done, WorkContext
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import SECOND, Owner, Steps, Timer, noop
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client.retry import PanguError
@@ -123,7 +124,8 @@ class PartitionServer:
         self._started: deque[tuple[int, Callable[[], object]]] = deque()
         self._free = plan.threads
         name = f"{self._app}@{self._machine}#{self._worker}"
-        self._threads = context.machine.cpu.thread_pool(self._sim, "worker", name, plan.threads, self.owner)
+        resource_type = getattr(plan.program, "resource_type", "worker")
+        self._threads = open_meter(self._sim, resource_type, name, plan.threads, self.owner)
 
     def start(self) -> None:
         """Request a lease."""

@@ -246,7 +246,7 @@ class Disk:
                 self.account.moved(owner, size_bytes)
             transfer_ns = _transfer_ns(size_bytes, self.config.read_bandwidth)
             overlap_ns = min(transfer_ns, _transfer_ns(size_bytes, send_bps)) if send_bps else 0
-            access = Access(size_bytes, transfer_ns, place, 0, overlap_ns)
+            access = Access(size_bytes, transfer_ns, place, 0, overlap_ns, is_read=True)
             ended = (access, self._sim.now, owner, callback, args)
             self._queue.request(
                 self.read_links[-1], "online", transfer_ns, lambda: access, owner, self._end_read, *ended,
@@ -328,7 +328,9 @@ class Disk:
         size_bytes, is_read = min(flow.size_bytes, network.disk_piece_bytes), link == self.read_link
         is_bulk = size_bytes < flow.size_bytes
         if is_bulk and not config.half_duplex:
-            network.release(flow, int(self._queue.draw_positioning_ns(1) * self.slow_factor))
+            seek_ns = int(self._queue.draw_positioning_ns(1) * self.slow_factor)
+            self._queue.parallel_seek_ns += seek_ns
+            network.release(flow, seek_ns)
             if ticket is not None:
                 ticket.start()
             return
@@ -345,7 +347,7 @@ class Disk:
             if not has_started:
                 return None
             place = flow.place if is_read else None
-            return Access(flow.size_bytes, transfer_ns, place, 0, 0, is_bulk, release)
+            return Access(flow.size_bytes, transfer_ns, place, 0, 0, is_bulk, release, is_read)
 
         def release(delay_ns: int) -> None:
             network.release(flow, delay_ns)
@@ -561,6 +563,11 @@ class Disk:
         """The age of the oldest unfinished small request, or 0 if there is none. Requires usage accounting."""
         oldest = self._queue.oldest
         return self._sim.now - oldest.since_ns if oldest is not None else 0
+
+    @property
+    def queue(self) -> DiskQueue:
+        """Its queue, for reading the meters."""
+        return self._queue
 
     @property
     def queue_busy_ns(self) -> int:

@@ -60,6 +60,7 @@ class Access(NamedTuple):
     is_bulk: bool = False
     #: Called when its turn has come, with the time in nanoseconds until its first byte.
     on_turn: Callable[[int], object] | None = None
+    is_read: bool = False
 
 
 class DiskTicket:
@@ -108,6 +109,12 @@ class DiskQueue(ServiceQueue):
     account: DiskAccount | None
     #: Factor by which everything takes longer than on a healthy disk.
     slowdown = 1.0
+    #: The time spent so far on the transfers of small reads and writes, and on syncs.
+    read_ns = write_ns = sync_ns = 0
+    #: The part of an SSD's busy time that used no capacity: with a deeper queue, other accesses would have overlapped.
+    spare_ns = 0.0
+    #: The time for which requests have waited for the data of an SSD, beyond the capacity that they used.
+    parallel_seek_ns = 0.0
     # Where the last request ended, if the next can continue there, and when the disk has finished it.
     _head: Place | None = None
     _free_ns = 0
@@ -123,6 +130,7 @@ class DiskQueue(ServiceQueue):
         self._name = name
         self._network = network
         self._config = config
+        self._min_seek_ns = config.seek / config.max_queue_gain
         self._last_rank: dict[TrafficClass, float] = {}
 
     @cached_property
@@ -251,21 +259,31 @@ class DiskQueue(ServiceQueue):
         access = work()
         if access is None:
             return 0
-        size_bytes, transfer_ns, place, lead_ns, overlap_ns, is_bulk, on_turn = access
+        size_bytes, transfer_ns, place, lead_ns, overlap_ns, is_bulk, on_turn, is_read = access
         config, now_ns, slowdown = self._config, self._sim.now, self.slowdown
         shared = self._network.shared.get(link)
         if shared is not None and not shared.flows:
             shared = None
+        if lead_ns:
+            self.sync_ns += int(lead_ns * slowdown)
         if (size_bytes or not lead_ns) and (place is None or place != self._head or shared is not None):
             # Bulk transfers that have left the queue are still outstanding, and deepen it for the next one.
             flows = len(shared.flows) if is_bulk and shared is not None else 0
-            lead_ns += self.draw_positioning_ns(max(depth, len(self._waiting) + 1 + flows))
+            seek_ns = self.draw_positioning_ns(max(depth, len(self._waiting) + 1 + flows))
+            lead_ns += seek_ns
+            if not config.half_duplex:
+                self.spare_ns += (seek_ns - self._min_seek_ns) * slowdown
+                self.parallel_seek_ns += (config.seek - self._min_seek_ns) * slowdown
         self._head = None if place is None else (place[0], place[1] + size_bytes)
         resume_ns = config.seek if config.half_duplex and not is_bulk else 0
         if slowdown != 1.0:
             lead_ns, transfer_ns, resume_ns = (int(ns * slowdown) for ns in (lead_ns, transfer_ns, resume_ns))
         # The first piece of a bulk transfer is part of its flow, which has its own time and energy on the link.
         work_ns = lead_ns if is_bulk else lead_ns + transfer_ns
+        if is_read:
+            self.read_ns += work_ns - lead_ns
+        else:
+            self.write_ns += work_ns - lead_ns
         wait_ns = max(0, self._free_ns - now_ns)
         if shared is not None:
             # A request that was queued before the bulk transfers started does not wait for their pieces.

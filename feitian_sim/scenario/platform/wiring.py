@@ -246,7 +246,9 @@ class Platform:
             scenario.duration,
             scenario.known_load_kinds,
         )
-        self._follow_loads(dict(zip(load_names(scenario.load), scenario.load, strict=True)), self.context.at_load_stop)
+        loads = dict(zip(load_names(scenario.load), scenario.load, strict=True))
+        self._follow_loads(loads, self.context.at_load_stop, self.context.driven_loads)
+        self.context.at_setup_end.append(self._utilization.end_setup)
         for start in (*self.context.at_start, *(load.start for load in self.loads)):
             start()
         daemons = [*self.context.daemons, *self.kuafu.daemons]
@@ -277,7 +279,9 @@ class Platform:
         if operator is not None:
             operations.schedule(self.sim, self.datacenter, operator, planned)
 
-    def _follow_loads(self, loads: Mapping[str, object], at_stop: Sequence[Callable[[], object]] = ()) -> None:
+    def _follow_loads(
+        self, loads: Mapping[str, object], at_stop: Sequence[Callable[[], object]] = (), preparing: Sequence[str] = ()
+    ) -> None:
         """Measure utilisation while these loads are active, and call ``at_stop`` at the ``stop`` of each."""
         self._steps: list[tuple[int, Callable[[], object]]] = []
         if (utilization := self._utilization) is None:
@@ -285,7 +289,7 @@ class Platform:
         end_ns = self._loaded.scenario.duration
         starts_ns = {name: start_ns for name, load in loads.items() if (start_ns := find_start_ns(load)) < end_ns}
         stops_ns = {stop_ns for load in loads.values() if (stop_ns := getattr(load, "stop", None)) is not None}
-        utilization.follow(starts_ns)
+        utilization.follow(starts_ns, preparing)
         self.sim.final_probes.append(utilization.emit_periods)
         self._steps += [(stop_ns, call) for stop_ns in stops_ns for call in at_stop]
         self._steps += [(start_ns, utilization.resume) for start_ns in starts_ns.values() if start_ns]

@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.hardware import Machine
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import SECOND, Owner, SimulatedError
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.runtime.admission import Admission, Reason
@@ -38,6 +39,9 @@ class ApplicationProgram:
     A VM's settings are its application, its version, and its name within the application. ``control(machine)`` returns
     the directory through which that machine finds the control server.
     """
+
+    #: The type of resource as which the vCPUs of its VMs are metered.
+    resource_type = "ace_vcpu"
 
     #: Routers have connections to its port.
     is_live = False
@@ -93,7 +97,7 @@ class ApplicationServer:
         self._endpoint = endpoint = instance.endpoint(PAGE_PORT)
         self._steps = PageSteps(instance, endpoint, name, self._version.slowdown, backends)
         self._errors = self._sim.stream("ace.pages", f"{name}.{instance.boot}", "errors")
-        self._threads = instance.machine.cpu.thread_pool(self._sim, "application", name, config.threads, self._owner)
+        self._threads = open_meter(self._sim, "application", name, config.threads, self._owner)
         self._admission = Admission(self._sim, config.admission, config.threads, self._start, self._shed)
         self._is_closed = False
         self._closed_ns = 0

@@ -2,9 +2,24 @@
 
 from __future__ import annotations
 
-from feitian_sim.hardware.utilization import ResourceType
+from collections.abc import Iterator
+from typing import Any
+
+from feitian_sim.hardware.resources import ResourceType
+from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
+
+
+def _advise_on_instances(scenario: Any) -> Iterator[Remedy]:
+    for application in scenario.ace.applications:
+        yield Remedy("raise", "ace.applications.scale.max" if application.scale else "ace.applications.instances")
+
+
+def _advise_on_threads(scenario: Any) -> Iterator[Remedy]:
+    yield Remedy("raise", "ace.applications.threads")
+    yield from _advise_on_instances(scenario)
+
 
 ACE = Subsystem(
     name="ace",
@@ -31,7 +46,11 @@ ACE = Subsystem(
             "Share of the requests since the last sample that a router answered with a server error.",
         ),
     ),
-    thread_pools=(ResourceType("application", "app threads", "ace.applications.threads"),),
+    resources=(
+        ResourceType("ace_vcpu", "app vCPUs", "ace.applications.instances", advise=_advise_on_instances),
+        ResourceType("application", "app threads", "ace.applications.threads", meter="slots", advise=_advise_on_threads),
+    ),
+    load_limits="feitian_sim.services.ace.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.ace.metrics:METRICS",
     limitations="feitian_sim.services.ace.metrics:LIMITATIONS",
     load_metrics="ace.page_latency_s ace.goodput_per_s ace.errors_ratio",

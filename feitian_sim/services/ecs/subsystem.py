@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
@@ -40,6 +41,8 @@ ECS = Subsystem(
             "Share of the CPU time that instances of the host want and do not get, since others want it too.",
         ),
     ),
+    resources=(ResourceType("ecs_master", "ECS threads", "ecs.admission.threads", meter="slots"),),
+    load_limits="feitian_sim.services.ecs.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.ecs.metrics:METRICS",
     loads=(
         LoadKind(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
 from feitian_sim.services.odps.ports import MASTER_ROLE
 
@@ -24,7 +24,8 @@ ODPS = Subsystem(
             "Queries that wait for others of their project; of the active master.",
         ),
     ),
-    thread_pools=(ResourceType("odps_master", "ODPS threads", "odps.admission.threads"),),
+    resources=(ResourceType("odps_master", "ODPS threads", "odps.admission.threads", meter="slots"),),
+    load_limits="feitian_sim.services.odps.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.odps.metrics:METRICS",
     load_metrics="odps.statement_s",
     loads=(

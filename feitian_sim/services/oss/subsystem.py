@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
 
 OSS = Subsystem(
@@ -13,7 +13,8 @@ OSS = Subsystem(
     warnings="feitian_sim.services.oss.lint:WARNINGS",
     needs=("pangu", "ots"),
     roles={"oss.server": one_per_rack("servers", place=4)},
-    thread_pools=(ResourceType("oss_server", "OSS threads", "oss.admission.threads"),),
+    resources=(ResourceType("oss_server", "OSS threads", "oss.admission.threads", meter="slots"),),
+    load_limits="feitian_sim.services.oss.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.oss.metrics:METRICS",
     load_metrics="oss.latency_s oss.goodput_per_s",
     loads=(

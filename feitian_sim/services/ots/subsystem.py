@@ -2,7 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from typing import Any
+
+from feitian_sim.hardware.resources import ResourceType
+from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem
+
+
+def _advise_on_workers(scenario: Any) -> Iterator[Remedy]:
+    yield Remedy("raise", "ots.threads")
+    partitions = sum(table.partitions for table in scenario.ots.tables)
+    if partitions != scenario.ots.workers:
+        yield Remedy("raise", "ots.workers" if partitions > scenario.ots.workers else "ots.tables.partitions")
+
 
 OTS = Subsystem(
     name="ots",
@@ -21,6 +34,8 @@ OTS = Subsystem(
             ("choose", "level_of"),
         ),
     ),
+    resources=(ResourceType("ots_worker", "OTS threads", "ots.threads", advise=_advise_on_workers),),
+    load_limits="feitian_sim.services.ots.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.ots.metrics:METRICS",
     limitations="feitian_sim.services.ots.storage_metrics:LIMITATIONS",
     run_warnings="feitian_sim.services.ots.storage_metrics:warn_of_cold_caches",

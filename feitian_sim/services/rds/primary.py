@@ -129,7 +129,11 @@ class Primary:
         """Handle ``Execute``: charge the CPU time, then run the statements and any requested commit."""
         message: m.Execute = call.message
         config = self._database.transactions
-        cpu_ns = config.statement_cpu * len(message.statements) + config.commit_cpu * message.commit
+        statements_ns = config.statement_cpu * len(message.statements)
+        commit_ns = config.commit_cpu * message.commit
+        self._sim.costs_ns["rds.statement", ""] += statements_ns
+        self._sim.costs_ns["rds.commit", ""] += commit_ns
+        cpu_ns = statements_ns + commit_ns
         self._member.instance.compute(cpu_ns, self._start, call)
 
     def _start(self, call: IncomingCall) -> None:

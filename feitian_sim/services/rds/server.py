@@ -33,6 +33,9 @@ class DatabaseProgram:
     A VM's settings hold the server's name, a key of ``members``. ``backups`` is None if the cluster has no OSS.
     """
 
+    #: The type of resource as which the vCPUs of its VMs are metered.
+    resource_type = "rds_vcpu"
+
     #: Not live-migrated, since clients have connections to its port: it hands over and is stopped.
     is_live = False
 

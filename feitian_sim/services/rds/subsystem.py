@@ -2,9 +2,19 @@
 
 from __future__ import annotations
 
-from feitian_sim.hardware.utilization import ResourceType
+from collections.abc import Iterator
+from typing import Any
+
+from feitian_sim.hardware.resources import ResourceType
+from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
 from feitian_sim.services.rds.ports import AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
+
+
+def _advise_on_cores(scenario: Any) -> Iterator[Remedy]:
+    for database in scenario.rds.databases:
+        yield Remedy("raise", f"ecs.flavours.{database.flavour}.cores" if database.flavour else "rds.databases.cores")
+
 
 RDS = Subsystem(
     name="rds",
@@ -29,7 +39,11 @@ RDS = Subsystem(
             "rds.alone_count", "", AGENT_ROLE, "Primaries on a host that answer commits while their standby is missing."
         ),
     ),
-    thread_pools=(ResourceType("rds_member", "RDS threads", "rds.databases.admission.threads"),),
+    resources=(
+        ResourceType("rds_vcpu", "RDS vCPUs", "rds.databases.cores", advise=_advise_on_cores),
+        ResourceType("rds_member", "RDS threads", "rds.databases.admission.threads", meter="slots"),
+    ),
+    load_limits="feitian_sim.services.rds.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.rds.metrics:METRICS",
     limitations="feitian_sim.services.rds.metrics:LIMITATIONS",
     run_warnings="feitian_sim.services.rds.metrics:warn_of_cold_caches",

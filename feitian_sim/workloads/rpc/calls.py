@@ -14,6 +14,7 @@ from functools import partial
 
 from feitian_sim.hardware import Daemon, Machine
 from feitian_sim.hardware.release import ORIGINAL
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Owner, ScenarioError, Simulation
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Need, ServiceCaller
 from feitian_sim.kuafu.address import TcpAddress
@@ -80,7 +81,7 @@ class RpcServer:
     def _boot(self, owner: Owner) -> None:
         self._owner = owner
         admission = self._load.config.admission or AdmissionConfig(drop_expired="never")
-        meter = self.machine.cpu.thread_pool(self._load.sim, "rpc_server", self.daemon.name, 1, owner)
+        meter = open_meter(self._load.sim, "rpc_server", self.daemon.name, 1, owner)
         self._thread = Admission(self._load.sim, admission, 1, self._start, self._drop, meter)
         self._unanswered_bytes = 0
         self.endpoint: Endpoint = self._load.kuafu.endpoint(owner, self.machine, self._port, self._credential)

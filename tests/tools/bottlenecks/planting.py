@@ -29,7 +29,7 @@ class Family:
     draw: Callable[[Random], Node]
     #: The full keys that can be narrowed, each with the direction that relieves it.
     knobs: tuple[Remedy, ...]
-    #: The result. Higher is better if its name ends with ``_per_s``, and otherwise lower.
+    #: The result. Higher is better if its name ends with ``_per_s`` or ``.count``, and otherwise lower.
     metric: str
     #: The subjects of the ``Limit`` lines that explain the result; the first one that a run has counts.
     subjects: tuple[str, ...] = ("load",)
@@ -37,7 +37,7 @@ class Family:
     def measure_speed(self, scenario: Node) -> float:
         """Return the result as a number that is higher if it is better; 0 if the run has none."""
         value = float(run_scenario(scenario).metrics.get(self.metric, 0.0))
-        return value if self.metric.endswith("_per_s") or not value else 1 / value
+        return value if self.metric.endswith(("_per_s", ".count")) or not value else 1 / value
 
 
 @dataclass(frozen=True)
@@ -57,7 +57,7 @@ def run_scenario(scenario: Node) -> Run:
     return _run_text(json.dumps(scenario))
 
 
-@lru_cache(maxsize=4)
+@lru_cache(maxsize=8)
 def _run_text(text: str) -> Run:
     return simulate(load_data(json.loads(text)))
 

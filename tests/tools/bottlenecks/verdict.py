@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from feitian_sim.experiments.bottleneck import Bottleneck, find_bottlenecks
+from feitian_sim.experiments.bottleneck import Bottleneck, LoadBottleneck, find_bottlenecks
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.remedy import Remedy
 from tests.tools.bottlenecks.planting import Family, Planted, run_scenario
@@ -31,7 +31,9 @@ class Outcome:
 def find_limit(family: Family, scenario: Node) -> Bottleneck | None:
     """Return the ``Limit`` that explains the family's result in this scenario."""
     run = run_scenario(scenario)
-    limits = find_bottlenecks(run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load))
+    limits = find_bottlenecks(
+        run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load), scenario=run.loaded.scenario
+    )
     return next((limits[subject] for subject in family.subjects if subject in limits), None)
 
 
@@ -52,9 +54,12 @@ def evaluate(planted: Planted) -> Outcome:
     limit = find_limit(planted.family, planted.scenario)
     if limit is None:
         return Outcome("no limit", is_named=False, gains={})
+    remedies = limit.remedies
+    if isinstance(limit, LoadBottleneck) and planted.family.metric.endswith("_per_s"):
+        remedies += limit.more_clients
     is_named = any(
         remedy.direction == planted.knob.direction and planted.knob.key in find_values(planted.scenario, remedy.key)
-        for remedy in limit.remedies
+        for remedy in remedies
     )
-    gains = {remedy.key: follow_remedy(planted.family, planted.scenario, remedy) for remedy in limit.remedies}
+    gains = {remedy.key: follow_remedy(planted.family, planted.scenario, remedy) for remedy in remedies}
     return Outcome(limit.text, is_named, gains)

@@ -30,6 +30,7 @@ from feitian_sim.pangu.batched.requests.sharing import note_copies
 from feitian_sim.pangu.batched.requests.state import UNLIMITED, Traffic
 from feitian_sim.pangu.cache_model import SteadyCaches
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.loads.batched.disk_costs import DiskCosts, find_synced_bytes
 from feitian_sim.pangu.loads.batched.request_arrays import CACHE_ROWS, allocate_traffic, enlarge_traffic
 from feitian_sim.pangu.loads.batched.request_loads import count_stripe_chunks, disk_work
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
@@ -214,6 +215,9 @@ class RequestHardware:
         cell.scheduler.copies = cell.scheduler.copies._replace(rebuilt=np.full((CACHE_ROWS, 3), -1, dtype=np.int64))
         self.traffic = allocate_traffic(datacenter, cell, config, kuafu, loads)
         links = datacenter.network.links
+        self._disk_costs = DiskCosts(
+            datacenter.sim, [disk.config for disk in cell.disks], find_synced_bytes(loads, config)
+        )
         self._capacity = links.capacity.copy()
         self._bandwidth = np.array(
             [
@@ -373,7 +377,23 @@ class RequestHardware:
         self._bytes += (weight * carried).astype(np.int64)
         self._disk_bytes += [int(weight * progress.read_bytes), int(weight * progress.written_bytes)]
         self._note_caches()
+        self._disk_costs.add_window(traffic, weight)
+        self._meter_messages(weight * requests)
         carried[:] = disks["work_ns"] = disks["accesses"] = progress.read_bytes = progress.written_bytes = 0
+
+    def _meter_messages(self, requests: float) -> None:
+        """Meter one round trip between two racks for each request, which is the least that it waits for."""
+        sim = self._datacenter.sim
+        latency = self._datacenter.network.latency
+        sim.counts["load.started_count"] += requests
+        sim.counts["messages_count"] += 2 * requests
+        sim.costs_ns["latency.nic", ""] += 4 * requests * latency.nic
+        sim.costs_ns["latency.rack", ""] += 4 * requests * latency.rack
+
+    def measure_spare_s(self) -> dict[str, float]:
+        """Return, by name of an SSD, the part of its busy seconds that used no capacity."""
+        spare_ns = self._disk_costs.spare_ns
+        return {self._cell.disks[number].name: spare_ns.item(number) / SECOND for number in np.flatnonzero(spare_ns)}
 
     def _find_backlogs(self) -> Mask:
         """Return a mask of the links at which many requests are queued now."""

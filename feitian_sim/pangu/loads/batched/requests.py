@@ -152,7 +152,9 @@ class Requests:
             caches=caches,
             request_bytes=max(demand.size_bytes for demand in self._demands),
         )
-        self.utilization = Utilization(datacenter, self.hardware.busy_s, self.hardware.proxy_busy_s.item)
+        self.utilization = Utilization(
+            datacenter, self.hardware.busy_s, self.hardware.proxy_busy_s.item, self.hardware.measure_spare_s
+        )
         #: Sentences about results outside the tested range; complete at the end of the run.
         self.warnings: list[str] = []
         # A little more, so that chance does not leave a run short of its budget.

@@ -11,6 +11,7 @@ from typing import Any
 
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.hardware import Machine
+from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kuafu import Endpoint, Identities, Kuafu
 from feitian_sim.nuwa.client import NuwaClient
@@ -23,6 +24,18 @@ from feitian_sim.services.ecs.permissions import port_in
 from feitian_sim.services.ecs.ports import FIRST_GUEST_PORT
 from feitian_sim.services.ecs.program import InstanceProgram
 from feitian_sim.services.ecs.records import Instance
+
+
+class _CoreMeter:
+    """Presents a meter of millicores in cores."""
+
+    def __init__(self, millicores: TimeIntegral) -> None:
+        self._millicores = millicores
+
+    @property
+    def total(self) -> int:
+        """See :attr:`TimeIntegral.total`."""
+        return self._millicores.total // MILLICORES
 
 
 class Guest:
@@ -47,6 +60,8 @@ class Guest:
         self.program = program
         self._network = network
         self.cores = VirtualCores(sim, owner, record.cores)
+        if resource_type := getattr(program, "resource_type", ""):
+            sim.meters[resource_type, f"{record.id}#{record.boot}"] = record.cores, _CoreMeter(self.cores.busy)
         self.memory = GuestMemory(sim, record.memory_bytes)
         self.disks: dict[str, LayeredDisk] = {}
         self.disk_stalls = DiskStalls(sim, record.id)

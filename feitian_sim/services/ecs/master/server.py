@@ -123,7 +123,7 @@ class EcsMaster(ElectedServer[Term]):
                 requests.serve(call)
 
         # Not metered: calls that the end of a term leaves unanswered would count as busy threads for ever.
-        admit = admitted(process.endpoint, parts.config.admission, _throttle)(serve)
+        admit = admitted(process.endpoint, parts.config.admission, _throttle, "ecs_master")(serve)
         self.term = term = Term(epoch, controller, requests, admit)
         controller.start()
         self.announce()

@@ -61,6 +61,8 @@ class TablePartition:
         # Writes that wait for compactions, and since when.
         self._stalled: deque[tuple[WriteRows, Answer, int]] = deque()
         self._stalled_ns = self._stall_number = 0
+        # The times from the start of the stall to the arrival of each stalled write, added up.
+        self._stall_offsets_ns = 0
         compactions.progressed = self._advance
         self._sampled_hits = self._sampled_misses = 0
         context.sim.probes.append(self._sample_cache)
@@ -73,10 +75,14 @@ class TablePartition:
         """Return the CPU time charged before serving, without slowdowns. Scans are charged later, per row."""
         body, costs = request.body, self._costs
         if isinstance(body, ReadRows):
-            return costs.read * len(body.keys)
+            return self._meter_ns("ots.read", costs.read * len(body.keys))
         if isinstance(body, WriteRows):
-            return costs.write * len(body.writes)
+            return self._meter_ns("ots.write", costs.write * len(body.writes))
         return 0
+
+    def _meter_ns(self, meter: str, cost_ns: int) -> int:
+        self._context.sim.costs_ns[meter, ""] += cost_ns
+        return cost_ns
 
     def serve(self, request: Request, answer: Answer) -> None:
         """Answer a request, now or later."""
@@ -197,7 +203,7 @@ class TablePartition:
             following = high
         wire_bytes = _HEAD_BYTES + sum([row_bytes(key, row) for key, row in rows])
         answered = Answered(True, RowsScanned(tuple(rows), following), wire_bytes)
-        self._context.compute_for_request(self._costs.scan * len(rows), answer, answered)
+        self._context.compute_for_request(self._meter_ns("ots.scan", self._costs.scan * len(rows)), answer, answered)
         return ()
 
     # Writes
@@ -213,8 +219,10 @@ class TablePartition:
         if not self._stalled:
             sim = self._context.sim
             self._stalled_ns = sim.now
+            self._stall_offsets_ns = 0
             self._stall_number = sim.unfinished.start(sim.now, Stall.kind, "", self._context.app)
         self._stalled.append((body, answer, until_ns))
+        self._stall_offsets_ns += self._context.sim.now - self._stalled_ns
 
     def _advance(self) -> None:
         """A compaction has ended: resume the stalled writes."""
@@ -223,6 +231,7 @@ class TablePartition:
         context = self._context
         context.sim.unfinished.end(self._stall_number)
         context.sim.emit(Stall(context.app, context.partition, len(self._stalled), self._stalled_ns))
+        self._meter_ns("ots.stall", len(self._stalled) * (context.sim.now - self._stalled_ns) - self._stall_offsets_ns)
         stalled, self._stalled = self._stalled, deque()
         for write in stalled:
             self._write(*write)

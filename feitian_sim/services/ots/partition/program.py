@@ -35,6 +35,9 @@ class TableProgram:
     ``first_column``: truncates a key after its first column; partitions start only at such keys.
     """
 
+    #: The type of resource as which the threads of its workers are metered.
+    resource_type = "ots_worker"
+
     def __init__(
         self,
         config: StorageConfig,

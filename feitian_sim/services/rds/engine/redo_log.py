@@ -151,6 +151,7 @@ class RedoLog:
     def _write(self) -> Steps:
         """Write and flush batches until nothing is pending."""
         while self._pending:
+            since_ns = self._sim.now
             batch = [self._pending.popleft()]
             room_bytes = self._blocks // 4 * PAGE_BYTES - batch[0].size_bytes
             while self._groups and self._pending and self._pending[0].size_bytes <= room_bytes:
@@ -171,6 +172,8 @@ class RedoLog:
             self._position, self._seal = self._position + count, seal
             self._pending_blocks -= sum([blocks_of((record,)) for record in batch])
             self.flushes += 1
+            if not self._groups:
+                self._sim.costs_ns["rds.flush_wait", ""] += len(self._pending) * (self._sim.now - since_ns)
             self.durable_lsn = batch[-1].lsn
             self._notify_durable()
         self._is_writing = False

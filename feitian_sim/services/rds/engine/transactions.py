@@ -159,7 +159,9 @@ class Transactions:
             self.abort(victim, DEADLOCK)
         timeout = self._owner.timer(self._config.lock_wait, locks.give_up, transaction)
         self._owner.call_later(self._config.idle, self._check_idle, request, granted)
+        since_ns = self._sim.now
         is_granted = yield granted
+        self._sim.costs_ns["rds.lock_wait", ""] += self._sim.now - since_ns
         timeout.cancel()
         if not is_granted:
             raise RdsError(transaction.error or LOCK_WAIT_TIMEOUT, f"{row[0]} {row[1]}")

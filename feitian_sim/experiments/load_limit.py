@@ -1,0 +1,228 @@
+"""Decides what limits the loads of a run, as ``docs/explanation/bottlenecks.md`` describes."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from pydantic import BaseModel
+
+from feitian_sim.hardware.bottleneck_metrics import metric_id
+from feitian_sim.hardware.facts import Busiest
+from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
+from feitian_sim.kernel.distributions import Distribution
+from feitian_sim.kernel.remedy import Remedy
+from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.load_limits import LOAD_LIMITS, Cost, MeteredRun, Wait
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+#: From the first utilisation a resource has next to no reserve. From the second it limits if nothing else does: an M/M/1
+#: queue is then occupied for half of the time. From the third, its requests wait for longer than they are served.
+_FULL = 0.9
+_SATURATED = 0.7
+_BUSY = 0.5
+#: Utilisations that differ by less are equal, and the lower layer is named.
+_TIE = 0.01
+#: A wait is named from this share, and a cost from that one. Source: own choice.
+_MIN_WAIT_RATIO = 0.5
+_MIN_COST_RATIO = 0.3
+#: The messages for which a request waits in sequence, at most; more are parallel or background work. Assumption: a
+#: replicated write through a service and its storage.
+_MAX_SERIAL_MESSAGES = 16
+_CLIENT_KEYS = ("clients", "clients_per_server", "outstanding")
+
+
+class LoadLimit(NamedTuple):
+    """A resource, wait or cost; its ``share`` in [0, 1] of what ``measure`` says; and how to relieve it."""
+
+    resource: str
+    share: float
+    measure: str
+    remedies: tuple[Remedy, ...]
+    is_saturated: bool
+    #: The key of the resource, for lack of remedies.
+    key: str = ""
+    #: Remedies that raise the throughput of closed loads, but do not shorten a request.
+    more_clients: tuple[Remedy, ...] = ()
+
+
+def find_load_limit(values: Mapping[str, float], run: MeteredRun | None = None) -> LoadLimit | None:
+    """Return the limit of the loads, or None if nothing was measured. Without ``run``, only resources are candidates."""
+    candidates = _list_candidates(run)
+    costs = [cost for cost in candidates if isinstance(cost, Cost)]
+    utilizations = {
+        resource: _compute_utilization(resource, values) for resource in candidates if isinstance(resource, ResourceType)
+    }
+
+    def describe(resource: ResourceType) -> LoadLimit:
+        return _describe_resource(resource, values, run, costs)
+
+    working = _find_busiest({resource: used for resource, used in utilizations.items() if resource.meter == "work"})
+    if utilizations[working] >= _FULL:
+        batching = (resource for resource, used in utilizations.items() if resource.is_batching and used >= _SATURATED)
+        return describe(next(batching, working) if working.name in ("disk", "proxy") else working)
+    for candidate in candidates:
+        if isinstance(candidate, ResourceType) and utilizations[candidate] >= _FULL:
+            return describe(candidate)
+        if run and isinstance(candidate, Wait) and candidate.is_contention and (wait := _describe_wait(candidate, run)):
+            return wait
+    busiest = _find_busiest(utilizations)
+    if utilizations[busiest] < _SATURATED:
+        busiest = _find_busiest({resource: used for resource, used in utilizations.items() if resource.meter != "queue"})
+    limit = describe(busiest) if utilizations[busiest] else None
+    if run is None:
+        return limit
+    if limit is None or not limit.is_saturated:
+        steps = (_describe_wait(wait, run) for wait in candidates if isinstance(wait, Wait) and not wait.is_contention)
+        serial = next(filter(None, steps), None) or _describe_largest_cost(costs, run)
+        if serial and (limit is None or limit.share < max(_BUSY, serial.share)):
+            limit = serial
+    return limit and limit._replace(more_clients=tuple(_advise_on_clients(run.scenario)))
+
+
+def _list_candidates(run: MeteredRun | None) -> list[ResourceType | Cost | Wait]:
+    """Return all candidates from the inside out: a request holds later ones while it waits for earlier ones."""
+    candidates: list[ResourceType | Cost | Wait] = [resource for resource in RESOURCE_TYPES if resource.meter == "work"]
+    for subsystem in run.scenario.used if run else SUBSYSTEMS:
+        candidates += subsystem.load_limits if run else ()
+        candidates += subsystem.resources
+    candidates += [resource for resource in RESOURCE_TYPES if resource.meter != "work"]
+    return [*candidates, *LOAD_LIMITS]
+
+
+def _compute_utilization(resource: ResourceType, values: Mapping[str, float]) -> float:
+    """Return the utilisation; of a queue, that of an M/M/1 server at which requests wait as often."""
+    share = values.get(metric_id(resource), 0.0)
+    return math.sqrt(share) if resource.meter == "queue" else share
+
+
+def _find_busiest(utilizations: Mapping[ResourceType, float]) -> ResourceType:
+    highest = max(utilizations.values())
+    return next(resource for resource, used in utilizations.items() if used >= (1 - _TIE) * highest)
+
+
+def _describe_resource(
+    resource: ResourceType, values: Mapping[str, float], run: MeteredRun | None, costs: Sequence[Cost]
+) -> LoadLimit:
+    utilization = _compute_utilization(resource, values)
+    limit = LoadLimit(
+        resource=f"busiest {resource.label}",
+        share=values[metric_id(resource)],
+        measure="of the time with a queue" if resource.meter == "queue" else "busy",
+        remedies=(Remedy(resource.direction, resource.key),) if resource.direction else (),
+        is_saturated=utilization >= _SATURATED,
+        key=resource.key,
+    )
+    if run is None:
+        return limit
+    name = run.tables.lookup(Busiest.kind, "resource_type", "resource").get(resource.name, "")
+    label = resource.label if name in ("", resource.name) else f"{resource.label} {name}"
+    limit = limit._replace(resource=label if limit.is_saturated else f"the busiest is {label}")
+    if utilization < _BUSY:
+        return limit._replace(remedies=(), key="")
+    own = _locate(resource.advise(run.scenario) if resource.advise else limit.remedies, run.scenario, keeps_unset=True)
+    if resource.meter == "work":
+        of_cause = _locate(_advise_on_cause(resource, name, run, costs), run.scenario)
+    else:
+        # Slots are free sooner if requests are shorter.
+        cost = _describe_largest_cost(costs, run)
+        of_cause = cost.remedies if cost and cost.share >= _MIN_WAIT_RATIO else ()
+    return limit._replace(remedies=tuple(dict.fromkeys(own + of_cause if resource.direction else of_cause + own)))
+
+
+def _advise_on_cause(resource: ResourceType, name: str, run: MeteredRun, costs: Sequence[Cost]) -> tuple[Remedy, ...]:
+    """Return the remedies of the cost that takes most of the time of the resource ``name``."""
+    own = [cost for cost in costs if cost.resource_type == resource.name]
+    # Some costs are known only for all resources of a type together.
+    where = name if any(run.read_meter(cost.meter, name) for cost in own) else ""
+    cause = max(own, key=lambda cost: run.read_meter(cost.meter, where), default=None)
+    if cause is None or run.read_meter(cause.meter, where) <= _MIN_COST_RATIO * run.read_meter(resource.name, where):
+        return ()
+    return cause.remedies
+
+
+def _describe_wait(wait: Wait, run: MeteredRun) -> LoadLimit | None:
+    share = min(1.0, wait.measure(run))
+    if share < _MIN_WAIT_RATIO:
+        return None
+    remedies = _locate(wait.remedies, run.scenario, keeps_unset=len(wait.remedies) == 1)
+    return LoadLimit(wait.label, share, wait.phrase, remedies, is_saturated=wait.is_contention)
+
+
+def _describe_largest_cost(costs: Sequence[Cost], run: MeteredRun) -> LoadLimit | None:
+    """Return the cost with the most service time, if it is large enough to explain the response time."""
+    if not run.request_s or _has_other_work(run):
+        return None
+    messages = run.read_meter("messages_count")
+    serial_ratio = min(1.0, _MAX_SERIAL_MESSAGES * run.read_meter("load.started_count") / messages) if messages else 0.0
+    times_s = {}
+    for cost in costs:
+        time_s = cost.measure(run) if cost.measure else run.read_meter(cost.meter)
+        times_s[cost] = time_s * serial_ratio if cost.is_per_message else time_s
+    largest = max(times_s, key=times_s.__getitem__)
+    total_s = math.fsum(times_s.values())
+    if times_s[largest] < _MIN_COST_RATIO * max(total_s, run.request_s):
+        return None
+    remedies = _locate(largest.remedies, run.scenario)
+    return LoadLimit(largest.label, times_s[largest] / total_s, "of the service time", remedies, is_saturated=False)
+
+
+def _has_other_work(run: MeteredRun) -> bool:
+    """Whether the meters may include recovery or moves, which they cannot separate from the work of the loads."""
+    return bool(run.scenario.faults or run.scenario.operations or run.values.get("pangu.moved_bytes"))
+
+
+def _advise_on_clients(scenario: Any) -> Iterator[Remedy]:
+    # An outage lowers the mean utilisation however many clients there are.
+    if scenario.faults or scenario.operations:
+        return
+    keys = [
+        (index, next(key for key in _CLIENT_KEYS if getattr(load, key, None)))
+        for index, load in enumerate(scenario.load)
+        # Loads with a fixed number of operations, such as scripts and histories, do not measure a throughput.
+        if getattr(load, "is_closed", False) and hasattr(load, "arrival") and getattr(load, "limit", None) is None
+    ]
+    if len(keys) == 1:
+        yield Remedy("raise", dotted(("load", *keys[0])))
+    else:
+        yield from dict.fromkeys(Remedy("raise", f"load.{key}") for _, key in keys)
+
+
+def _locate(remedies: Iterable[Remedy], scenario: BaseModel, *, keeps_unset: bool = False) -> tuple[Remedy, ...]:
+    """Give each remedy its full key if it has one place in the scenario, and leave out those with no use there.
+
+    ``keeps_unset``: whether a key without a value counts, because its default follows from other keys.
+    """
+    located = []
+    for direction, key in remedies:
+        places = dict(_find_places(scenario, key.split("."), ()))
+        used = [path for path, value in places.items() if _is_used(value) != (direction == "enable")]
+        if not used and keeps_unset:
+            used = list(places)
+        if used:
+            located.append(Remedy(direction, dotted(used[0]) if len(used) == 1 else key))
+    return tuple(located)
+
+
+def _is_used(value: object) -> bool:
+    return bool(value.expected() if isinstance(value, Distribution) else value)
+
+
+def _find_places(node: object, names: Sequence[str], path: KeyPath) -> Iterator[tuple[KeyPath, object]]:
+    """Yield the paths and values of a key, which omits indexes and chosen names, and may name the kind of an item."""
+    if not names or isinstance(node, str):
+        # A text with further keys is the name of a preset.
+        yield (*path, *names), node
+    elif isinstance(node, tuple):
+        for index, item in enumerate(node):
+            rest = names[1:] if getattr(item, "kind", None) == names[0] else names
+            yield from _find_places(item, rest, (*path, index))
+    elif isinstance(node, Mapping):
+        if names[0] in node:
+            yield from _find_places(node[names[0]], names[1:], (*path, names[0]))
+        else:
+            for name, item in node.items():
+                yield from _find_places(item, names, (*path, name))
+    elif isinstance(node, BaseModel) and names[0] in type(node).model_fields:
+        yield from _find_places(getattr(node, names[0]), names[1:], (*path, names[0]))

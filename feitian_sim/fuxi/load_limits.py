@@ -1,0 +1,66 @@
+"""Where the jobs and services of Fuxi spend their time, for the limit of a load."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import SECOND
+from feitian_sim.runtime.load_limits import Cost, MeteredRun, Wait, lowering, raising
+
+
+def _list_task_keys(name: str) -> list[str]:
+    return [f"load.jobs.{task}.{name}" for task in ("tasks", "map", "reduce")]
+
+
+def _measure_capped_tasks(run: MeteredRun) -> float:
+    """Return the share of the jobs' time in which instances wait for their task's maximum of workers."""
+    capped = run.tables.columns("fuxi.task_capped")
+    # More workers would only wait, too.
+    if not capped or run.read_meter("fuxi.waiting") > run.read_meter("measured") / 2:
+        return 0.0
+    ended = run.tables.columns("fuxi.task_ended")
+    ends_s = dict(zip(zip(ended["job"], ended["task"], strict=True), ended["time_s"], strict=True)) if ended else {}
+    job_ends_s = run.tables.lookup("fuxi.job_ended", "job", "time_s")
+    waited_s = 0.0
+    for job, task, start_s, ratio in zip(
+        *(capped[name] for name in ("job", "task", "time_s", "waiting_ratio")), strict=True
+    ):
+        end_s = ends_s.get((job, task), job_ends_s.get(job, run.tables.duration_s))
+        waited_s += ratio * max(0.0, end_s - max(start_s, run.tables.warmup_s))
+    return run.divide_by_requests(waited_s)
+
+
+def _measure_master_starts(run: MeteredRun) -> float:
+    jobs = len(run.tables.settled("fuxi.job_started").get("job", ()))
+    return run.divide_by_requests(jobs * run.scenario.fuxi.application_master.start.expected() / SECOND)
+
+
+def _measure_worker_starts_s(run: MeteredRun) -> float:
+    jobs = run.tables.settled("fuxi.job_ended")
+    if not jobs:
+        return 0.0
+    # The rest of a start is the download of a package.
+    start_s = jobs["worker_start_s"].clip(max=run.scenario.fuxi.tubo.process_start.expected() / SECOND)
+    return float((jobs["workers"] * start_s).sum())
+
+
+LOAD_LIMITS = (
+    Wait(
+        "the maximum of workers",
+        raising(*_list_task_keys("workers"), "load.jobs.sort.map_workers", "load.jobs.sort.reduce_workers"),
+        _measure_capped_tasks,
+    ),
+    Wait(
+        "the start of JobMasters", lowering("fuxi.application_master.start"), _measure_master_starts, is_contention=False
+    ),
+    Cost(
+        "fuxi.compute",
+        "the instances' computation",
+        lowering(*_list_task_keys("time"), "load.jobs.time")
+        + raising(*_list_task_keys("rate"), "load.jobs.sort.map_rate", "load.jobs.sort.reduce_rate"),
+        measure=lambda run: run.tables.settled_total("fuxi.task_phases", "compute_s"),
+    ),
+    Cost("fuxi.start", "the start of workers", lowering("fuxi.tubo.process_start"), measure=_measure_worker_starts_s),
+    Cost("fuxi.decision", "the FuxiMaster's decisions", lowering("fuxi.decision"), "scheduler"),
+    Cost("fuxi.offer", "the FuxiMaster's offers", lowering("fuxi.offer"), "scheduler"),
+    Cost("fuxi.message", "the FuxiMaster's messages", lowering("fuxi.message"), "scheduler", is_per_message=True),
+    Cost("worker", "the workers' computation", lowering("load.service.roles.service"), "worker"),
+)

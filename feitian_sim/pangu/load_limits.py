@@ -1,0 +1,23 @@
+"""Where the requests to Pangu spend their time, for the limit of a load."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import SECOND
+from feitian_sim.runtime.load_limits import Cost, MeteredRun, lowering
+
+
+def _measure_reads_s(run: MeteredRun) -> float:
+    reads = run.values.get("pangu.read_latency_s.count", 0.0) + run.values.get("pangu.block_read_latency_s.count", 0.0)
+    return float(reads * run.scenario.pangu.request.read_cost / SECOND)
+
+
+def _measure_writes_s(run: MeteredRun) -> float:
+    writes = run.values.get("pangu.write_latency_s.count", 0.0) + run.values.get("pangu.append_latency_s.count", 0.0)
+    return float(writes * run.scenario.pangu.request.write_cost / SECOND)
+
+
+LOAD_LIMITS = (
+    Cost("pangu.read", "the overhead of a read", lowering("pangu.request.read_cost"), measure=_measure_reads_s),
+    Cost("pangu.write", "the overhead of a write", lowering("pangu.request.write_cost"), measure=_measure_writes_s),
+    Cost("pangu.propose", "the masters' CPU for proposals", lowering("pangu.log.propose_cpu"), "cpu"),
+)

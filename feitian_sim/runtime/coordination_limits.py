@@ -1,0 +1,24 @@
+"""Where the requests to Nuwa spend their time, for the limit of a load."""
+
+from __future__ import annotations
+
+from feitian_sim.runtime.load_limits import Cost, MeteredRun, Wait, lowering, raising
+
+
+def _measure_lock_waits(run: MeteredRun) -> float:
+    # A client also waits for a free lock, while Nuwa records the request: only locks that are mostly held limit.
+    held = run.tables.settled("nuwa.lock_held")
+    if not held or not len(held["lock"]):
+        return 0.0
+    held_s = float((held["time_s"] - held["start_s"]).sum())
+    waited_s = float(held["waited_s"].sum())
+    span_s = float(held["time_s"].max() - held["start_s"].min())
+    return held_s / len(set(held["lock"])) / span_s if waited_s > held_s > 0 else 0.0
+
+
+LOAD_LIMITS = (
+    Cost("nuwa.read", "Nuwa's CPU for reads", lowering("nuwa.read_cpu"), "cpu"),
+    Cost("nuwa.write", "Nuwa's CPU for writes", lowering("nuwa.write_cpu"), "cpu"),
+    Cost("nuwa.propose", "Nuwa's CPU for proposals", lowering("nuwa.log.propose_cpu"), "cpu"),
+    Wait("locks", raising("load.lock.locks") + lowering("load.lock.hold"), _measure_lock_waits, "of the time held"),
+)

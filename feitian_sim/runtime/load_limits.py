@@ -1,0 +1,150 @@
+"""The types with which a subsystem declares where its requests spend time, and the costs of hardware and RPC.
+
+``docs/explanation/bottlenecks.md`` describes how the limit of a load is chosen from these and from the resources.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from feitian_sim.hardware.facts import Metered
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.remedy import Remedy
+
+
+@dataclass(frozen=True)
+class MeteredRun:
+    """A :class:`~feitian_sim.scenario.Scenario`, and the metric values and the facts of its run."""
+
+    scenario: Any
+    values: Mapping[str, float]
+    tables: Tables
+
+    @cached_property
+    def _totals(self) -> dict[tuple[str, str], float]:
+        facts = self.tables.columns(Metered.kind)
+        if not facts:
+            return {}
+        return dict(zip(zip(facts["meter"], facts["resource"], strict=True), facts["total"].tolist(), strict=True))
+
+    def read_meter(self, meter: str, resource: str = "") -> float:
+        """Return a total of :class:`~feitian_sim.hardware.facts.Metered`, or 0 if there is none."""
+        return self._totals.get((meter, resource), 0.0)
+
+    def sum_durations_s(self, metric: str) -> float:
+        """Return the sum of the sample of a metric of durations."""
+        return self.values.get(f"{metric}.mean", 0.0) * self.values.get(f"{metric}.count", 0.0)
+
+    @cached_property
+    def request_s(self) -> float:
+        """The time for which the loads' requests were in flight, summed over them; 0 if it is unknown."""
+        if self.scenario.is_batched:
+            return self.sum_durations_s("pangu.read_latency_s") + self.sum_durations_s("pangu.write_latency_s")
+        return self.read_meter("load.in_flight")
+
+    def divide_by_requests(self, time_s: float) -> float:
+        """Return ``time_s`` as a share of :attr:`request_s`, at most 1."""
+        return min(1.0, time_s / self.request_s) if self.request_s else 0.0
+
+
+class Cost(NamedTuple):
+    """Service time that one setting determines. Models add it to ``sim.costs_ns`` under the name ``meter``."""
+
+    meter: str
+    label: str
+    #: Those that the scenario has no use for are left out.
+    remedies: tuple[Remedy, ...]
+    #: The type of resource that is busy meanwhile, if any.
+    resource_type: str = ""
+    #: Returns its seconds from facts, instead of a meter.
+    measure: Callable[[MeteredRun], float] | None = None
+    #: Whether every message pays it, including heartbeats and others for which no request waits.
+    is_per_message: bool = False
+
+
+class Wait(NamedTuple):
+    """A wait or a rejection of requests. ``measure`` returns its share, from 0 to 1, of what ``phrase`` says."""
+
+    label: str
+    remedies: tuple[Remedy, ...]
+    measure: Callable[[MeteredRun], float]
+    phrase: str = "of the response time"
+    #: Whether requests compete for something, such as a lock or a quota. Otherwise it is a step that each one takes.
+    is_contention: bool = True
+
+
+def raising(*keys: str) -> tuple[Remedy, ...]:
+    """Return the remedies that raise these keys."""
+    return tuple(Remedy("raise", key) for key in keys)
+
+
+def lowering(*keys: str) -> tuple[Remedy, ...]:
+    """Return the remedies that lower these keys."""
+    return tuple(Remedy("lower", key) for key in keys)
+
+
+def _measure_thinking(run: MeteredRun) -> float:
+    think_s = run.read_meter("load.think")
+    if run.scenario.is_batched:
+        for kind in ("read", "write"):
+            loads = [load for load in run.scenario.load if getattr(load, "kind", "") == kind]
+            think_ns = min((load.think.expected() if load.think else 0 for load in loads), default=0)
+            think_s += think_ns / 1e9 * run.values.get(f"pangu.{kind}_latency_s.count", 0.0)
+    return think_s / (think_s + run.request_s) if think_s else 0.0
+
+
+def _measure_dropping(run: MeteredRun) -> float:
+    # During an outage, requests pile up to any limit.
+    dropped = 0.0 if run.scenario.faults else run.read_meter("load.dropped_count")
+    return dropped / (dropped + run.read_meter("load.started_count")) if dropped else 0.0
+
+
+_DISK = "cluster.machine.disk"
+_LATENCY = "cluster.network.latency"
+
+#: Those that belong to no subsystem. Subsystems declare theirs in ``Subsystem.load_limits``.
+LOAD_LIMITS: tuple[Cost | Wait, ...] = (
+    Cost("disk.seek", "disk access time", lowering(f"{_DISK}.seek"), "disk"),
+    Cost("disk.read", "reading from disk", raising(f"{_DISK}.read_bandwidth"), "disk"),
+    Cost("disk.write", "writing to disk", raising(f"{_DISK}.write_bandwidth"), "disk"),
+    Cost("disk.sync", "syncing to disk", lowering(f"{_DISK}.sync_latency"), "disk"),
+    Cost("nic", "transmission by NICs", raising("cluster.machine.nic")),
+    Cost("client_nic", "transmission by client NICs", raising("cluster.clients.nic")),
+    Cost("latency.nic", "NIC latency", lowering(f"{_LATENCY}.nic"), is_per_message=True),
+    Cost("latency.rack", "latency between racks", lowering(f"{_LATENCY}.rack"), is_per_message=True),
+    Cost(
+        "latency.zone",
+        "latency between zones",
+        lowering("cluster.zones.latency", "cluster.zones.pairs.latency"),
+        is_per_message=True,
+    ),
+    Cost(
+        "rpc.receive",
+        "receiving messages",
+        lowering("kuafu.cpu_per_message"),
+        measure=lambda run: run.read_meter("messages_count") * run.scenario.kuafu.cpu_per_message / 1e9,
+        is_per_message=True,
+    ),
+    Cost(
+        "rpc.send",
+        "sending messages",
+        lowering("kuafu.send_cpu"),
+        measure=lambda run: run.read_meter("messages_count") * run.scenario.kuafu.send_cpu / 1e9,
+        is_per_message=True,
+    ),
+    Cost(
+        "rpc.socket",
+        "the socket to the RPC proxy",
+        lowering("kuafu.socket"),
+        measure=lambda run: (
+            run.read_meter("messages_count") * 2 * run.scenario.kuafu.socket * run.scenario.kuafu.proxies / 1e9
+        ),
+        is_per_message=True,
+    ),
+    Cost("rpc_server", "the servers' work", lowering("load.rpc.service")),
+    Wait("the limit of requests in flight", raising("load.max_in_flight"), _measure_dropping, "of the arrivals dropped"),
+    Wait("think time", lowering("load.think"), _measure_thinking, "of the clients' time", is_contention=False),
+)

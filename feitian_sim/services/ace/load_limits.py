@@ -1,0 +1,10 @@
+"""Where the requests for pages spend their time, for the limit of a load."""
+
+from __future__ import annotations
+
+from feitian_sim.runtime.load_limits import Cost, lowering
+
+LOAD_LIMITS = (
+    Cost("ace.compute", "the pages' computation", lowering("ace.applications.pages.steps.compute.time"), "ace_vcpu"),
+    Cost("ace.sleep", "the pages' sleep", lowering("ace.applications.pages.steps.sleep.time")),
+)

@@ -1,0 +1,49 @@
+"""Where the requests for VMs spend their time, for the limit of a load."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from feitian_sim.kernel import SECOND
+from feitian_sim.runtime.load_limits import MeteredRun, Wait, lowering, raising
+from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA
+from feitian_sim.services.ecs.facts import InstanceRequested
+
+
+def _measure_rejections(error: str, run: MeteredRun) -> float:
+    rejected = run.tables.count(InstanceRequested.kind, error=error)
+    return rejected / run.tables.count(InstanceRequested.kind) if rejected else 0.0
+
+
+def _measure_quota(*, of_cores: bool, run: MeteredRun) -> float:
+    share = _measure_rejections(QUOTA, run)
+    if not share:
+        return 0.0
+    quota = run.scenario.ecs.quota
+    mean_cores = run.tables.total(InstanceRequested.kind, "cores") / run.tables.count(InstanceRequested.kind)
+    return share if (quota.cores < quota.instances * mean_cores) == of_cores else 0.0
+
+
+def _measure_few_hosts(run: MeteredRun) -> float:
+    return _measure_rejections(NO_STOCK, run) if run.scenario.ecs.hosts.count else 0.0
+
+
+def _measure_boots(run: MeteredRun) -> float:
+    start_s = run.values.get("ecs.start_s.mean", 0.0)
+    images = [load.image for load in run.scenario.load if hasattr(load, "image")]
+    if not start_s or not images:
+        return 0.0
+    return float(min(run.scenario.ecs.images[image].boot_cpu for image in images) / SECOND / start_s)
+
+
+_REJECTED = "of the VMs rejected"
+
+LOAD_LIMITS = (
+    Wait(
+        "the quota of VMs", raising("ecs.quota.instances"), lambda run: _measure_quota(of_cores=False, run=run), _REJECTED
+    ),
+    Wait("the quota of cores", raising("ecs.quota.cores"), lambda run: _measure_quota(of_cores=True, run=run), _REJECTED),
+    Wait("room on hosts", raising("ecs.hosts.count"), _measure_few_hosts, _REJECTED),
+    Wait("room on hosts", raising("cluster.machines_per_rack"), partial(_measure_rejections, NO_STOCK), _REJECTED),
+    Wait("booting", lowering("ecs.images.boot_cpu"), _measure_boots, "of the start of a VM", is_contention=False),
+)

@@ -1,0 +1,16 @@
+"""Where the requests to OTS spend their time, for the limit of a load."""
+
+from __future__ import annotations
+
+from feitian_sim.runtime.load_limits import Cost, Wait, lowering, raising
+
+LOAD_LIMITS = (
+    Cost("ots.read", "OTS's CPU for reads", lowering("ots.cost.read"), "ots_worker"),
+    Cost("ots.write", "OTS's CPU for writes", lowering("ots.cost.write"), "ots_worker"),
+    Cost("ots.scan", "OTS's CPU for scans", lowering("ots.cost.scan"), "ots_worker"),
+    Wait(
+        "write stalls",
+        raising("ots.storage.memtable", "ots.storage.merge_rate"),
+        lambda run: run.divide_by_requests(run.read_meter("ots.stall")),
+    ),
+)

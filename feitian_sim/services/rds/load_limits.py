@@ -1,0 +1,31 @@
+"""Where the transactions of RDS spend their time, for the limit of a load."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from feitian_sim.kernel.remedy import Remedy
+from feitian_sim.runtime.load_limits import Cost, MeteredRun, Wait, lowering, raising
+
+
+def _measure_share(meter: str, run: MeteredRun) -> float:
+    return run.divide_by_requests(run.read_meter(meter))
+
+
+LOAD_LIMITS = (
+    Cost("rds.statement", "the CPU for statements", lowering("rds.databases.transactions.statement_cpu"), "rds_vcpu"),
+    Cost("rds.commit", "the CPU for commits", lowering("rds.databases.transactions.commit_cpu"), "rds_vcpu"),
+    Wait(
+        "one log flush for each commit",
+        (Remedy("enable", "rds.databases.storage.group_commit"),),
+        partial(_measure_share, "rds.flush_wait"),
+    ),
+    Wait(
+        "row locks",
+        raising(*(f"rds.databases.dataset.{size}" for size in ("warehouses", "count", "accounts"))),
+        partial(_measure_share, "rds.lock_wait"),
+    ),
+    Wait(
+        "the terminals' think time", (), partial(_measure_share, "rds.think"), "of the clients' time", is_contention=False
+    ),
+)
