@@ -14,7 +14,7 @@ from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.lint import KeyPath, dotted
-from feitian_sim.runtime.load_limits import LOAD_LIMITS, Cost, MeteredRun, Wait
+from feitian_sim.runtime.load_limits import LOAD_LIMITS, MeteredRun, ServiceCost, Wait
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: From the first utilisation a resource has next to no reserve. From the second it limits if nothing else does: an M/M/1
@@ -50,7 +50,7 @@ class LoadLimit(NamedTuple):
 def find_load_limit(values: Mapping[str, float], run: MeteredRun | None = None) -> LoadLimit | None:
     """Return the limit of the loads, or None if nothing was measured. Without ``run``, only resources are candidates."""
     candidates = _list_candidates(run)
-    costs = [cost for cost in candidates if isinstance(cost, Cost)]
+    costs = [cost for cost in candidates if isinstance(cost, ServiceCost)]
     utilizations = {
         resource: _compute_utilization(resource, values) for resource in candidates if isinstance(resource, ResourceType)
     }
@@ -81,9 +81,11 @@ def find_load_limit(values: Mapping[str, float], run: MeteredRun | None = None) 
     return limit and limit._replace(more_clients=tuple(_advise_on_clients(run.scenario)))
 
 
-def _list_candidates(run: MeteredRun | None) -> list[ResourceType | Cost | Wait]:
+def _list_candidates(run: MeteredRun | None) -> list[ResourceType | ServiceCost | Wait]:
     """Return all candidates from the inside out: a request holds later ones while it waits for earlier ones."""
-    candidates: list[ResourceType | Cost | Wait] = [resource for resource in RESOURCE_TYPES if resource.meter == "work"]
+    candidates: list[ResourceType | ServiceCost | Wait] = [
+        resource for resource in RESOURCE_TYPES if resource.meter == "work"
+    ]
     for subsystem in run.scenario.used if run else SUBSYSTEMS:
         candidates += subsystem.load_limits if run else ()
         candidates += subsystem.resources
@@ -103,7 +105,7 @@ def _find_busiest(utilizations: Mapping[ResourceType, float]) -> ResourceType:
 
 
 def _describe_resource(
-    resource: ResourceType, values: Mapping[str, float], run: MeteredRun | None, costs: Sequence[Cost]
+    resource: ResourceType, values: Mapping[str, float], run: MeteredRun | None, costs: Sequence[ServiceCost]
 ) -> LoadLimit:
     utilization = _compute_utilization(resource, values)
     limit = LoadLimit(
@@ -131,7 +133,9 @@ def _describe_resource(
     return limit._replace(remedies=tuple(dict.fromkeys(own + of_cause if resource.direction else of_cause + own)))
 
 
-def _advise_on_cause(resource: ResourceType, name: str, run: MeteredRun, costs: Sequence[Cost]) -> tuple[Remedy, ...]:
+def _advise_on_cause(
+    resource: ResourceType, name: str, run: MeteredRun, costs: Sequence[ServiceCost]
+) -> tuple[Remedy, ...]:
     """Return the remedies of the cost that takes most of the time of the resource ``name``."""
     own = [cost for cost in costs if cost.resource_type == resource.name]
     # Some costs are known only for all resources of a type together.
@@ -150,7 +154,7 @@ def _describe_wait(wait: Wait, run: MeteredRun) -> LoadLimit | None:
     return LoadLimit(wait.label, share, wait.phrase, remedies, is_saturated=wait.is_contention)
 
 
-def _describe_largest_cost(costs: Sequence[Cost], run: MeteredRun) -> LoadLimit | None:
+def _describe_largest_cost(costs: Sequence[ServiceCost], run: MeteredRun) -> LoadLimit | None:
     """Return the cost with the most service time, if it is large enough to explain the response time."""
     if not run.request_s or _has_other_work(run):
         return None

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import Cost, MeteredRun, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, lowering, raising
 
 
 def _list_task_keys(name: str) -> list[str]:
@@ -51,16 +51,18 @@ LOAD_LIMITS = (
     Wait(
         "the start of JobMasters", lowering("fuxi.application_master.start"), _measure_master_starts, is_contention=False
     ),
-    Cost(
+    ServiceCost(
         "fuxi.compute",
         "the instances' computation",
         lowering(*_list_task_keys("time"), "load.jobs.time")
         + raising(*_list_task_keys("rate"), "load.jobs.sort.map_rate", "load.jobs.sort.reduce_rate"),
         measure=lambda run: run.tables.settled_total("fuxi.task_phases", "compute_s"),
     ),
-    Cost("fuxi.start", "the start of workers", lowering("fuxi.tubo.process_start"), measure=_measure_worker_starts_s),
-    Cost("fuxi.decision", "the FuxiMaster's decisions", lowering("fuxi.decision"), "scheduler"),
-    Cost("fuxi.offer", "the FuxiMaster's offers", lowering("fuxi.offer"), "scheduler"),
-    Cost("fuxi.message", "the FuxiMaster's messages", lowering("fuxi.message"), "scheduler", is_per_message=True),
-    Cost("worker", "the workers' computation", lowering("load.service.roles.service"), "worker"),
+    ServiceCost(
+        "fuxi.start", "the start of workers", lowering("fuxi.tubo.process_start"), measure=_measure_worker_starts_s
+    ),
+    ServiceCost("fuxi.decision", "the FuxiMaster's decisions", lowering("fuxi.decision"), "scheduler"),
+    ServiceCost("fuxi.offer", "the FuxiMaster's offers", lowering("fuxi.offer"), "scheduler"),
+    ServiceCost("fuxi.message", "the FuxiMaster's messages", lowering("fuxi.message"), "scheduler", is_per_message=True),
+    ServiceCost("worker", "the workers' computation", lowering("load.service.roles.service"), "worker"),
 )

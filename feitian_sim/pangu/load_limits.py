@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import Cost, MeteredRun, lowering
+from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, lowering
 
 
 def _measure_reads_s(run: MeteredRun) -> float:
@@ -17,7 +17,9 @@ def _measure_writes_s(run: MeteredRun) -> float:
 
 
 LOAD_LIMITS = (
-    Cost("pangu.read", "the overhead of a read", lowering("pangu.request.read_cost"), measure=_measure_reads_s),
-    Cost("pangu.write", "the overhead of a write", lowering("pangu.request.write_cost"), measure=_measure_writes_s),
-    Cost("pangu.propose", "the masters' CPU for proposals", lowering("pangu.log.propose_cpu"), "cpu"),
+    ServiceCost("pangu.read", "the overhead of a read", lowering("pangu.request.read_cost"), measure=_measure_reads_s),
+    ServiceCost(
+        "pangu.write", "the overhead of a write", lowering("pangu.request.write_cost"), measure=_measure_writes_s
+    ),
+    ServiceCost("pangu.propose", "the masters' CPU for proposals", lowering("pangu.log.propose_cpu"), "cpu"),
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import Cost, MeteredRun, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, lowering, raising
 
 
 def _measure_lock_waits(run: MeteredRun) -> float:
@@ -17,8 +17,8 @@ def _measure_lock_waits(run: MeteredRun) -> float:
 
 
 LOAD_LIMITS = (
-    Cost("nuwa.read", "Nuwa's CPU for reads", lowering("nuwa.read_cpu"), "cpu"),
-    Cost("nuwa.write", "Nuwa's CPU for writes", lowering("nuwa.write_cpu"), "cpu"),
-    Cost("nuwa.propose", "Nuwa's CPU for proposals", lowering("nuwa.log.propose_cpu"), "cpu"),
+    ServiceCost("nuwa.read", "Nuwa's CPU for reads", lowering("nuwa.read_cpu"), "cpu"),
+    ServiceCost("nuwa.write", "Nuwa's CPU for writes", lowering("nuwa.write_cpu"), "cpu"),
+    ServiceCost("nuwa.propose", "Nuwa's CPU for proposals", lowering("nuwa.log.propose_cpu"), "cpu"),
     Wait("locks", raising("load.lock.locks") + lowering("load.lock.hold"), _measure_lock_waits, "of the time held"),
 )

@@ -50,7 +50,7 @@ class MeteredRun:
         return min(1.0, time_s / self.request_s) if self.request_s else 0.0
 
 
-class Cost(NamedTuple):
+class ServiceCost(NamedTuple):
     """Service time that one setting determines. Models add it to ``sim.costs_ns`` under the name ``meter``."""
 
     meter: str
@@ -106,36 +106,36 @@ _DISK = "cluster.machine.disk"
 _LATENCY = "cluster.network.latency"
 
 #: Those that belong to no subsystem. Subsystems declare theirs in ``Subsystem.load_limits``.
-LOAD_LIMITS: tuple[Cost | Wait, ...] = (
-    Cost("disk.seek", "disk access time", lowering(f"{_DISK}.seek"), "disk"),
-    Cost("disk.read", "reading from disk", raising(f"{_DISK}.read_bandwidth"), "disk"),
-    Cost("disk.write", "writing to disk", raising(f"{_DISK}.write_bandwidth"), "disk"),
-    Cost("disk.sync", "syncing to disk", lowering(f"{_DISK}.sync_latency"), "disk"),
-    Cost("nic", "transmission by NICs", raising("cluster.machine.nic")),
-    Cost("client_nic", "transmission by client NICs", raising("cluster.clients.nic")),
-    Cost("latency.nic", "NIC latency", lowering(f"{_LATENCY}.nic"), is_per_message=True),
-    Cost("latency.rack", "latency between racks", lowering(f"{_LATENCY}.rack"), is_per_message=True),
-    Cost(
+LOAD_LIMITS: tuple[ServiceCost | Wait, ...] = (
+    ServiceCost("disk.seek", "disk access time", lowering(f"{_DISK}.seek"), "disk"),
+    ServiceCost("disk.read", "reading from disk", raising(f"{_DISK}.read_bandwidth"), "disk"),
+    ServiceCost("disk.write", "writing to disk", raising(f"{_DISK}.write_bandwidth"), "disk"),
+    ServiceCost("disk.sync", "syncing to disk", lowering(f"{_DISK}.sync_latency"), "disk"),
+    ServiceCost("nic", "transmission by NICs", raising("cluster.machine.nic")),
+    ServiceCost("client_nic", "transmission by client NICs", raising("cluster.clients.nic")),
+    ServiceCost("latency.nic", "NIC latency", lowering(f"{_LATENCY}.nic"), is_per_message=True),
+    ServiceCost("latency.rack", "latency between racks", lowering(f"{_LATENCY}.rack"), is_per_message=True),
+    ServiceCost(
         "latency.zone",
         "latency between zones",
         lowering("cluster.zones.latency", "cluster.zones.pairs.latency"),
         is_per_message=True,
     ),
-    Cost(
+    ServiceCost(
         "rpc.receive",
         "receiving messages",
         lowering("kuafu.cpu_per_message"),
         measure=lambda run: run.read_meter("messages_count") * run.scenario.kuafu.cpu_per_message / 1e9,
         is_per_message=True,
     ),
-    Cost(
+    ServiceCost(
         "rpc.send",
         "sending messages",
         lowering("kuafu.send_cpu"),
         measure=lambda run: run.read_meter("messages_count") * run.scenario.kuafu.send_cpu / 1e9,
         is_per_message=True,
     ),
-    Cost(
+    ServiceCost(
         "rpc.socket",
         "the socket to the RPC proxy",
         lowering("kuafu.socket"),
@@ -144,7 +144,7 @@ LOAD_LIMITS: tuple[Cost | Wait, ...] = (
         ),
         is_per_message=True,
     ),
-    Cost("rpc_server", "the servers' work", lowering("load.rpc.service")),
+    ServiceCost("rpc_server", "the servers' work", lowering("load.rpc.service")),
     Wait("the limit of requests in flight", raising("load.max_in_flight"), _measure_dropping, "of the arrivals dropped"),
     Wait("think time", lowering("load.think"), _measure_thinking, "of the clients' time", is_contention=False),
 )

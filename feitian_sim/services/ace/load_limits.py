@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import Cost, lowering
+from feitian_sim.runtime.load_limits import ServiceCost, lowering
 
 LOAD_LIMITS = (
-    Cost("ace.compute", "the pages' computation", lowering("ace.applications.pages.steps.compute.time"), "ace_vcpu"),
-    Cost("ace.sleep", "the pages' sleep", lowering("ace.applications.pages.steps.sleep.time")),
+    ServiceCost(
+        "ace.compute", "the pages' computation", lowering("ace.applications.pages.steps.compute.time"), "ace_vcpu"
+    ),
+    ServiceCost("ace.sleep", "the pages' sleep", lowering("ace.applications.pages.steps.sleep.time")),
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import Cost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import ServiceCost, Wait, lowering, raising
 
 LOAD_LIMITS = (
     Wait(
@@ -16,5 +16,5 @@ LOAD_LIMITS = (
         lambda run: run.divide_by_requests(run.read_meter("odps.compile")),
         is_contention=False,
     ),
-    Cost("odps.compile", "compilation", lowering("odps.compile"), "cpu"),
+    ServiceCost("odps.compile", "compilation", lowering("odps.compile"), "cpu"),
 )

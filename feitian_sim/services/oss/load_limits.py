@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import Cost, lowering, raising
+from feitian_sim.runtime.load_limits import ServiceCost, lowering, raising
 
 LOAD_LIMITS = (
-    Cost("oss.request", "OSS's CPU for requests", lowering("oss.request_cpu"), "cpu"),
-    Cost("oss.digest", "OSS's checksums", raising("oss.digest_rate"), "cpu"),
+    ServiceCost("oss.request", "OSS's CPU for requests", lowering("oss.request_cpu"), "cpu"),
+    ServiceCost("oss.digest", "OSS's checksums", raising("oss.digest_rate"), "cpu"),
 )

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import Cost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import ServiceCost, Wait, lowering, raising
 
 LOAD_LIMITS = (
-    Cost("ots.read", "OTS's CPU for reads", lowering("ots.cost.read"), "ots_worker"),
-    Cost("ots.write", "OTS's CPU for writes", lowering("ots.cost.write"), "ots_worker"),
-    Cost("ots.scan", "OTS's CPU for scans", lowering("ots.cost.scan"), "ots_worker"),
+    ServiceCost("ots.read", "OTS's CPU for reads", lowering("ots.cost.read"), "ots_worker"),
+    ServiceCost("ots.write", "OTS's CPU for writes", lowering("ots.cost.write"), "ots_worker"),
+    ServiceCost("ots.scan", "OTS's CPU for scans", lowering("ots.cost.scan"), "ots_worker"),
     Wait(
         "write stalls",
         raising("ots.storage.memtable", "ots.storage.merge_rate"),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.kernel.remedy import Remedy
-from feitian_sim.runtime.load_limits import Cost, MeteredRun, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, lowering, raising
 
 
 def _measure_share(meter: str, run: MeteredRun) -> float:
@@ -13,8 +13,10 @@ def _measure_share(meter: str, run: MeteredRun) -> float:
 
 
 LOAD_LIMITS = (
-    Cost("rds.statement", "the CPU for statements", lowering("rds.databases.transactions.statement_cpu"), "rds_vcpu"),
-    Cost("rds.commit", "the CPU for commits", lowering("rds.databases.transactions.commit_cpu"), "rds_vcpu"),
+    ServiceCost(
+        "rds.statement", "the CPU for statements", lowering("rds.databases.transactions.statement_cpu"), "rds_vcpu"
+    ),
+    ServiceCost("rds.commit", "the CPU for commits", lowering("rds.databases.transactions.commit_cpu"), "rds_vcpu"),
     Wait(
         "one log flush for each commit",
         (Remedy("enable", "rds.databases.storage.group_commit"),),
