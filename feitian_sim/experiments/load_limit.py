@@ -10,7 +10,7 @@ from pydantic import BaseModel
 
 from feitian_sim.hardware.bottleneck_metrics import metric_id
 from feitian_sim.hardware.facts import Busiest
-from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
+from feitian_sim.hardware.resources import FLOW_CONTROL, RESOURCE_TYPES, ResourceType
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.lint import KeyPath, dotted
@@ -84,12 +84,12 @@ def find_load_limit(values: Mapping[str, float], run: MeteredRun | None = None) 
 def _list_candidates(run: MeteredRun | None) -> list[ResourceType | ServiceCost | Wait]:
     """Return all candidates from the inside out: a request holds later ones while it waits for earlier ones."""
     candidates: list[ResourceType | ServiceCost | Wait] = [
-        resource for resource in RESOURCE_TYPES if resource.meter == "work"
+        resource for resource in RESOURCE_TYPES if resource not in FLOW_CONTROL
     ]
     for subsystem in run.scenario.used if run else SUBSYSTEMS:
         candidates += subsystem.load_limits if run else ()
         candidates += subsystem.resources
-    candidates += [resource for resource in RESOURCE_TYPES if resource.meter != "work"]
+    candidates += FLOW_CONTROL
     return [*candidates, *LOAD_LIMITS]
 
 
@@ -193,13 +193,15 @@ def _advise_on_clients(scenario: Any) -> Iterator[Remedy]:
         yield from dict.fromkeys(Remedy("raise", f"load.{key}") for _, key in keys)
 
 
-def _locate(remedies: Iterable[Remedy], scenario: BaseModel, *, keeps_unset: bool = False) -> tuple[Remedy, ...]:
+def _locate(remedies: Iterable[Remedy], scenario: Any, *, keeps_unset: bool = False) -> tuple[Remedy, ...]:
     """Give each remedy its full key if it has one place in the scenario, and leave out those with no use there.
 
     ``keeps_unset``: whether a key without a value counts, because its default follows from other keys.
     """
     located = []
-    for direction, key in remedies:
+    has_disk_groups = isinstance(scenario.cluster.machine.disks, tuple)
+    for direction, general_key in remedies:
+        key = general_key.replace("machine.disk.", "machine.disks.disk.") if has_disk_groups else general_key
         places = dict(_find_places(scenario, key.split("."), ()))
         used = [path for path, value in places.items() if _is_used(value) != (direction == "enable")]
         if not used and keeps_unset:
@@ -220,13 +222,18 @@ def _find_places(node: object, names: Sequence[str], path: KeyPath) -> Iterator[
         yield (*path, *names), node
     elif isinstance(node, tuple):
         for index, item in enumerate(node):
-            rest = names[1:] if getattr(item, "kind", None) == names[0] else names
-            yield from _find_places(item, rest, (*path, index))
+            yield from _find_places(item, names, (*path, index))
     elif isinstance(node, Mapping):
-        if names[0] in node:
+        if names[0] in node and (len(names) > 1 or not isinstance(node[names[0]], BaseModel)):
             yield from _find_places(node[names[0]], names[1:], (*path, names[0]))
         else:
             for name, item in node.items():
                 yield from _find_places(item, names, (*path, name))
-    elif isinstance(node, BaseModel) and names[0] in type(node).model_fields:
-        yield from _find_places(getattr(node, names[0]), names[1:], (*path, names[0]))
+    elif isinstance(node, BaseModel):
+        fields = dict(node)
+        if names[0] in fields:
+            # An item of a mix with the default weight is written without the mapping that holds the weight.
+            is_bare = len(fields) == 2 and fields.get("weight") == 1
+            yield from _find_places(fields[names[0]], names[1:], path if is_bare else (*path, names[0]))
+        elif fields.get("kind") == names[0]:
+            yield from _find_places(node, names[1:], path)

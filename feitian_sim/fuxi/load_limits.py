@@ -7,7 +7,7 @@ from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, lower
 
 
 def _list_task_keys(name: str) -> list[str]:
-    return [f"load.jobs.{task}.{name}" for task in ("tasks", "map", "reduce")]
+    return [f"load.jobs.job.{task}.{name}" for task in ("tasks", "map", "reduce")]
 
 
 def _measure_capped_tasks(run: MeteredRun) -> float:
@@ -42,10 +42,17 @@ def _measure_worker_starts_s(run: MeteredRun) -> float:
     return float((jobs["workers"] * start_s).sum())
 
 
+def _measure_downloads_s(run: MeteredRun) -> float:
+    jobs = run.tables.settled("fuxi.job_ended")
+    if not jobs or not run.scenario.fuxi.packages:
+        return 0.0
+    return float((jobs["workers"] * jobs["worker_start_s"]).sum()) - _measure_worker_starts_s(run)
+
+
 LOAD_LIMITS = (
     Wait(
         "the maximum of workers",
-        raising(*_list_task_keys("workers"), "load.jobs.sort.map_workers", "load.jobs.sort.reduce_workers"),
+        raising(*_list_task_keys("workers"), "load.jobs.job.sort.map_workers", "load.jobs.job.sort.reduce_workers"),
         _measure_capped_tasks,
     ),
     Wait(
@@ -54,13 +61,17 @@ LOAD_LIMITS = (
     ServiceCost(
         "fuxi.compute",
         "the instances' computation",
-        lowering(*_list_task_keys("time"), "load.jobs.time")
-        + raising(*_list_task_keys("rate"), "load.jobs.sort.map_rate", "load.jobs.sort.reduce_rate"),
+        lowering(*_list_task_keys("time"), "load.jobs.job.time")
+        + raising(*_list_task_keys("rate"), "load.jobs.job.sort.map_rate", "load.jobs.job.sort.reduce_rate"),
         measure=lambda run: run.tables.settled_total("fuxi.task_phases", "compute_s"),
     ),
     ServiceCost(
         "fuxi.start", "the start of workers", lowering("fuxi.tubo.process_start"), measure=_measure_worker_starts_s
     ),
+    ServiceCost(
+        "fuxi.download", "the installation of packages", lowering("fuxi.packages.size"), measure=_measure_downloads_s
+    ),
+    ServiceCost("fuxi.assign", "the JobMasters' decisions", lowering("fuxi.jobs.decision_cost"), "cpu"),
     ServiceCost("fuxi.decision", "the FuxiMaster's decisions", lowering("fuxi.decision"), "scheduler"),
     ServiceCost("fuxi.offer", "the FuxiMaster's offers", lowering("fuxi.offer"), "scheduler"),
     ServiceCost("fuxi.message", "the FuxiMaster's messages", lowering("fuxi.message"), "scheduler", is_per_message=True),

@@ -61,8 +61,15 @@ def _advise_on_proxies(scenario: Any) -> Iterator[Remedy]:
     if threads < scenario.kuafu.count_threads(2 * machine.cores + 2, machine.disk_count):
         yield Remedy("raise", "cluster.machine.cores")
     yield Remedy("lower", "kuafu.cpu_per_message")
+    if scenario.pangu is not None and scenario.pangu.block_file.write_cpu:
+        yield Remedy("lower", "pangu.block_file.write_cpu")
 
 
+#: A request holds these until it is answered, so they fill up behind any other limit.
+FLOW_CONTROL = (
+    ResourceType("inbox", "RPC inbox", "kuafu.inbox", meter="queue"),
+    ResourceType("window", "RPC window", "kuafu.window", meter="queue"),
+)
 #: The resources that belong to no subsystem. Subsystems declare theirs in ``Subsystem.resources``.
 RESOURCE_TYPES = (
     ResourceType("disk", "disk", "cluster.machine.disk", direction=None, advise=_advise_on_disks),
@@ -77,6 +84,5 @@ RESOURCE_TYPES = (
     ResourceType("proxy", "RPC proxy", "kuafu.cpu_per_message", direction="lower", advise=_advise_on_proxies),
     ResourceType("rpc_server", "server thread", "load.rpc.service", direction="lower"),
     ResourceType("sender", "RPC sender", "kuafu.send_cpu", direction="lower", meter="queue"),
-    ResourceType("inbox", "RPC inbox", "kuafu.inbox", meter="queue"),
-    ResourceType("window", "RPC window", "kuafu.window", meter="queue"),
+    *FLOW_CONTROL,
 )

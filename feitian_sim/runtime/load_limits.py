@@ -144,6 +144,13 @@ LOAD_LIMITS: tuple[ServiceCost | Wait, ...] = (
         ),
         is_per_message=True,
     ),
+    ServiceCost(
+        "rpc.guard",
+        "checking capabilities",
+        lowering("zhongkui.verify_cpu", "zhongkui.check_cpu"),
+        "cpu",
+        is_per_message=True,
+    ),
     ServiceCost("rpc_server", "the servers' work", lowering("load.rpc.service")),
     Wait("the limit of requests in flight", raising("load.max_in_flight"), _measure_dropping, "of the arrivals dropped"),
     Wait("think time", lowering("load.think"), _measure_thinking, "of the clients' time", is_contention=False),

@@ -131,7 +131,9 @@ def test_operations_that_were_not_answered_count_only_where_nobody_insists(until
     config = NuwaHistoryLoad.model_validate(
         {"kind": "nuwa-history", "clients": 1, "operations": 2, "until_answered": until_answered}
     )
-    context: Any = SimpleNamespace(cells=SimpleNamespace(at_load_stop=[]), sim=sim, stream=sim.stream)
+    context: Any = SimpleNamespace(
+        cells=SimpleNamespace(at_load_stop=[], driven_loads=[], at_setup_end=[]), sim=sim, stream=sim.stream
+    )
     recorder = HistoryRecorder(context, "load", config, config.ratios, Doer())
     recorder.start()
     sim.run_until(SECOND)

@@ -113,9 +113,9 @@ def test_cpu_utilisation_is_integrated_after_the_warmup(overrides: tuple[str, ..
     later = "load[1]={kind: requests, machine: r0/m1, arrival: {kind: constant, rate: 20/s}, service: 20ms, start: 10s}"
     ran = run(REQUESTS, later, *overrides)
     assert ran.metrics["hardware.busiest_cpu_ratio"] == pytest.approx(expected, rel=0.02)
-    found = load_bottleneck(ran.metrics, ran.tables)
+    found = load_bottleneck(ran.metrics, ran.tables, load_text(REQUESTS).scenario)
     assert found is not None
-    assert found.text == f"CPU r0/m1, {100 * expected:.0f} % busy (cluster.machine.cores)"
+    assert found.text == f"nothing is saturated on average; the busiest is CPU r0/m1, {100 * expected:.0f} % busy"
 
 
 READS = """
@@ -190,9 +190,10 @@ load:
 def test_the_thread_of_an_rpc_server_can_be_the_busiest_resource(overrides: tuple[str, ...], percent: int) -> None:
     """60/s x 10 ms are 60 %, and 120/s saturate the thread. It is idle after a crash."""
     ran = run(CALLS, *overrides)
-    found = load_bottleneck(ran.metrics, ran.tables)
+    found = load_bottleneck(ran.metrics)
     assert found is not None
-    assert found.text == f"server thread q/server-0@r1/m0, {percent} % busy (load.rpc.service)"
+    assert found.text.endswith(f"server thread, {percent} % busy (lower load.rpc.service)")
+    assert found.is_saturated == (percent == 100)
 
 
 def test_the_read_threads_of_a_chunk_server_can_be_the_busiest_resource() -> None:
@@ -217,10 +218,9 @@ def test_a_thread_pool_that_a_subsystem_declares_gets_a_metric() -> None:
     assert not library((PANGU,)).find("hardware.busiest_rds_member_ratio")
 
 
-def test_the_text_fits_a_line() -> None:
+def test_the_text_names_the_key() -> None:
     assert Bottleneck("server slots", 0.92, SERVER).text == "server slots, 92 % of the time (pangu.repair.per_server)"
     assert Bottleneck("disk r2/m1/d0", 0.97, DISK, "busy").text == "disk r2/m1/d0, 97 % busy (cluster.machine.disk)"
-    assert len(Bottleneck("worker threads " + "x" * 80, 1.0, "ots.threads").text) == 80
     assert load_bottleneck({}) is None
 
 

@@ -74,8 +74,10 @@ class UsageMeter:
             is_wanted = False
             for group in scheduler.groups.values():
                 own = group.used[place] + group.wanted[place]
-                if group.maximum is not None and group.wanted[place] and own > group.maximum[place]:
-                    own = group.maximum[place]
+                maximum = capacity[place] if group.maximum is None else group.maximum[place]
+                # A quota is a share of the resource. One above a half has less to gain than the resource itself.
+                if group.wanted[place] and own > maximum and 0 < 2 * maximum <= capacity[place]:
+                    own = maximum
                     # The quota limits unless the cluster is too small even for what the quotas allow.
                     if highest <= 1:
                         scarce = "fuxi_quota", group.name

@@ -16,6 +16,7 @@ from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kernel import Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.replica_writes import ReplicaWrites, WriteImpossible
@@ -89,6 +90,7 @@ class Primary:
         self._sessions: dict[int, WriteSession] = {}  # by chunk
         self._by_number: dict[int, WriteSession] = {}
         self._queues: dict[int, deque[IncomingCall]] = {}
+        self._queue_meter = open_meter(endpoint.sim, "chunk_writes", endpoint.machine.name, owner=endpoint.owner)
         endpoint.serve(OpenWrite, self._serve_open, WRITE_CHUNK)
         endpoint.serve(CommitWrite, self._serve_commit, WRITE_CHUNK)
 
@@ -98,11 +100,14 @@ class Primary:
         chunk = call.message.chunk
         if chunk in self._sessions:
             self._queues.setdefault(chunk, deque()).append(call)
+            self._queue_meter.set(1)
         else:
             self._start(call)
 
     def _start(self, call: IncomingCall) -> None:
         request: OpenWrite = call.message
+        if self._queue_meter.level and not any(self._queues.values()):
+            self._queue_meter.set(0)
         rejection = self._rejection_reason(request)
         if rejection is not None:
             call.reply(rejection)

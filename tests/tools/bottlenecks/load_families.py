@@ -161,7 +161,7 @@ def _draw_objects(random: Random) -> Node:
 
 def _draw_instances(random: Random) -> Node:
     load = {"kind": "ecs-instances", "arrival": {"kind": "constant", "rate": "1/s"}, "lifetime": "1m"}
-    return _draw_platform(random, load, seconds=16, ecs=_ECS | {"quota": {"instances": 64, "cores": 256}})
+    return _draw_platform(random, load, seconds=16, ecs=_ECS | {"quota": {"instances": 64, "cores": 128}})
 
 
 def _draw_database(random: Random) -> Node:
