@@ -84,7 +84,7 @@ def test_the_setup_of_a_load_is_not_measured():
     """OTS takes seconds to start, and writes its records. From then on, four clients keep its only thread busy."""
     sections = """pangu: {}
 fuxi: {}
-ots: {workers: 1, threads: 1, cost: {read: 50ms}}
+ots: {workers: 1, threads: 1, cost: {read: 50ms}, tables: [{name: usertable}]}
 load: [{kind: ycsb, workload: c, recordcount: 20, clients: 4}]
 """
     text, _ = describe(load_text(CELL + sections, overrides=["duration=8s"]))

@@ -106,7 +106,7 @@ class Primary:
 
     def _start(self, call: IncomingCall) -> None:
         request: OpenWrite = call.message
-        if self._queue_meter.level and not any(self._queues.values()):
+        if self._queue_meter.level and not self._queues:
             self._queue_meter.set(0)
         rejection = self._rejection_reason(request)
         if rejection is not None:

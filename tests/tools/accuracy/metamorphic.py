@@ -113,8 +113,8 @@ def check_limit(trial: Trial) -> Iterator[Finding]:
 
 def _limit_keys(run: Run) -> dict[str, str]:
     """Return the scenario key that each ``Limit`` line names, by its subject."""
-    lines = bottleneck.describe_bottlenecks(run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load))
-    return {subject: text[text.rindex("(") + 1 : -1] for subject, text in lines if not text.startswith("on average")}
+    limits = bottleneck.find_bottlenecks(run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load))
+    return {subject: limit.key for subject, limit in limits.items() if getattr(limit, "is_saturated", True)}
 
 
 def _speed(run: Run, subject: str) -> float:
