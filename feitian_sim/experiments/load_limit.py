@@ -86,8 +86,9 @@ def _list_candidates(run: MeteredRun | None) -> list[ResourceType | ServiceCost 
     candidates: list[ResourceType | ServiceCost | Wait] = [
         resource for resource in RESOURCE_TYPES if resource not in FLOW_CONTROL
     ]
+    configured = run.scenario.configured() if run else {}
     for subsystem in run.scenario.used if run else SUBSYSTEMS:
-        candidates += subsystem.load_limits if run else ()
+        candidates += subsystem.load_limits if subsystem.name in configured else ()
         candidates += subsystem.resources
     candidates += FLOW_CONTROL
     return [*candidates, *LOAD_LIMITS]

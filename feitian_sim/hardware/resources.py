@@ -47,7 +47,9 @@ def _advise_on_disks(scenario: Any) -> Iterator[Remedy]:
 
 def _advise_on_uplinks(scenario: Any) -> Iterator[Remedy]:
     network = scenario.cluster.network
-    if network.uplink is None and network.oversubscription > 1:
+    if network.kind == "fat-tree":
+        yield Remedy("raise", "cluster.network.link")
+    elif network.uplink is None and network.oversubscription > 1:
         yield Remedy("lower", "cluster.network.oversubscription")
     else:
         yield Remedy("raise", "cluster.network.uplink")

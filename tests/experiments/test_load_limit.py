@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from random import Random
+
 import pytest
 
 from feitian_sim.experiments.bottleneck import compare_bottlenecks, load_bottleneck
+from feitian_sim.kernel.metric import Tables
 from feitian_sim.runtime.load_limits import LOAD_LIMITS
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.explain import explain
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.paths import TEST_DATA
+from tests.tools.accuracy.load_scenarios import draw_load_scenario
+from tests.tools.bottlenecks.settings import load_data
 
 CALLS = """
 name: calls
@@ -103,6 +108,11 @@ load: [{kind: ycsb, workload: c, recordcount: 20, clients: 4}]
 )
 def test_a_full_pool_is_named_only_if_it_does_not_wait_for_a_full_resource(busy, key):
     assert load_bottleneck({f"hardware.busiest_{name}_ratio": share for name, share in busy.items()}).key == key
+
+
+def test_a_load_of_a_subsystem_that_does_not_run_has_no_limit():
+    scenario = load_data(draw_load_scenario(Random(1), "instance-packing")).scenario
+    assert load_bottleneck({}, Tables(lambda kind: {}, duration_s=1), scenario) is None
 
 
 def test_a_comparison_names_only_saturated_resources():

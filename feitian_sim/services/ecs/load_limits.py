@@ -30,7 +30,7 @@ def _measure_few_hosts(run: MeteredRun) -> float:
 
 def _measure_boots(run: MeteredRun) -> float:
     start_s = run.values.get("ecs.start_s.mean", 0.0)
-    images = [load.image for load in run.scenario.load if hasattr(load, "image")]
+    images = [load.image for load in run.scenario.load if getattr(load, "image", None) in run.scenario.ecs.images]
     if not start_s or not images:
         return 0.0
     return float(min(run.scenario.ecs.images[image].boot_cpu for image in images) / SECOND / start_s)
