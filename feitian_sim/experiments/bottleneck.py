@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from operator import itemgetter
 
 from feitian_sim.experiments.load_limit import find_load_limit
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.remedy import Direction, Remedy, format_remedies
+from feitian_sim.pangu.facts import BelowMinimum
 from feitian_sim.pangu.metrics import bottleneck as pangu
 from feitian_sim.pangu.metrics.moves import find_blocked_drains, measure_paused_s, summarize_moves
 from feitian_sim.pangu.move_facts import MoveLimited
 from feitian_sim.pangu.placement.policy import DISKS_FULL
-from feitian_sim.pangu.repair_limits import DISK_SPACE, LIMITS, NO_TARGET
+from feitian_sim.pangu.repair_limits import DELAY, DISK_SEEKS, DISK_SPACE, DISKS, LIMITS, NO_TARGET, RATE, SERVERS, Limit
 from feitian_sim.runtime.load_limits import MeteredRun
 from feitian_sim.scenario.model import Scenario
 
@@ -21,8 +23,10 @@ from feitian_sim.scenario.model import Scenario
 MAX_ELECTION_S = 10.0
 #: By the reason of moves: the section with their limits.
 _MOVES = {"drain": "pangu.drain", "balance": "pangu.rebalance"}
-#: The cluster's slots count as exhausted if this share is taken on average, which allows for the last moves.
-_SLOTS_FULL = 0.8
+#: The keys in such a section that take the place of those of repair, by limit.
+_MOVE_KEYS = {"cluster_slots": "per_cluster", "server_slots": "per_server", "rate": "bandwidth"}
+#: Halving a part of a copy's time of this share makes copies one and a half times as fast.
+_DOMINATES = 2 / 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,18 +64,45 @@ class Bottleneck:
         return f"{self.resource}, {percent} % {self.measure}" + (f" ({self.advice})" if self.key else "")
 
 
+def _name_limits(*shares: tuple[Limit, float]) -> Bottleneck:
+    """Return the bottleneck that consists of these limits, with the smallest of their shares of the time."""
+    limits = [limit for limit, _ in shares]
+    remedies = [
+        Remedy(limit.direction, key) for limit in limits for key in (limit.key, *limit.other_keys) if limit.direction
+    ]
+    return Bottleneck(
+        resource=" and ".join(limit.label for limit in limits),
+        share=min(share for _, share in shares),
+        key=limits[0].key,
+        direction=limits[0].direction,
+        alternatives=tuple(remedies[1:]),
+    )
+
+
+def _choose_limits(shares: Sequence[tuple[Limit, float]]) -> Bottleneck | None:
+    """Return the bottleneck of copies, given the share of the time of each limit, starting with those of the slots.
+
+    Slots that bind for most of the time are named, together with a limit that dominates the time of a copy.
+    """
+    slots = max(shares[:RATE], key=itemgetter(1))
+    # The disks count as one limit, under the name of their largest part.
+    disk_parts = shares[DISKS : DISK_SEEKS + 1]
+    disks = max(disk_parts, key=itemgetter(1))[0], min(1.0, sum(share for _, share in disk_parts))
+    other = max(disks, *shares[RATE:], key=itemgetter(1))
+    ranked = sorted((slots, other), key=itemgetter(1), reverse=True)
+    if slots[1] > 0.5:
+        return _name_limits(*ranked) if other[1] >= min(_DOMINATES, slots[1]) else _name_limits(slots)
+    limit, share = ranked[0]
+    return _name_limits((limit, share)) if share > 0 and limit.key else None
+
+
 def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """Return the limit that throttled repair for the longest time, or None if no repair was throttled."""
-    limit = max(LIMITS, key=lambda limit: values.get(pangu.metric_id(limit), 0.0))
-    share = values.get(pangu.metric_id(limit), 0.0)
-    return Bottleneck(limit.label, share, limit.key) if share > 0 and limit.key else None
+    """Return what throttled repair for the longest time, or None if no repair was throttled."""
+    return _choose_limits([(limit, values.get(pangu.metric_id(limit), 0.0)) for limit in LIMITS])
 
 
 def move_bottleneck(reason: str, tables: Tables) -> Bottleneck | None:
-    """Return the limit of the moves for ``reason`` (drain or balance), or None if there were none.
-
-    A server's slots share its bandwidth limit, so more of them help only where the dispatch cost exceeds the transfer.
-    """
+    """Return the limit of the moves for ``reason`` (drain or balance), or None if there were none."""
     section, summary = _MOVES[reason], summarize_moves(reason, tables)
     if summary is None or not summary.duration_s:
         return None
@@ -79,43 +110,45 @@ def move_bottleneck(reason: str, tables: Tables) -> Bottleneck | None:
     idle = max(0.0, 1 - summary.active_s / span_s)
     blocked = tables.columns("pangu.drain_blocked") if reason == "drain" else {}
     if blocked and ((is_stuck := bool(find_blocked_drains(tables))) or idle > 0.5):
-        limit = LIMITS[DISK_SPACE if blocked["reason"][-1].startswith(DISKS_FULL) else NO_TARGET]
+        missing = SERVERS if pangu.has_too_few_servers(tables) else NO_TARGET
+        limit = LIMITS[DISK_SPACE if blocked["reason"][-1].startswith(DISKS_FULL) else missing]
         share = min(1.0, (tables.duration_s - blocked["time_s"][0]) / span_s) if is_stuck else idle
-        return Bottleneck(limit.label, share, limit.key)
+        return _name_limits((limit, share))
+    # Placement groups move under the limits of repair, and without a rebalancer.
+    is_backfill = tables.count("pangu.groups_remapped") > 0
     if reason == "balance" and idle > 0.5:
         if (paused := min(idle, measure_paused_s(tables) / span_s)) > idle / 2:
             return Bottleneck("waiting for repair", paused, "pangu.repair")
-        return Bottleneck("pauses between plans", idle, f"{section}.interval")
-    total_s = tables.total(MoveLimited.kind, "duration_s", reason=reason)
-    if not total_s:
+        if not is_backfill:
+            return Bottleneck("pauses between plans", idle, f"{section}.interval", direction="lower")
+    if not (facts := rows(tables.columns(MoveLimited.kind), reason=reason)):
         return None
-    facts = rows(tables.columns(MoveLimited.kind), reason=reason)
-    name, share = facts["limit"][facts["duration_s"].argmax()], float(facts["duration_s"].max()) / total_s
-    taken = total_s / (summary.active_s or span_s) / facts["cluster_slots"][0]
-    if name in ("dispatch", "rate") and tables.count("pangu.groups_remapped"):
-        # Placement groups move under the limits of repair.
-        limit = next(limit for limit in LIMITS if limit.name == name)
-        return Bottleneck(limit.label, share, limit.key)
-    if name in ("dispatch", "rate") and taken >= _SLOTS_FULL:
-        return Bottleneck("cluster slots", min(1.0, taken), f"{section}.per_cluster")
-    if name == "dispatch":
-        return Bottleneck("server slots", share, f"{section}.per_server")
-    limit = next(limit for limit in LIMITS if limit.name == name)
-    return Bottleneck(limit.label, share, f"{section}.bandwidth" if name == "rate" else limit.key)
+    by_name = dict(zip(facts["limit"].tolist(), facts["share"].tolist(), strict=True))
+    shares = []
+    for number, limit in enumerate(LIMITS):
+        share = 0.0 if number < RATE and summary.is_one_round else by_name.get(limit.name, 0.0)
+        key = f"{section}.{_MOVE_KEYS[limit.name]}" if limit.name in _MOVE_KEYS and not is_backfill else limit.key
+        shares.append((limit._replace(key=key), share))
+    return _choose_limits(shares)
 
 
 def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
-    """Return failure detection as the bottleneck if it is over half of the time with reduced redundancy.
+    """Return what kept repair from working, if that was over half of the time with reduced redundancy.
 
-    Nothing is detected without a master, so the bottleneck is a lost majority if that explains most of the wait.
+    Nothing is detected or repaired without a master. Its absence is no bottleneck if repair would have waited anyway.
     """
-    at_risk_s, detection_s = values.get("pangu.time_at_risk_s", 0.0), values.get("pangu.detection_s.max", 0.0)
-    if not at_risk_s or detection_s <= at_risk_s / 2:
+    if not (at_risk_s := values.get("pangu.time_at_risk_s", 0.0)):
         return None
-    leaderless_s = min(detection_s, values.get("replog.leaderless_s.max", 0.0))
-    if leaderless_s > max(MAX_ELECTION_S, detection_s / 2):
-        return Bottleneck("lost majority", min(1.0, leaderless_s / at_risk_s), "nuwa.servers, pangu.masters")
-    return Bottleneck("detection", min(1.0, detection_s / at_risk_s), "pangu.heartbeat.timeout")
+    shares = [(limit, values.get(pangu.metric_id(limit), 0.0)) for limit in pangu.RISK_LIMITS]
+    undetected = sum(share for _, share in shares)
+    waiting = sum(values.get(pangu.metric_id(LIMITS[number]), 0.0) for number in (NO_TARGET, SERVERS, DISK_SPACE, DELAY))
+    leaderless_s = values.get("replog.leaderless_s.max", 0.0)
+    leaderless = min(1.0, leaderless_s / at_risk_s) if leaderless_s > MAX_ELECTION_S else 0.0
+    delays_detection = undetected > 0.5 and leaderless > undetected / 2
+    halts_repair = leaderless > 0.5 and waiting < 0.5
+    if delays_detection or halts_repair:
+        return Bottleneck("lost majority of Nuwa or the masters", leaderless, "nuwa.servers, pangu.masters")
+    return _name_limits(max(shares, key=itemgetter(1))) if undetected > 0.5 else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -188,11 +221,16 @@ def describe_bottlenecks(
 ) -> tuple[tuple[str, str], ...]:
     """Return a run's bottlenecks as (subject, description) pairs.
 
-    The subject is ``time at risk``, ``repair``, ``drain``, ``balance`` or ``load``. ``moves``: the reasons of the moves
-    to describe.
+    The subject is ``time at risk``, ``repair``, ``drain``, ``balance``, ``requests`` or ``load``. ``moves``: the reasons
+    of the moves to describe.
     """
     limits = find_bottlenecks(values, tables, has_load=False, moves=moves)
     found = [(subject, limit.text) for subject, limit in limits.items()]
+    if len(blocked_s := tables.column(BelowMinimum.kind, "since_s")):
+        since = format_seconds(float(blocked_s.min()))
+        found.append(
+            ("requests", f"blocked by too few live replicas or pieces, first at {since} (lower pangu.min_pieces)")
+        )
     if has_load and len(full_s := tables.column("pangu.cluster_full", "time_s")):
         found.append(
             ("load", f"disk space, full after {format_seconds(full_s[0])} (raise cluster.machine.disk.capacity)")

@@ -894,6 +894,12 @@ class PanguConfig(StrictModel):
             return self.replicas
         return min(self.replicas, self.min_pieces - self.scheme.data_count + 1)
 
+    def could_write_less(self, servers: int) -> bool:
+        """Return whether ``min_pieces`` can be lowered, to what so many live servers can store."""
+        if self.codes_on_write:
+            return servers >= self.scheme.data_count and self.min_pieces != self.scheme.data_count
+        return servers > 0 and self.min_replicas > 1
+
     @property
     def min_block_replicas(self) -> int:
         """The fewest replicas with which an existing random access file takes writes: half, rounded up."""

@@ -118,6 +118,15 @@ class RepairLimited(Fact):
     duration_ns: int
 
 
+@fact("pangu.repair_conditions", canonical=False)
+class RepairConditions(Fact):
+    """Emitted at the end of a run: the servers that a whole chunk or stripe needs, and the waits for a silent one."""
+
+    min_servers: int
+    timeout_ns: int
+    scan_ns: int
+
+
 @fact("pangu.repair_failed")
 class RepairFailed(Fact):
     """Copying a replica for repair failed; the copy is retried elsewhere."""
@@ -282,6 +291,16 @@ class Unserved(Fact):
 
     since_ns: int
     chunks: int
+
+
+@fact("pangu.below_minimum", canonical=False)
+class BelowMinimum(Fact):
+    """From ``since_ns`` on, ``pangu.min_pieces`` blocked data that could be read, or a write that could be stored.
+
+    Only the first case of each is emitted; for writes, by each master.
+    """
+
+    since_ns: int
 
 
 @fact("pangu.repair_queue", canonical=False)

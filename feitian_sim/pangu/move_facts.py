@@ -37,15 +37,14 @@ class MoveFailed(Fact):
 
 @fact("pangu.move_limited", canonical=False)
 class MoveLimited(Fact):
-    """Emitted at the end of a run: the summed durations of the moves for ``reason`` that a limit bound.
+    """Emitted at the end of a run: the share of the time of the moves for ``reason`` in which a limit bound them.
 
-    ``limit`` is named as in ``pangu.repair_limited``. ``cluster_slots``: how many such moves may run at once.
+    ``limit`` is named as in ``pangu.repair_limited``.
     """
 
     reason: str
     limit: str
-    duration_ns: int
-    cluster_slots: int
+    share: float
 
 
 @fact("pangu.balance_planned", canonical=False)

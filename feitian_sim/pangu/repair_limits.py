@@ -1,14 +1,16 @@
 """The limits on repair speed, and the rule that decides which limit is a copy's bottleneck.
 
-Both models of Pangu use this rule. A limit is binding if relaxing it would shorten the repair. Time is divided equally
-among the running copies, and each copy's share is attributed as follows:
+Both models of Pangu use this rule. By Little's law, copies end at the rate of the slots over the time of one copy, until
+a disk or link is saturated (Lazowska et al., Quantitative System Performance, 1984, ch. 5). A limit's share of the time
+estimates how much of a relative change of the limit reaches the duration. Time is divided equally among the running
+copies, and each copy's part is attributed as follows:
 
-- A copy that loses a quarter of its time to other transfers on a disk or link is bound by that disk or link. More slots
-  would only lengthen the queue there. The batched model names the clients instead if they take most of that time.
-- Otherwise, while other chunks wait for a slot, the copy is bound by the cluster's slots if all are taken, else by the
-  servers' slots. If the transfer takes nearly all of a slot's time, doubling its speed gains as much as doubling the
-  slots; this tie goes to the rate limit, disk or link if that is unusually slow.
-- While no chunk waits, the copy is bound by the dispatch cost or the transfer, whichever takes longer.
+- A copy is *saturated* if one of its disks or links is nearly always busy with copies, or if it loses a quarter of its
+  time to other transfers there. All its time goes to that disk or link, since more slots or a shorter dispatch would only
+  lengthen the queue. The batched model names the clients instead if they take most of that time.
+- The time of any other copy is divided between its dispatch cost and what limits its transfer.
+- While chunks wait for a slot, the time of such a copy also counts for the slots: those of the cluster if all are taken,
+  else those of the servers. The two gains multiply, so the shares of the slots come on top of the others.
 
 The limit on starts in an interval binds all copies for as long as it holds chunks back. While no copy runs, the time
 is attributed to the reason why the missing replicas wait.
@@ -16,13 +18,19 @@ is attributed to the reason why the missing replicas wait.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import NamedTuple
+import math
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING, NamedTuple
 
+from feitian_sim.hardware.disk.timing import compute_stream_slowdown
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.compiled import inlined
-from feitian_sim.pangu.facts import RepairLimited
+from feitian_sim.kernel.remedy import Direction
+from feitian_sim.pangu.facts import RepairConditions, RepairLimited
 from feitian_sim.pangu.move_facts import MoveLimited
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu.config import PanguConfig
 
 
 class Limit(NamedTuple):
@@ -31,76 +39,116 @@ class Limit(NamedTuple):
     name: str
     label: str
     key: str
+    #: How to change the keys to relieve it; None if they are not quantities.
+    direction: Direction | None = "raise"
+    other_keys: tuple[str, ...] = ()
 
 
+_DISK = "cluster.machine.disk"
 LIMITS = (
     Limit("cluster_slots", "cluster slots", "pangu.repair.per_cluster"),
     Limit("server_slots", "server slots", "pangu.repair.per_server"),
     Limit("rate", "rate limit", "pangu.repair.rate"),
-    Limit("dispatch", "dispatch cost", "pangu.repair.dispatch_cost"),
-    Limit("disks", "disks", "cluster.machine.disk"),
+    Limit("dispatch", "dispatch cost", "pangu.repair.dispatch_cost", "lower"),
+    Limit("disks", "disks", f"{_DISK}.write_bandwidth", other_keys=(f"{_DISK}.read_bandwidth",)),
+    Limit("disk_reads", "disk reads", f"{_DISK}.read_bandwidth"),
+    Limit("disk_writes", "disk writes", f"{_DISK}.write_bandwidth"),
+    Limit("disk_seeks", "disk seeks", f"{_DISK}.seek", "lower"),
     Limit("nics", "NICs", "cluster.machine.nic"),
     Limit("uplinks", "rack uplinks", "cluster.network.uplink"),
     Limit("core", "network core", "cluster.network.core"),
     Limit("fabric", "fat-tree links", "cluster.network.link"),
     Limit("zone_links", "zone links", "cluster.zones.bandwidth"),
     Limit("clients", "client requests", "cluster.sharing.background"),
-    Limit("no_target", "no legal target", "cluster.racks"),
-    Limit("delay", "repair delay", "pangu.repair.delay"),
-    Limit("retries", "failed copies", "pangu.repair.retry_after"),
-    Limit("other", "other waits", ""),
-    Limit("disk_space", "full disks", "cluster.machine.disk.capacity"),
+    Limit("decoding", "decoding", "pangu.coding.core_rate"),
+    Limit("retries", "failed copies", "pangu.repair.retry_after", "lower"),
+    Limit("no_target", "no legal target", "cluster.racks", None),
+    Limit("delay", "repair delay", "pangu.repair.delay", "lower"),
+    Limit("other", "other waits", "", None),
+    Limit("disk_space", "full disks", f"{_DISK}.capacity"),
     Limit("starts", "starts in an interval", "pangu.repair.starts_per_server"),
+    Limit("servers", "too few servers", "cluster.machines_per_rack", other_keys=("cluster.racks",)),
 )
-#: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``RETRIES``: the pause after a failed
-#: copy. ``OTHER``: no source can be read, or the chunk is being written. ``DISK_SPACE``: there are targets, but all
-#: are full.
-CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, ZONE_LINKS, CLIENTS = range(11)
-NO_TARGET, DELAY, RETRIES, OTHER, DISK_SPACE, STARTS = range(11, 17)
+#: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``RETRIES``: a failing copy and the pause
+#: after it. ``OTHER``: no source can be read, or the chunk is being written. ``DISK_SPACE``: there are targets, but all
+#: are full. ``SERVERS``: the metrics' name for ``NO_TARGET`` in a cluster with fewer servers than a chunk needs.
+#: ``DISKS``: the head that reads and writes share.
+CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, DISK_READS, DISK_WRITES, DISK_SEEKS = range(8)
+NICS, UPLINKS, CORE, FABRIC, ZONE_LINKS, CLIENTS, DECODING, RETRIES = range(8, 16)
+NO_TARGET, DELAY, OTHER, DISK_SPACE, STARTS, SERVERS = range(16, 22)
 #: Losses that are detected within this time of each other are repaired side by side. Source: own assumption; the deaths
 #: of servers that failed together are declared within one heartbeat interval and scan.
 BURST_NS = 60 * SECOND
-#: A move whose transfer takes this many times as long as at its rate limit gains nothing from a higher one.
+#: A transfer that takes this many times as long as at its rate limit gains nothing from a higher one.
 BELOW_RATE = 1.1
-#: No chunk waits.
+#: No chunk waits, or no link is saturated.
 NONE = -1
-#: In the verdict on a copy: whichever slots are exhausted.
+#: In the counts of running copies: whichever slots are exhausted.
 SLOTS = CLUSTER_SLOTS
+#: From this utilisation of a link on, no other limit can gain more than a tenth.
+SATURATED = 0.9
 
 #: Share of a copy's time. From here on, doubling a saturated link gains a third, and doubling the slots hardly more.
 _CONTENDED = 0.25
-#: Share of a copy's time. From here on, doubling the speed of its transfer gains more than half.
-_TRANSFER_DOMINATES = 0.7
-#: Half of the default of ``pangu.repair.rate``.
-_SLOW_BYTES_PER_S = 25e6
 
 
 @inlined
-def copy_limits(
-    dispatch_ns: float, transfer_ns: float, alone_ns: float, size_bytes: float, slowest: int, busiest: int
-) -> tuple[int, int]:
-    """Return a repair copy's bottleneck in two cases: when no other repair is queued, and when some are.
+def find_transfer_limit(
+    dispatch_ns: float, transfer_ns: float, alone_ns: float, slowest: int, busiest: int, saturated: int
+) -> tuple[int, bool]:
+    """Return what limits the transfer of a copy, and whether the copy is saturated.
 
-    The copy reads ``size_bytes`` in ``transfer_ns``. Without other transfers it would take ``alone_ns``, because of the
-    limit ``slowest``. ``busiest`` is the limit at which it competes with the most other transfers.
+    Without other transfers it would take ``alone_ns``, because of the limit ``slowest``. ``busiest`` is the limit at
+    which it competes with the most others, and ``saturated`` that of a link above :data:`SATURATED`, or ``NONE``.
     """
     total_ns = dispatch_ns + transfer_ns
     if transfer_ns - alone_ns >= _CONTENDED * total_ns:
-        return busiest, busiest
-    is_slow = transfer_ns >= _TRANSFER_DOMINATES * total_ns and size_bytes * 1e9 < _SLOW_BYTES_PER_S * alone_ns
-    return DISPATCH if dispatch_ns > transfer_ns else slowest, slowest if is_slow else SLOTS
+        return busiest, True
+    if saturated != NONE:
+        return saturated, True
+    return busiest if transfer_ns > BELOW_RATE * alone_ns else slowest, False
 
 
-def emit_limits(sim: Simulation, durations_s: Iterable[float]) -> None:
-    """Emit a fact for each of ``LIMITS`` that was ever the bottleneck, with the time for which it was."""
+@inlined
+def separate_seeks(limit: int, seek_ratio: float, stretch: float, stream_seek_ns: int) -> int:
+    """Return ``DISK_SEEKS`` in place of a rate limit or a disk's bandwidth if the disk mostly seeks.
+
+    Alone, the transfer would seek for ``seek_ratio`` of its time. It takes ``stretch`` times as long among about as
+    many streams, between which the disk also seeks.
+    """
+    if limit != RATE and not DISKS <= limit <= DISK_WRITES:
+        return limit
+    return DISK_SEEKS if (1 - seek_ratio) / compute_stream_slowdown(stretch, stream_seek_ns) < 0.5 else limit
+
+
+@inlined
+def compute_slot_ratio(slots: int, slowest: int, dispatch_ratio: float, is_backfill: bool) -> float:
+    """Return the share of an unsaturated move's time for which the exhausted ``slots`` bind.
+
+    Except in a backfill, a server's slots divide its bandwidth limit. If that is the ``slowest`` limit of a move
+    without rivals, more of them hide only the dispatch cost.
+    """
+    return dispatch_ratio if slots == SERVER_SLOTS and slowest == RATE and not is_backfill else 1.0
+
+
+def compute_shares(durations: Sequence[float]) -> list[float]:
+    """Return the share of the time of each of ``LIMITS``, given how long each was binding; empty if none was."""
+    total = math.fsum(durations[RATE:])
+    return [min(1.0, duration / total) for duration in durations] if total else []
+
+
+def emit_limits(sim: Simulation, config: PanguConfig, durations_s: Iterable[float]) -> None:
+    """Emit a fact for each of ``LIMITS`` that was ever a bottleneck of repair, with the time for which it was."""
+    per_machine = config.spread.machine if config.spread is not None and config.scheme.is_code else 1
+    min_servers = math.ceil(config.scheme.width / per_machine)
+    sim.emit(RepairConditions(min_servers, timeout_ns=config.heartbeat.timeout, scan_ns=config.heartbeat.scan))
     for limit, duration_s in zip(LIMITS, durations_s, strict=True):
         if duration_s > 0:
             sim.emit(RepairLimited(limit.name, round(duration_s * SECOND)))
 
 
-def emit_move_limits(sim: Simulation, reason: str, cluster_slots: int, durations_ns: Iterable[float]) -> None:
-    """Emit a fact for each of ``LIMITS`` that bound a move for ``reason``, with the summed durations of those moves."""
-    for limit, duration_ns in zip(LIMITS, durations_ns, strict=True):
-        if duration_ns > 0:
-            # Moves of years can add up to more than 64 bits.
-            sim.emit(MoveLimited(reason, limit.name, min(round(duration_ns), (1 << 63) - 1), cluster_slots))
+def emit_move_limits(sim: Simulation, reason: str, durations_ns: Sequence[float]) -> None:
+    """Emit a fact for each of ``LIMITS`` that bound moves for ``reason``, given the summed durations by limit."""
+    for limit, share in zip(LIMITS, compute_shares(durations_ns), strict=False):
+        if share > 0:
+            sim.emit(MoveLimited(reason, limit.name, share))

@@ -41,7 +41,8 @@ def repair(model: str, limits: dict[str, int], *overrides: str) -> tuple[Bottlen
     settings = [f"{key}={VALUES.get(key, '{0}').format(number)}" for key, number in limits.items()]
     tables = build(load(CASE, [f"pangu.model={model}", *settings, *overrides])).run().tables
     values = measure(bottleneck_metrics.METRICS, tables)
-    assert not values or sum(values.values()) == pytest.approx(1)
+    shares = [share for metric, share in values.items() if "repair_limit" in metric and "slots" not in metric]
+    assert not shares or sum(shares) == pytest.approx(1)
     repairs = tables.columns("pangu.repair")
     return repair_bottleneck(values), float(repairs["time_s"].max() - repairs["queued_s"].min()) if repairs else 0.0
 
@@ -69,7 +70,8 @@ def test_doubling_the_named_limit_shortens_the_repair(
     """A slot moves a chunk in 1.9 s + 67 MB / 50 MB/s = 3.2 s, or 21 MB/s; each tightened disk or link carries less."""
     found, repair_s = repair(model, limits, *overrides)
     assert found is not None
-    assert found.key == key
+    assert found.key.startswith(key)
+    assert other not in found.advice
     assert found.share > 0.6
     assert repair_s / repair(model, limits | {key: 2 * limits[key]}, *overrides)[1] > 1.5
     assert repair_s / repair(model, limits | {other: 2 * limits[other]}, *overrides)[1] < 1.2
@@ -80,7 +82,9 @@ def test_doubling_the_named_limit_shortens_the_repair(
 def test_waits_without_a_running_copy_have_their_reason(model: str) -> None:
     """Three replicas have no place on two servers. A delay of 600 s is that share of the whole repair."""
     three = ("cluster.racks=3", "cluster.machines_per_rack=1", "faults[0].target.machine=r2/m0")
-    assert repair(model, {}, *three)[0] == Bottleneck("no legal target", 1.0, "cluster.racks")
+    found, _ = repair(model, {}, *three)
+    assert found is not None
+    assert found.text == "too few servers, 100 % of the time (raise cluster.machines_per_rack or cluster.racks)"
     found, repair_s = repair(model, {}, "pangu.repair.delay=10m")
     assert found is not None
     assert (found.key, found.share) == ("pangu.repair.delay", pytest.approx(600 / repair_s, rel=0.01))

@@ -57,7 +57,7 @@ def test_a_drain_reads_all_disks_at_once(model):
 )
 def test_the_limit_of_a_drain_is_named(model, setting, key):
     result = run(DRAIN, model, *SMALL_DRAIN, setting)
-    assert dict(describe_bottlenecks(result.metrics, result.tables, has_load=False))["drain"].endswith(f"({key})")
+    assert f"raise {key}" in dict(describe_bottlenecks(result.metrics, result.tables, has_load=False))["drain"]
 
 
 @both_models

@@ -94,7 +94,7 @@ def test_repair_that_finds_no_room_names_the_disks(model, scheme):
 @pytest.mark.parametrize("scheme", SCHEMES)
 def test_a_drain_that_finds_no_room_names_the_disks(model, scheme):
     limits, health = findings(model, *scheme, "operations=[{kind: machine-drain, at: 5s, target: {machine: r3/m1}}]")
-    assert limits["drain"].endswith("(cluster.machine.disk.capacity)")
+    assert limits["drain"].endswith("(raise cluster.machine.disk.capacity)")
     assert f"the drain of r3/m1 is blocked: {DISKS_FULL}" in health
 
 

@@ -30,7 +30,15 @@ from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, IDLE, PLACE_BITS, PLANNED, READABLE, SILENT, TableCounts
 from feitian_sim.pangu.batched.table.writes import Ingest
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import AtRisk, CorruptionFound, ReplicasLost, ServerDead, ServerReturned, Unserved
+from feitian_sim.pangu.facts import (
+    AtRisk,
+    BelowMinimum,
+    CorruptionFound,
+    ReplicasLost,
+    ServerDead,
+    ServerReturned,
+    Unserved,
+)
 from feitian_sim.pangu.inactive_groups import InactiveGroups
 from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.master.moves import Limits
@@ -151,6 +159,7 @@ class BatchedCell:
         # The counts of the table that were published last.
         self._reported = TableCounts.allocate(1)[0]
         self._unreadable_chunks = 0
+        self._was_blocked = False
         self._at_risk = False
         #: Whether a disk was lost while some group could not lose another piece.
         self.was_near_loss = False
@@ -540,6 +549,9 @@ class BatchedCell:
         if self._sim.facts.wants(Unserved) and (chunks := self.table.unreadable_chunks()) != self._unreadable_chunks:
             self._unreadable_chunks = chunks
             self._sim.emit(Unserved(self._sim.now, chunks))
+        if self._unreadable_chunks and not self._was_blocked and self.table.has_blocked():
+            self._was_blocked = True
+            self._sim.emit(BelowMinimum(self._sim.now))
 
     def _emit_risk(self) -> None:
         if self._sim.facts.wants(AtRisk) and self.table.is_at_risk != self._at_risk:

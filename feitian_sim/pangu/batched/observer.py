@@ -12,10 +12,12 @@ from feitian_sim.hardware.network.topology import NIC, RACK, ZONE
 from feitian_sim.kernel import Fact, Simulation, Unfinished
 from feitian_sim.pangu import facts
 from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.copies.loop import account_move
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, NO_LINK, REPAIR, RESPREAD, UP, LogRow
 from feitian_sim.pangu.batched.facts import Audit, Health, MovedInBatch
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.state import DELETED, GONE
+from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import (
     CorruptionRepaired,
     Redundancy,
@@ -48,7 +50,8 @@ def publish_copies(sim: Simulation, log: Rows[LogRow]) -> None:
 class Observer:
     """Emits periodic samples and final totals for a batched Pangu cluster with ``chunks`` data chunks."""
 
-    def __init__(self, sim: Simulation, cell: BatchedCell, chunks: int) -> None:
+    def __init__(self, sim: Simulation, cell: BatchedCell, config: PanguConfig, chunks: int) -> None:
+        self._config = config
         self._sim = sim
         self._cell = cell
         self._chunks = chunks
@@ -119,12 +122,12 @@ class Observer:
         self._sim.emit(Audit(*totals, miscounted, crossing_bytes, table.counts.unwritten_bytes))
         chunks = self._chunks + cell.ingest.chunks
         self._sim.emit(Survival(chunks, table.counts.lost_chunks, table.under_replicated_chunks()))
-        emit_limits(self._sim, cell.scheduler.limit_durations_s())
+        emit_limits(self._sim, self._config, cell.scheduler.limit_durations_s())
         durations_ns = cell.scheduler.copies.move_limit_ns.copy()
         for copy in cell.scheduler.list_running():
-            durations_ns[copy.lane, copy.limit] += self._sim.now - copy.started_ns
+            account_move(cell.scheduler.copies, copy, durations_ns, self._sim.now)
         for lane, reason in _REASONS.items():
-            emit_move_limits(self._sim, reason, cell.scheduler.lanes[lane].max_active, durations_ns[lane].tolist())
+            emit_move_limits(self._sim, reason, durations_ns[lane].tolist())
         cell.set_disk_use(np.arange(len(cell.disks)))
 
     def _emit_unfinished(self) -> None:

@@ -94,9 +94,14 @@ class BackfillPlanner(RepairPlanner):
         return True
 
     @property
+    def awaited_slots(self) -> int:
+        """The slots for which the backfills of repairs and moves wait; see :func:`.backfill.find_awaited_slots`."""
+        return backfill.find_awaited_slots(self._backfills.queues)
+
+    @property
     def waits_for(self) -> int:
         """See :attr:`.RepairPlanner.waits_for`."""
-        awaited = backfill.find_awaited_slots(self._backfills.queues)
+        awaited = self.awaited_slots
         return awaited if self._running and awaited != repair_limits.NONE else super().waits_for
 
     @property

@@ -41,7 +41,7 @@ from functools import partial
 from typing import Any, Literal
 
 from feitian_sim.kernel import Stream, record
-from feitian_sim.pangu.facts import ClusterFull
+from feitian_sim.pangu.facts import BelowMinimum, ClusterFull
 from feitian_sim.pangu.master.blocked_writes import BlockedWrites
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
@@ -124,6 +124,7 @@ class ChunkRequests:
         self._handle_again = handle_again
         self._grants: dict[int, Grant] = {}
         self._was_full = False
+        self._was_below_minimum = False
         self._blocked = BlockedWrites(context, stream)
         # Writes under a lease may continue this long after it ends: a write session may start at its very end.
         config = context.config
@@ -570,7 +571,7 @@ class ChunkRequests:
                 context.policy, context.replicas, minimum, request, context.config.chunk_size, now_ns
             )
         except PlacementImpossible as error:
-            return self.reject_unplaced(ticket, error)
+            return self.reject_unplaced(ticket, error, now_ns, is_log=isinstance(request, ExtendLog))
         chunk = context.state.chunks.count
         effects = context.log(ChunkAdded(request.path, chunk))
         context.on_placed("write", chunk, servers, avoided)
@@ -629,13 +630,19 @@ class ChunkRequests:
             return suspects
         return (*suspects, *self._context.detector.list_stale(now_ns - STALE_BEATS * config.heartbeat.every))
 
-    def reject_unplaced(self, ticket: int, error: PlacementImpossible) -> list[Effect]:
-        """Let a writer retry, since its data has no place now."""
-        context, rejection = self._context, Reply(ticket, Failed(str(error), final=False))
-        if self._was_full or not (counts := full_servers(context.view, context.config.chunk_size))[0]:
-            return [rejection]
-        self._was_full = True
-        return [rejection, Emit(ClusterFull(*counts))]
+    def reject_unplaced(self, ticket: int, error: PlacementImpossible, now_ns: int, *, is_log: bool) -> list[Effect]:
+        """Let a writer retry, since its data has no place now. ``pangu.min_pieces`` does not apply to a log."""
+        context = self._context
+        effects: list[Effect] = [Reply(ticket, Failed(str(error), final=False))]
+        if self._was_full:
+            return effects
+        if (counts := full_servers(context.view, context.config.chunk_size))[0]:
+            self._was_full = True
+            effects.append(Emit(ClusterFull(*counts)))
+        elif not (is_log or self._was_below_minimum) and context.settled and context.config.could_write_less(counts[1]):
+            self._was_below_minimum = True
+            effects.append(Emit(BelowMinimum(now_ns)))
+        return effects
 
     def _raise(
         self,

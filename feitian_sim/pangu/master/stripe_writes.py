@@ -94,7 +94,7 @@ class StripeWrites:
                 context.stripe_policy, width, self._minimum, request, request.lengths[0], now_ns
             )
         except PlacementImpossible as error:
-            return effects + self._chunks.reject_unplaced(ticket, error)
+            return effects + self._chunks.reject_unplaced(ticket, error, now_ns, is_log=False)
         first = context.state.chunks.count
         chunks, until_ns = tuple(range(first, first + width)), now_ns + context.config.client.deadline
         stripe = self._open[request.token] = _OpenStripe(request, chunks, [NONE] * width, until_ns)

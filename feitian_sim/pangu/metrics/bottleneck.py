@@ -1,34 +1,97 @@
-"""Metrics for the share of repair time in which each limit was the bottleneck (:mod:`..repair_limits`)."""
+"""Metrics for the share of the time in which each limit bound repair (:mod:`..repair_limits`) or delayed detection."""
 
 from __future__ import annotations
 
 from functools import partial
 
+import numpy as np
+
 from feitian_sim.kernel.metric import Metric, Tables, ratio
-from feitian_sim.pangu.facts import RepairLimited
-from feitian_sim.pangu.repair_limits import LIMITS, Limit
+from feitian_sim.pangu.facts import AtRisk, RepairConditions, RepairLimited, ServerDead
+from feitian_sim.pangu.metrics.core import DETECTIONS
+from feitian_sim.pangu.move_facts import Balance
+from feitian_sim.pangu.repair_limits import DELAY, LIMITS, NO_TARGET, SERVERS, Limit, compute_shares
+
+#: What keeps a loss undetected.
+TIMEOUT, SCAN, SCRUB = RISK_LIMITS = (
+    Limit("detection", "detection", "pangu.heartbeat.timeout", "lower"),
+    Limit("scan", "scans for silent servers", "pangu.heartbeat.scan", "lower"),
+    Limit("scrub", "undetected damage", "pangu.scrub.every", "lower"),
+)
 
 
 def metric_id(limit: Limit) -> str:
     """The id of the metric of a limit."""
-    return f"pangu.repair_limit_{limit.name}_ratio"
+    return f"pangu.{'risk' if limit in RISK_LIMITS else 'repair'}_limit_{limit.name}_ratio"
 
 
-def _share(limit: Limit, tables: Tables) -> float | None:
-    total = partial(tables.total, RepairLimited.kind, "duration_s")
-    return ratio(total(limit=limit.name), total())
+def has_too_few_servers(tables: Tables) -> bool:
+    """Return whether, at some sample, fewer servers were in service than a whole chunk or stripe needs."""
+    min_servers = tables.last(RepairConditions.kind, "min_servers") or 0
+    return bool((tables.column(Balance.kind, "servers") < min_servers).any())
 
 
-METRICS: tuple[Metric, ...] = tuple(
-    Metric(
-        metric_id(limit),
-        "ratio",
-        f"Share of the repair time, from detection on, in which this was the binding limit: {limit.label} "
-        f"({limit.key or 'for a readable source or the end of a write'}). A limit binds if relaxing it would "
-        f"shorten the repair. The shares of all limits add up to 1 ({RepairLimited.kind}).",
-        partial(_share, limit),
-        label=f"repair bound by {limit.label}",
-        category="share",
-    )
-    for limit in LIMITS
+def _measure_repair_share(number: int, tables: Tables) -> float | None:
+    by_name = tables.lookup(RepairLimited.kind, "limit", "duration_s")
+    durations_s = [by_name.get(limit.name, 0.0) for limit in LIMITS]
+    if any(durations_s) and has_too_few_servers(tables):
+        # If no copy has ever run, none would have without the delay either.
+        for wait in (NO_TARGET,) if any(durations_s[:NO_TARGET]) else (NO_TARGET, DELAY):
+            durations_s[SERVERS] += durations_s[wait]
+            durations_s[wait] = 0.0
+    shares = compute_shares(durations_s)
+    return shares[number] if shares else None
+
+
+def _measure_risk_share(limit: Limit, tables: Tables) -> float | None:
+    """Return the share of the time at risk that passed before the first detection of each period, due to ``limit``."""
+    changes_s = tables.column(AtRisk.kind, "since_s")
+    if not len(changes_s):
+        return None
+    is_start = tables.column(AtRisk.kind, "at_risk").astype(bool)
+    starts_s = changes_s[is_start]
+    spans_s = np.diff(changes_s, append=tables.duration_s)[is_start]
+    waits_s = {}
+    for kind in DETECTIONS:
+        is_pending = kind == ServerDead.kind and tables.durations(None, kind) is not None
+        times_s = np.r_[np.sort(tables.column(kind, "time_s")), tables.duration_s if is_pending else np.inf, np.inf]
+        waits_s[kind] = times_s[np.searchsorted(times_s, starts_s)] - starts_s
+    first_s = np.minimum.reduce([spans_s, *waits_s.values()])
+    # A new master finds the replicas of a silent server missing.
+    kinds = ("pangu.corruption_found",) if limit == SCRUB else (ServerDead.kind, "pangu.missing_replicas_found")
+    undetected_s = first_s[np.minimum.reduce([waits_s[kind] for kind in kinds]) == first_s]
+    if limit != SCRUB:
+        timeout_s = tables.last(RepairConditions.kind, "timeout_s") or 0.0
+        scans_s = np.clip(undetected_s - timeout_s, 0.0, tables.last(RepairConditions.kind, "scan_s") or 0.0)
+        undetected_s = scans_s if limit == SCAN else undetected_s - scans_s
+    return ratio(float(undetected_s.sum()), float(spans_s.sum()))
+
+
+METRICS: tuple[Metric, ...] = (
+    *(
+        Metric(
+            metric_id(limit),
+            "ratio",
+            f"Share of the repair time, from detection on, in which this was a binding limit: {limit.label} "
+            f"({limit.key or 'for a readable source or the end of a write'}). A limit binds if relaxing it would "
+            "shorten the repair. Slots bind together with what takes the time of a copy; the shares of all other "
+            f"limits add up to 1 ({RepairLimited.kind}).",
+            partial(_measure_repair_share, number),
+            label=f"repair bound by {limit.label}",
+            category="share",
+        )
+        for number, limit in enumerate(LIMITS)
+    ),
+    *(
+        Metric(
+            metric_id(limit),
+            "ratio",
+            f"Share of the time at risk before the master knew of any loss, because of this: {limit.label} "
+            f"({limit.key}). An outage that ends before it is detected does not count ({AtRisk.kind}).",
+            partial(_measure_risk_share, limit),
+            label=f"risk due to {limit.label}",
+            category="share",
+        )
+        for limit in RISK_LIMITS
+    ),
 )

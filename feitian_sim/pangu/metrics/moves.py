@@ -39,6 +39,8 @@ class MoveSummary:
     size_bytes: float
     #: The time in which some move was running.
     active_s: float
+    #: Whether all moves ran at the same time, so that none has waited for a slot.
+    is_one_round: bool
 
     @property
     def duration_s(self) -> float:
@@ -70,7 +72,13 @@ def summarize_moves(reason: str, tables: Tables) -> MoveSummary | None:
         moves=tables.count(_MOVE, reason=reason) + int(tables.total(_BATCH, "moves", reason=reason)),
         size_bytes=_moved_bytes(tables, reason=reason),
         active_s=fsum(end_s - start_s for start_s, end_s in active),
+        is_one_round=_is_one_round(tables, started_s, ended_s) and bool(np.isfinite(ends_s).all()),
     )
+
+
+def _is_one_round(tables: Tables, started_s: Column, ended_s: Column) -> bool:
+    # A weighted row takes many rounds.
+    return not tables.count("pangu.weighted") and bool(started_s.max(initial=0.0) < ended_s.min(initial=np.inf))
 
 
 def _with_open(tables: Tables, starts_s: Column, ends_s: Column, ends_as: str, *what: str) -> tuple[Floats, Floats]:

@@ -7,8 +7,11 @@ ran in that state.
 
 from __future__ import annotations
 
+import math
 from collections import defaultdict
+from typing import NamedTuple
 
+from feitian_sim.hardware.disk.disk import READ_LINK, WRITE_LINK
 from feitian_sim.hardware.flows.engine import Flow
 from feitian_sim.hardware.network import topology
 from feitian_sim.hardware.network.network import Network
@@ -16,9 +19,34 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.master.backfill_planner import BackfillPlanner
+from feitian_sim.pangu.master.moves import Reason
 from feitian_sim.pangu.observer.masters import Masters
 
 _STATES = (limits.NONE, limits.CLUSTER_SLOTS, limits.SERVER_SLOTS, limits.STARTS)
+
+
+class _Start(NamedTuple):
+    """The state at the start of a transfer: the monitor's ``_each_ns``, and the busy time of the transfer's links."""
+
+    each_ns: dict[int, float]
+    busy_s: dict[int, float]
+    #: The reason of a move; None for a repair.
+    reason: Reason | None
+
+
+class _Transfer(NamedTuple):
+    """The limit of a transfer, and the times of its copy."""
+
+    limit: int
+    #: Its limit without other transfers.
+    slowest: int
+    is_saturated: bool
+    transfer_ns: float
+    dispatch_ns: float
+    decode_ns: float
+    #: The transfers of its copy that run in parallel.
+    parallel: float
 
 
 class RepairLimitMonitor:
@@ -28,12 +56,12 @@ class RepairLimitMonitor:
         self._sim = network.sim
         self._network = network
         self._masters = masters
-        self._rate_bytes_per_s = config.repair.rate / 8
+        self._config = config
         self._is_coded = config.code is not None
-        self._repair = config.repair
         self._data_count = config.scheme.data_count
         self._link_limits = {topology.NIC: limits.NICS, topology.RACK: limits.UPLINKS, topology.CORE: limits.CORE}
         self._link_limits[topology.ZONE] = limits.ZONE_LINKS
+        self._link_limits |= {READ_LINK: limits.DISK_READS, WRITE_LINK: limits.DISK_WRITES}
         if network.topology.has_choice:
             self._link_limits |= dict.fromkeys((topology.RACK, topology.CORE), limits.FABRIC)
         # Since the last decision: the running repairs, and what chunks wait for.
@@ -45,20 +73,27 @@ class RepairLimitMonitor:
         self._busy_ns = dict.fromkeys(_STATES, 0)
         self._each_ns = dict.fromkeys(_STATES, 0.0)
         self._verdicts = {state: [0.0] * len(limits.LIMITS) for state in _STATES}
-        # Transfers in flight, each with ``_each_ns`` and the busy time of its links at its start; their bytes by link.
-        self._flows: dict[Flow, tuple[dict[int, float], dict[int, float]]] = {}
+        # Transfers in flight, and their bytes by link.
+        self._flows: dict[Flow, _Start] = {}
         self._in_flight_bytes: defaultdict[int, int] = defaultdict(int)
-        # The transfers that are moves, with their reason and its slots in the cluster; by these, the durations by limit.
-        self._moves: dict[Flow, tuple[str, int]] = {}
-        self._move_ns: defaultdict[tuple[str, int], list[float]] = defaultdict(lambda: [0.0] * len(limits.LIMITS))
+        # Since when some repair or move has been running, and the time that the ended ones have taken of each link.
+        self._active_since_ns = 0
+        self._is_active = False
+        self._work_s: defaultdict[int, float] = defaultdict(float)
+        # The durations of moves by reason and limit.
+        self._move_ns: defaultdict[str, list[float]] = defaultdict(lambda: [0.0] * len(limits.LIMITS))
         network.observe_background(self)
         self._sim.final_probes.append(self._emit)
 
     def update(self) -> None:
         """Record the current repair state. Call after each master decision and when a term starts or ends."""
+        if not self._is_active and self._sim.now > self._since_ns:
+            self._active_since_ns = self._sim.now
+            self._work_s.clear()
         self._account()
         core = self._masters.core
         self._running, self._waits_for = (0, limits.NONE) if core is None else core.repair_state()
+        self._is_active = core is not None and self._running + len(core.moves) > 0
 
     def _account(self) -> None:
         span_ns, self._since_ns = self._sim.now - self._since_ns, self._sim.now
@@ -81,13 +116,15 @@ class RepairLimitMonitor:
         view = core.context.view
         # The primary of a backfill receives the pieces from which it rebuilds one.
         is_gathering = self._is_coded and view.clones_out[target] and core.context.stripe_policy.backfills
-        if not view.clones_in[target] and not is_gathering:
-            if (reason := core.moves.reason_between(source, target)) is None:
-                return
-            self._moves[flow] = reason, core.moves.limits[reason].per_cluster
+        is_repair = view.clones_in[target] or is_gathering
+        reason = None if is_repair else core.moves.reason_between(source, target)
+        if not is_repair and reason is None:
+            return
         self._account()
         busy_s = self._network.link_busy_s
-        self._flows[flow] = dict(self._each_ns), {link: busy_s.get(link, 0.0) for link in flow.path}
+        # NICs come before uplinks and so win a tie: by default, the uplink of a rack of one machine follows its NIC.
+        path = sorted(flow.path, key=self._get_limit)
+        self._flows[flow] = _Start(dict(self._each_ns), {link: busy_s.get(link, 0.0) for link in path}, reason)
         for link in flow.path:
             self._in_flight_bytes[link] += flow.size_bytes
 
@@ -96,28 +133,65 @@ class RepairLimitMonitor:
         if flow not in self._flows:
             return
         self._account()
-        each_ns, busy_s = self._flows.pop(flow)
-        for link in busy_s:
+        start = self._flows.pop(flow)
+        for link in start.busy_s:
             self._in_flight_bytes[link] -= flow.size_bytes
-        self._evaluate(flow, each_ns, busy_s)
+        self._evaluate(flow, start)
 
-    def _evaluate(self, flow: Flow, each_ns: dict[int, float], busy_s: dict[int, float]) -> None:
-        """Attribute a transfer's time to the limit that constrained it; extrapolate an incomplete transfer."""
-        links, carried_bytes, cap = self._network.links, flow.carried_bytes, flow.cap_bytes_per_s
-        move = self._moves.pop(flow, None)
-        if not carried_bytes:
+    def _get_limit(self, link: int) -> int:
+        return self._link_limits.get(self._network.links.classes[link], limits.DISKS)
+
+    def _evaluate(self, flow: Flow, start: _Start) -> None:
+        """Attribute a transfer's time to the limits that constrained it."""
+        if not flow.carried_bytes or self._sim.now == flow.start_ns:
             return
-        transfer_s = (self._sim.now - flow.start_ns) / SECOND * flow.size_bytes / carried_bytes
-        # The reads that rebuild one piece share the rate limit, and the links into their target.
-        reads = max(1.0, self._rate_bytes_per_s / cap) if self._is_coded and move is None else 1.0
-        alone_s, slowest = flow.size_bytes / cap, limits.RATE
-        # A transfer that was delayed although none of its links was busy has waited in the queue of a disk.
-        shared_s, busiest = transfer_s / 2, limits.DISKS
-        for link, before_s in busy_s.items():
-            capacity = links.capacity.item(link)
-            if not capacity:
+        transfer = self._measure(flow, start)
+        if start.reason is not None:
+            self._account_move(start.reason, transfer, transfer.dispatch_ns + self._sim.now - flow.start_ns)
+            return
+        total_ns = transfer.transfer_ns + transfer.dispatch_ns + transfer.decode_ns
+        for state, before_ns in start.each_ns.items():
+            weight = (self._each_ns[state] - before_ns) / transfer.transfer_ns / transfer.parallel
+            verdicts = self._verdicts[state]
+            if state == limits.STARTS or transfer.is_saturated:
+                verdicts[state if state == limits.STARTS else transfer.limit] += weight * total_ns
                 continue
-            limit = self._link_limits.get(links.classes[link], limits.DISKS)
+            verdicts[transfer.limit] += weight * transfer.transfer_ns
+            verdicts[limits.DISPATCH] += weight * transfer.dispatch_ns
+            verdicts[limits.DECODING] += weight * transfer.decode_ns
+            if state != limits.NONE:
+                verdicts[state] += weight * total_ns
+
+    def _measure(self, flow: Flow, start: _Start) -> _Transfer:
+        """Find the limit of a transfer; extrapolate an incomplete one."""
+        config = self._config
+        links = self._network.links
+        cap = flow.cap_bytes_per_s
+        rate_bytes_per_s = config.repair.rate / 8
+        transfer_s = (self._sim.now - flow.start_ns) / SECOND * flow.size_bytes / flow.carried_bytes
+        is_rebuild = self._is_coded and start.reason is None
+        # The reads that rebuild one piece share the rate limit, and the links into their target.
+        reads = min(max(1.0, rate_bytes_per_s / cap), self._data_count) if is_rebuild else 1.0
+        disk = next((self._network.disks[link] for link in flow.path if link in self._network.disks), None)
+        # A rebuilt piece is forwarded without a disk, and written within its server. Its reads pay for the dispatch.
+        is_forwarded = disk is None and cap == rate_bytes_per_s
+        is_later_stage = is_rebuild and (is_forwarded or math.isinf(cap))
+        alone_s = flow.size_bytes / cap
+        slowest = limits.RATE
+        if disk is None and not is_later_stage and flow.machines[0].disks:
+            # A small transfer crosses no link of a disk, whose bandwidth caps it instead.
+            disk = flow.machines[0].disks[0]
+            is_disk_rate = 8 * cap >= min(disk.config.read_bandwidth, disk.config.write_bandwidth)
+            slowest = limits.DISKS if is_disk_rate else limits.RATE
+        seek_ns = 0 if disk is None else disk.config.seek
+        stream_seek_ns = 0 if disk is None else disk.config.stream_seek_ns
+        # A transfer that was delayed although none of its links was busy has waited in the queue of a disk.
+        shared_s = transfer_s / 2
+        busiest = limits.DISKS
+        for link, before_s in start.busy_s.items():
+            if not (capacity := links.capacity.item(link)):
+                continue
+            limit = self._get_limit(link)
             is_common = limit == limits.CORE or links.names[link].endswith("/down")
             own_s = flow.size_bytes * (reads if is_common else 1.0) / capacity
             if own_s > alone_s:
@@ -125,36 +199,77 @@ class RepairLimitMonitor:
             all_s = self._network.link_busy_s.get(link, 0.0) - before_s + self._in_flight_bytes[link] / capacity
             if all_s > shared_s:
                 shared_s, busiest = all_s, limit
-        times_ns = transfer_s * SECOND, alone_s * SECOND
         # The slices of a rebuild share its dispatch.
         core = self._masters.core
-        slices = 1 if core is None or move is not None else core.context.repair.slices
-        dispatch_ns = self._repair.compute_dispatch_ns(flow.size_bytes * slices, self._data_count) // slices
-        free, queued = limits.copy_limits(dispatch_ns, *times_ns, flow.size_bytes * reads, slowest, busiest)
-        if move is not None:
-            if free == limits.RATE and transfer_s > limits.BELOW_RATE * alone_s:
-                free = busiest
-            if move[0] == "drain" and core is not None and core.context.repair.starts.blocked_until_ns is not None:
-                free = limits.STARTS
-            self._move_ns[move][free] += dispatch_ns + self._sim.now - flow.start_ns
+        slices = 1 if core is None or start.reason is not None else core.context.repair.slices
+        dispatch_ns = config.repair.compute_dispatch_ns(flow.size_bytes * slices, self._data_count) // slices
+        decode_ns = config.coding.compute_cpu_ns(round(flow.size_bytes * reads)) if reads > 1 else 0
+        alone_ns = alone_s * SECOND + seek_ns
+        limit, is_saturated = limits.find_transfer_limit(
+            dispatch_ns=dispatch_ns + decode_ns,
+            transfer_ns=transfer_s * SECOND,
+            alone_ns=alone_ns,
+            slowest=slowest,
+            busiest=busiest,
+            saturated=self._add_work(flow, start),
+        )
+        return _Transfer(
+            limit=limits.separate_seeks(limit, seek_ns / alone_ns, transfer_s * SECOND / alone_ns, stream_seek_ns),
+            slowest=slowest,
+            is_saturated=is_saturated,
+            transfer_ns=transfer_s * SECOND,
+            dispatch_ns=0 if is_later_stage else dispatch_ns,
+            decode_ns=decode_ns,
+            parallel=reads,
+        )
+
+    def _add_work(self, flow: Flow, start: _Start) -> int:
+        """Add a transfer to the work of its links. Return the limit of the most used one if that is saturated."""
+        limit = limits.NONE
+        max_work_s = limits.SATURATED * (self._sim.now - self._active_since_ns) / SECOND
+        for link in start.busy_s:
+            if capacity := self._network.links.capacity.item(link):
+                self._work_s[link] += flow.carried_bytes / capacity
+                if self._work_s[link] > max_work_s:
+                    limit = self._get_limit(link)
+                    max_work_s = self._work_s[link]
+        return limit
+
+    def _account_move(self, reason: Reason, transfer: _Transfer, span_ns: float) -> None:
+        core = self._masters.core
+        durations_ns = self._move_ns[reason]
+        if reason == "drain" and core is not None and core.context.repair.starts.blocked_until_ns is not None:
+            durations_ns[limits.STARTS] += span_ns
             return
-        for state, before_ns in each_ns.items():
-            is_bound_by_wait = queued == limits.SLOTS or state == limits.STARTS
-            limit = free if state == limits.NONE else state if is_bound_by_wait else queued
-            self._verdicts[state][limit] += self._each_ns[state] - before_ns
+        if core is None or transfer.is_saturated:
+            durations_ns[transfer.limit] += span_ns
+            return
+        dispatch_ratio = transfer.dispatch_ns / (transfer.dispatch_ns + transfer.transfer_ns)
+        durations_ns[limits.DISPATCH] += span_ns * dispatch_ratio
+        durations_ns[transfer.limit] += span_ns * (1 - dispatch_ratio)
+        planner = core.context.repair
+        if isinstance(planner, BackfillPlanner):
+            if planner.awaited_slots != limits.NONE:
+                durations_ns[planner.awaited_slots] += span_ns
+            return
+        slots = limits.CLUSTER_SLOTS if core.moves.is_full(reason) else limits.SERVER_SLOTS
+        slot_ratio = limits.compute_slot_ratio(slots, transfer.slowest, dispatch_ratio, is_backfill=False)
+        durations_ns[slots] += span_ns * slot_ratio
 
     def _emit(self) -> None:
         self._account()
-        for flow, (each_ns, busy_s) in self._flows.items():
-            self._evaluate(flow, each_ns, busy_s)
+        for flow, start in self._flows.items():
+            self._evaluate(flow, start)
         durations_ns = [float(idle_ns) for idle_ns in self._idle_ns]
         for state, verdicts in self._verdicts.items():
-            total = plain_sum(verdicts)
-            if not total:
+            if not any(verdicts):
                 # No byte has moved yet.
-                durations_ns[limits.DISPATCH if state == limits.NONE else state] += self._busy_ns[state]
-            for limit, part in enumerate(verdicts if total else ()):
+                verdicts[limits.DISPATCH] = float(state != limits.STARTS)
+                if state != limits.NONE:
+                    verdicts[state] = 1.0
+            total = plain_sum(verdicts[limits.RATE :])
+            for limit, part in enumerate(verdicts):
                 durations_ns[limit] += self._busy_ns[state] * part / total
-        limits.emit_limits(self._sim, [duration_ns / SECOND for duration_ns in durations_ns])
-        for move, move_ns in self._move_ns.items():
-            limits.emit_move_limits(self._sim, *move, move_ns)
+        limits.emit_limits(self._sim, self._config, [duration_ns / SECOND for duration_ns in durations_ns])
+        for reason, move_ns in self._move_ns.items():
+            limits.emit_move_limits(self._sim, reason, move_ns)

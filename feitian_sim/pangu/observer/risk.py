@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.facts import AtRisk, MasterReady, MasterStopped, Unserved
+from feitian_sim.pangu.facts import AtRisk, BelowMinimum, MasterReady, MasterStopped, Unserved
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.intact_count import IntactCount
 from feitian_sim.pangu.observer.shortfall import Minimum
@@ -53,6 +53,7 @@ class RiskObserver:
         # The instant of the changes that were not evaluated yet.
         self._changed_ns: int | None = 0
         self._unserved = 0
+        self._was_blocked = False
         self._exposure: tuple[int, int] | None = None
         #: Whether any chunk was missing a replica at the last evaluation.
         self.at_risk = False
@@ -105,6 +106,9 @@ class RiskObserver:
         if shortfall.unreadable != self._unserved:
             self._unserved = shortfall.unreadable
             self._sim.emit(Unserved(since_ns, self._unserved))
+        if self._unserved and not self._was_blocked and shortfall.has_blocked:
+            self._was_blocked = True
+            self._sim.emit(BelowMinimum(since_ns))
         if self._emits_exposure and (degraded, shortfall.critical) != self._exposure:
             self._exposure = degraded, shortfall.critical
             self._sim.emit(Exposure(since_ns, *self._exposure))

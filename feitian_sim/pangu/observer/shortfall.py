@@ -79,6 +79,13 @@ class Shortfall:
         return sum(self._levels()[-self._minimum.replicas :]) + (0 if self._stripes is None else self._stripes.unreadable)
 
     @property
+    def has_blocked(self) -> bool:
+        """Whether some chunk or stripe has as many replicas or pieces as its data, but fewer than the minimum."""
+        if any(self._levels()[-self._minimum.replicas : -1]):
+            return True
+        return self._stripes is not None and self._stripes.has_blocked
+
+    @property
     def critical(self) -> int:
         """The number of degraded chunks and stripes that one further loss may destroy."""
         chunks = sum(self._levels()[max(1, self._replicas - 1) :])
@@ -183,6 +190,11 @@ class StripeShortfall:
     def by_level(self) -> list[int]:
         """Numbers of stripes that are missing 0, 1, ... fragments."""
         return [self._stripes.count - self._stripes.removed_count - len(self._short), *self._by_level[1:]]
+
+    @property
+    def has_blocked(self) -> bool:
+        """See :attr:`Shortfall.has_blocked`."""
+        return any(self._by_level[self._max_missing + 1 : -self._stripes.code.data_count])
 
     @property
     def under_replicated(self) -> int:

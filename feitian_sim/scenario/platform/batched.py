@@ -210,7 +210,7 @@ class BatchedRuns:
             find = partial(find_data_file, base_dir=self._loaded.base_dir, data_dirs=self._loaded.data_dirs)
             self.requests = Requests(self.datacenter, cell, self.layout, *given, find, self._capacity_check)
         sim.probes.append(self._capacity_check.sample)
-        observer = Observer(sim, cell, self.layout.chunks)
+        observer = Observer(sim, cell, self._config, self.layout.chunks)
         if self.requests is not None:
             observer.client_bytes = self.requests.hardware.carried_bytes
             RequestProgress(sim, self.requests.hardware, {name: load.kind for name, load in self._loads.items()})

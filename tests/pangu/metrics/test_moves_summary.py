@@ -87,7 +87,7 @@ def test_rebalancing_is_timed_from_the_operation_with_its_pauses(model):
     assert result.metrics["pangu.balancing_s"] == pytest.approx(last_move_s(result) - 15)
     # 13 moves in three rounds of 1.9 s + 5 s.
     assert result.metrics["pangu.balancing_s"] == pytest.approx(585 + 3 * 6.9, abs=2)
-    assert limits(result)["balance"].endswith("(pangu.rebalance.interval)")
+    assert limits(result)["balance"].endswith("(lower pangu.rebalance.interval)")
     (phrase,) = describe_moves(result.tables)
     assert phrase.startswith("rebalancing took 10.1 min: 1.3 GB at 2.15 MB/s")
     assert [(link.what, link.start_s) for link in timeline(result.tables, {})[1:]] == [("rebalancing", 15)]
@@ -101,7 +101,7 @@ def test_unfinished_rebalancing_is_a_lower_bound_during_a_move_and_before_a_plan
     assert isinstance(result.metrics["pangu.moved_bytes"], AtLeast)
     assert result.metrics["pangu.balancing_s"] == pytest.approx(60)
     assert next(describe_moves(result.tables)).startswith("rebalancing is unfinished after 1 min")
-    assert limits(result)["balance"].endswith(f"(pangu.rebalance.{key})")
+    assert limits(result)["balance"].endswith(f" pangu.rebalance.{key})")
 
 
 @both_models

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from random import Random
 
-from tests.tools.bottlenecks import load_families
+from tests.tools.bottlenecks import copy_families, load_families
 from tests.tools.bottlenecks.planting import Planted, plant
 
-FAMILIES = {family.name: family for family in (*load_families.FAMILIES,)}
+FAMILIES = {family.name: family for family in (*load_families.FAMILIES, *copy_families.FAMILIES)}
 
 
 def draw_planted(seed: int, number: int, names: Sequence[str] = ()) -> Planted:

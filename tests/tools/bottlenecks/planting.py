@@ -64,7 +64,9 @@ def _run_text(text: str) -> Run:
 
 def narrow_knob(family: Family, scenario: Node, knob: Remedy) -> Planted | None:
     """Narrow one setting in steps until it binds; None if it never does, or only by leaving no result."""
-    roomy = find_values(scenario, knob.key)[knob.key]
+    roomy = find_values(scenario, knob.key).get(knob.key)
+    if roomy is None:
+        return None
     roomy_speed = family.measure_speed(scenario)
     for step in range(1, _MAX_STEPS + 1):
         narrow = scale_value(roomy, _STEP ** (step if knob.direction == "lower" else -step))

@@ -116,7 +116,6 @@ def allocate_copies(
         lanes=lanes,
         aborted=Lane.allocate(len(LANES)),
         by_limit=np.zeros(limit_count, dtype=np.int64),
-        by_queued_limit=np.zeros(limit_count, dtype=np.int64),
         limit_ns=np.zeros(limit_count),
         move_limit_ns=np.zeros((len(LANES), limit_count)),
         planned_groups=np.empty((len(LANES), max_planned), dtype=np.int64),

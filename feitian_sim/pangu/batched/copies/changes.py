@@ -16,7 +16,7 @@ from feitian_sim.pangu.batched.copies.slots import (
     release_slots,
     take_slots,
 )
-from feitian_sim.pangu.batched.copies.state import FAILING, READING, REPAIR, WRITING, Copies, Copy, Lane
+from feitian_sim.pangu.batched.copies.state import FAILING, READING, REPAIR, TIME_PARTS, WRITING, Copies, Copy, Lane
 from feitian_sim.pangu.batched.copies.transfers import (
     estimate_next_event_ns,
     get_first_leg,
@@ -39,8 +39,9 @@ SHARE_STEP = 1.125
 def count_limits(copies: Copies, copy: Copy, change: int) -> None:
     """Add a repair to the counts of its limits (``change`` 1), or remove it (-1)."""
     if copy.lane == REPAIR:
-        copies.by_limit[copy.limit] += change
-        copies.by_queued_limit[copy.queued_limit] += change
+        copies.by_limit[copy.limit] += change * (TIME_PARTS - copy.dispatch_parts)
+        copies.by_limit[limits.DISPATCH] += change * copy.dispatch_parts
+        copies.by_limit[limits.SLOTS] += 0 if copy.is_saturated else change * TIME_PARTS
 
 
 def end_copy(table: Table, copies: Copies, copy: Copy) -> None:

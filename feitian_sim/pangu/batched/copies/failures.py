@@ -64,4 +64,5 @@ def start_failing(copy: Copy, due_ns: int) -> None:
     copy.idle_ns = 0
     copy.rounds = 1.0
     copy.limit = limits.RETRIES
-    copy.queued_limit = limits.RETRIES
+    copy.dispatch_parts = 0
+    copy.is_saturated = True

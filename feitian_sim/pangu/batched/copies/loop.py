@@ -39,6 +39,7 @@ from feitian_sim.pangu.batched.copies.state import (
     READ,
     READING,
     REPAIR,
+    TIME_PARTS,
     Copies,
     Copy,
     CopyProgress,
@@ -48,8 +49,8 @@ from feitian_sim.pangu.batched.copies.transfers import (
     compute_dispatch_ns,
     estimate_latest_end_ns,
     estimate_next_event_ns,
-    find_move_limit,
     get_first_leg,
+    review_bottleneck,
     set_sources,
     start_transfer,
     start_write,
@@ -379,6 +380,26 @@ def _estimate_sampling_error(copies: Copies, copy: Copy, queued_ns: int) -> None
         lane.sampling_error_ns = max(0, lane.latest_end_ns - now_ns)
 
 
+def account_move(copies: Copies, copy: Copy, durations_ns: Floats, now_ns: int) -> None:
+    """Add the time of a move until ``now_ns`` to the limits that bind it, in ``durations_ns``, [lanes, limits]."""
+    span_ns = now_ns - copy.started_ns
+    if copy.lane == DRAIN and waits_for_starts(copies, DRAIN):
+        durations_ns[copy.lane, limits.STARTS] += span_ns
+        return
+    dispatch_ratio = copy.dispatch_parts / TIME_PARTS
+    durations_ns[copy.lane, limits.DISPATCH] += span_ns * dispatch_ratio
+    durations_ns[copy.lane, copy.limit] += span_ns * (1 - dispatch_ratio)
+    lane = copies.lanes[copy.lane]
+    is_full = lane.is_full or lane.rows_wait_for == limits.CLUSTER_SLOTS
+    slots = limits.CLUSTER_SLOTS if is_full else limits.SERVER_SLOTS
+    is_backfill = copy.step != NO_STEP
+    if is_backfill:
+        slots = find_awaited_slots(copies.slot_queues)
+    if slots != limits.NONE and not copy.is_saturated:
+        slot_ratio = limits.compute_slot_ratio(slots, copy.slowest_limit, dispatch_ratio, is_backfill)
+        durations_ns[copy.lane, slots] += span_ns * slot_ratio
+
+
 def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     """Complete a copy, and return its group to the scheduler if it still misses a piece."""
     progress = copies.progress
@@ -387,9 +408,8 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     pieces = row_weight(table, group)
     piece_bytes = piece_size(table, group, copy.piece)
     if copy.lane != REPAIR:
-        has_waited = copy.lane == DRAIN and waits_for_starts(copies, DRAIN)
-        limit = limits.STARTS if has_waited else find_move_limit(copies, copy)
-        copies.move_limit_ns[copy.lane, limit] += progress.clock_ns - copy.started_ns
+        review_bottleneck(copies, copy)
+        account_move(copies, copy, copies.move_limit_ns, progress.clock_ns)
     lane = copies.lanes[copy.lane]
     queued_ns = copies.ticket_ns[table.tickets[group]]
     if copy.weight > 1 and copy.step == NO_STEP:
@@ -430,25 +450,25 @@ def _fail(table: Table, copies: Copies, copy: Copy) -> None:
 
 
 @compiled(lambda *_: 5)
-def account(progress: CopyProgress, by_limit: Ints, by_queued_limit: Ints, limit_ns: Floats, active: int) -> None:
+def account(progress: CopyProgress, by_limit: Ints, limit_ns: Floats, active: int) -> None:
     """Attribute the time since the last call to the limits that constrained the ``active`` running repairs."""
     span_ns = progress.clock_ns - progress.accounted_ns
     progress.accounted_ns = progress.clock_ns
-    is_queued = progress.waits_for != limits.NONE
-    if is_queued and (by_queued_limit[limits.SLOTS] == active or progress.waits_for == limits.STARTS):
-        limit_ns[progress.waits_for] += span_ns
+    progress.active_ns += span_ns if progress.running_count else 0
+    waits_for = progress.waits_for
+    if waits_for == limits.STARTS or (waits_for > limits.SERVER_SLOTS and not active):
+        limit_ns[waits_for] += span_ns
     elif active and span_ns:
-        each_ns = float(span_ns) / active
-        if is_queued:
-            limit_ns[progress.waits_for] += each_ns * by_queued_limit[limits.SLOTS]
+        part_ns = float(span_ns) / (active * TIME_PARTS)
+        if limits.CLUSTER_SLOTS <= waits_for <= limits.SERVER_SLOTS:
+            limit_ns[waits_for] += part_ns * by_limit[limits.SLOTS]
         for limit in range(limits.RATE, limits.NO_TARGET):
-            limit_ns[limit] += each_ns * (by_queued_limit[limit] if is_queued else by_limit[limit])
-        limit_ns[limits.RETRIES] += each_ns * by_limit[limits.RETRIES]
+            limit_ns[limit] += part_ns * by_limit[limit]
 
 
 @inlined
 def _account(copies: Copies) -> None:
-    account(copies.progress, copies.by_limit, copies.by_queued_limit, copies.limit_ns, copies.lanes[REPAIR].active)
+    account(copies.progress, copies.by_limit, copies.limit_ns, copies.lanes[REPAIR].active)
 
 
 def _find_waited_limit(copies: Copies) -> int:
@@ -481,6 +501,7 @@ def _fill_lanes(table: Table, copies: Copies) -> int:
             wants_more = lane.wants_more or (number == REPAIR and copies.progress.returned_count > 0)
             if wants_more and lane.end - lane.next < MAX_CHECKS and lane.active < lane.max_active:
                 return number
+        lane.is_full = lane.active >= lane.max_active
     return -1
 
 

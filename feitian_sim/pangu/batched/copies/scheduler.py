@@ -145,7 +145,7 @@ class Scheduler:
     def _account(self) -> None:
         copies = self.copies
         self._progress.clock_ns = self.clock_ns
-        loop.account(copies.progress, copies.by_limit, copies.by_queued_limit, copies.limit_ns, self.lanes[REPAIR].active)
+        loop.account(copies.progress, copies.by_limit, copies.limit_ns, self.lanes[REPAIR].active)
 
     def _idle_waits_for(self) -> int:
         """Return the limit that blocks waiting repairs while no repair is running."""
@@ -168,6 +168,7 @@ class Scheduler:
         if not self.open_count:
             if self._progress.ticket_count > 1:
                 self.copies.earlier_busy_ns[:] = self.copies.links["busy_ns"]
+                self._progress.active_ns = 0
             self._progress.ticket_count = 1
             self._targets.received[:] = 0
             return

@@ -28,6 +28,8 @@ READ, WRITE, HEAD = range(3)
 UP, DOWN = range(2)
 #: No link: the resource does not exist, or can never be the bottleneck.
 NO_LINK = -1
+#: A copy's time is divided among its limits in this many parts, so that their sums have no rounding errors.
+TIME_PARTS = 1 << 16
 
 
 class CopySettings(Record):
@@ -88,6 +90,8 @@ class CopyProgress(Record):
     #: Until when ``Copies.limit_ns`` is up to date, and what groups have waited for since then.
     accounted_ns: int
     waits_for: int
+    #: The time in which some copy has run since ``Copies.earlier_busy_ns``.
+    active_ns: int
     #: What groups wait for while no repair runs.
     idle_waits_for: int
     #: Whether copies have legs in the network. They need none while it cannot limit them.
@@ -103,8 +107,9 @@ class Lane(Record):
     rate_bps: int
     #: The real copies that the slots of the cluster and of its servers allow at once.
     total_slots: int
-    #: Running copies.
+    #: Running copies, and whether they took all slots when the last ones started.
     active: int
+    is_full: bool
     #: The range of planned copies that have not started, and whether more wait for the next batch.
     next: int
     end: int
@@ -198,9 +203,10 @@ class Copy(Record):
     #: The share of the time for which clients stall it, and the share of its rate that it is guaranteed.
     stalled_ratio: float
     owed_ratio: float
-    #: The limit that binds it while no group waits for a slot, and while some do.
+    #: The limit of its transfer; the ``TIME_PARTS`` that go to its dispatch cost instead; whether more slots are futile.
     limit: int
-    queued_limit: int
+    dispatch_parts: int
+    is_saturated: bool
 
 
 class Link(Record):
@@ -310,9 +316,8 @@ class Copies(NamedTuple):
     lanes: Rows[Lane]
     #: By lane, the bytes that aborted copies had moved.
     aborted: Rows[Lane]
-    #: Running repairs by their ``limit`` and by their ``queued_limit``, and the time for which each limit was binding.
+    #: The ``TIME_PARTS`` of the running repairs by limit, and the time for which each limit was binding.
     by_limit: Ints
-    by_queued_limit: Ints
     limit_ns: Floats
     #: The durations of finished moves by their limit, [lanes, limits].
     move_limit_ns: Floats

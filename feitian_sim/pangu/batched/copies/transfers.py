@@ -33,6 +33,7 @@ from feitian_sim.pangu.batched.copies.state import (
     READING,
     REPAIR,
     STREAMING,
+    TIME_PARTS,
     UP,
     WRITE,
     WRITING,
@@ -207,7 +208,7 @@ def _cross_from_source(table: Table, copies: Copies, copy: Copy, piece: int) -> 
     server = int(table.server_of[disk])
     target = copy.gatherer
     size_bytes = piece_size(table, copy.group, piece)
-    _cross(copies, copy, int(copies.disk_links[disk, READ]), size_bytes, limits.DISKS)
+    _cross(copies, copy, int(copies.disk_links[disk, READ]), size_bytes, limits.DISK_READS)
     _cross(copies, copy, int(copies.disk_links[disk, HEAD]), size_bytes, limits.DISKS)
     if not copies.progress.has_network_legs or server == target:
         return
@@ -256,6 +257,11 @@ def _get_forward_limit(copies: Copies, hop: int) -> int:
     if hop < 4:
         return limits.NICS if hop < 2 else copies.settings.uplink_limit
     return limits.CORE if hop == 4 else limits.ZONE_LINKS
+
+
+@inlined
+def _get_write_limit(kind: int) -> int:
+    return limits.DISK_WRITES if kind == WRITE else limits.DISKS
 
 
 def _add_forwarding(table: Table, copies: Copies, copy: Copy) -> None:
@@ -322,19 +328,43 @@ def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
     copy.between_ns = int(max(0.0, copy.rounds - 1) * copy.dispatch_ns)
 
 
+@inlined
+def _find_saturated_limit(copies: Copies, copy: Copy, total_ns: float) -> int:
+    """Return the limit of a copy's most used link if that is saturated up to the copy's end in ``total_ns``."""
+    limit = limits.NONE
+    max_busy_ns = limits.SATURATED * (copies.progress.active_ns + total_ns)
+    first = get_first_leg(copies, copy)
+    for number in range(first, first + copy.leg_count):
+        leg = copies.legs[number]
+        link = copies.links[leg.link]
+        if link.busy_ns + total_ns > max_busy_ns:
+            pending_ns = min(total_ns, float(compute_duration_ns(link.backlog_bytes, link.capacity)))
+            busy_ns = link.busy_ns - copies.earlier_busy_ns[leg.link] + pending_ns
+            if busy_ns > max_busy_ns:
+                limit = leg.limit
+                max_busy_ns = busy_ns
+    return limit
+
+
 def _name_bottleneck(copies: Copies, copy: Copy) -> None:
-    """Set the limits that bind a copy."""
+    """Set the limits that bind a copy. The longest of reading, decoding and writing stands for all three."""
     serial_ns = copy.decode_ns + copy.write_ns
-    slowest_limit = limits.DISKS if copy.write_ns > copy.alone_ns else copy.slowest_limit
-    forwarded_bytes = copy.written_bytes if copy.needs_decoding and copy.step >= 0 else 0
-    copy.limit, copy.queued_limit = limits.copy_limits(
-        copy.rounds * copy.dispatch_ns,
-        float(copy.shared_ns + serial_ns),
-        float(copy.alone_ns + serial_ns),
-        copy.rounds * ((copy.read_bytes + forwarded_bytes) // copy.weight),
-        slowest_limit,
-        copy.busiest_limit,
+    slowest_limit = limits.DISK_WRITES if copy.write_ns > copy.alone_ns else copy.slowest_limit
+    stage_ns = max(copy.alone_ns, copy.write_ns)
+    if copy.needs_decoding and copy.rounds * copy.read_bytes * 8e9 / copies.settings.coding_bps / copy.weight > stage_ns:
+        slowest_limit = limits.DECODING
+    dispatch_ns = copy.rounds * copy.dispatch_ns
+    transfer_ns = float(copy.shared_ns + serial_ns)
+    saturated_limit = _find_saturated_limit(copies, copy, dispatch_ns + transfer_ns)
+    limit, is_saturated = limits.find_transfer_limit(
+        dispatch_ns, transfer_ns, float(copy.alone_ns + serial_ns), slowest_limit, copy.busiest_limit, saturated_limit
     )
+    head = copies.disk_links[copy.target_disk, HEAD]
+    stream_seek_ns = 0 if head == NO_LINK else copies.links[head].stream_seek_ns
+    seek_ratio = copy.rounds * copies.seek_ns[copy.target_disk] / stage_ns
+    copy.limit = limits.separate_seeks(limit, seek_ratio, copy.shared_ns / copy.alone_ns, stream_seek_ns)
+    copy.is_saturated = is_saturated
+    copy.dispatch_parts = 0 if is_saturated else int(TIME_PARTS * dispatch_ns / (dispatch_ns + transfer_ns))
 
 
 def _apply_stalls(copies: Copies, copy: Copy) -> None:
@@ -386,7 +416,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
             _add_forwarding(table, copies, copy)
     for kind in range(WRITE, HEAD + 1 if copy.phase == STREAMING else WRITE):
         link = int(copies.disk_links[copy.target_disk, kind])
-        _cross(copies, copy, link, copy.written_bytes // copy.weight, limits.DISKS)
+        _cross(copies, copy, link, copy.written_bytes // copy.weight, _get_write_limit(kind))
     if not copy.needs_decoding:
         _apply_stalls(copies, copy)
     _name_bottleneck(copies, copy)
@@ -403,10 +433,10 @@ def start_write(table: Table, copies: Copies, copy: Copy) -> None:
     for kind in range(WRITE, HEAD + 1):
         link = int(copies.disk_links[copy.target_disk, kind])
         if link != NO_LINK:
-            number = _start_leg(copies, copy, link, copy.written_bytes, limits.DISKS)
+            number = _start_leg(copies, copy, link, copy.written_bytes, _get_write_limit(kind))
             write_wait_ns = max(write_wait_ns, _estimate_leg_ns(copies, copy, number) - copy.write_ns)
             if write_wait_ns > read_wait_ns:
-                copy.busiest_limit = _name_contention(copies.links[link], limits.DISKS)
+                copy.busiest_limit = _name_contention(copies.links[link], _get_write_limit(kind))
     for hop in range(_FORWARD_HOPS if copies.settings.has_gatherers else 0):
         link = _get_forward_link(copies, copy, int(table.server_of[copy.target_disk]), hop)
         if link != NO_LINK:
@@ -500,14 +530,14 @@ def estimate_latest_end_ns(copies: Copies, copy: Copy, open_ns: int) -> int:
     return end_ns
 
 
-def find_move_limit(copies: Copies, copy: Copy) -> int:
-    """Return the limit of a move that ends now. It is not the rate limit if a link has kept the move below that rate."""
-    limit = copy.limit
-    longest_ns = int(limits.BELOW_RATE * copy.min_ns)
+def review_bottleneck(copies: Copies, copy: Copy) -> None:
+    """Name the bottleneck of a move that ends now again, if later copies have slowed it down."""
+    expected_ns = copy.shared_ns
     first = get_first_leg(copies, copy)
-    for number in range(first, first + copy.leg_count if limit == limits.RATE else first):
+    for number in range(first, first + copy.leg_count):
         leg_ns = _estimate_leg_ns(copies, copy, number)
-        if leg_ns > longest_ns:
-            limit = copies.legs[number].limit
-            longest_ns = leg_ns
-    return limit
+        if leg_ns > copy.shared_ns:
+            copy.busiest_limit = _name_contention(copies.links[copies.legs[number].link], copies.legs[number].limit)
+            copy.shared_ns = leg_ns
+    if copy.shared_ns > expected_ns and not copy.is_saturated:
+        _name_bottleneck(copies, copy)

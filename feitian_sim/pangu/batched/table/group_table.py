@@ -350,6 +350,12 @@ class GroupTable:
         chunks = np.count_nonzero(self.arrays.lengths[groups], axis=1) if self.scheme.is_code else 1
         return int((chunks * self.weights_of(groups)).sum())
 
+    def has_blocked(self) -> bool:
+        """Return whether some chunk or stripe could be read or decoded, but is below the minimum of its group."""
+        if not self.counts.unavailable_groups or self.counts.active_pieces <= self.scheme.data_count:
+            return False
+        return bool(self.by_missing()[self.scheme.width - self.counts.active_pieces + 1 : -1].any())
+
     def unreadable_chunks(self) -> int:
         """Chunks of data that cannot be read or decoded now, lost ones included."""
         unavailable = self.counts.unavailable_groups

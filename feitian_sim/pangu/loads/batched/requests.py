@@ -41,7 +41,7 @@ from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.batched.table.reported_use import ReportedUse
 from feitian_sim.pangu.cache_model import SteadyCaches
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import ClusterFull, Operation, PageCacheUse
+from feitian_sim.pangu.facts import BelowMinimum, ClusterFull, Operation, PageCacheUse
 from feitian_sim.pangu.loads.batched.closed_loads import ClosedLoad
 from feitian_sim.pangu.loads.batched.request_hardware import Demand, RequestHardware, demands, find_queued
 from feitian_sim.pangu.loads.batched.request_loads import BLOCK, Files, OpenLoad, first_chunks
@@ -177,6 +177,7 @@ class Requests:
         self._reported = ReportedUse(cell, config)
         self._tick: Timer | None = None
         self._is_copying = self._was_full = False
+        self._was_below_minimum = False
         self._offered = self._max_offered = self._max_offered_in_repair = 0.0
         self._consider_windows()
         for load in self._loads:
@@ -224,6 +225,9 @@ class Requests:
                 self._sim.emit(ClusterFull(*counts))
             if not counts[0] and not (self._cell.view.alive.all() and self._cell.scheduler.copies.room_bytes.all()):
                 failure = state.NO_SERVERS
+                if not self._was_below_minimum and self._config.could_write_less(counts[1]):
+                    self._was_below_minimum = True
+                    self._sim.emit(BelowMinimum(self._sim.now))
         return np.where(is_stored, data_count * first + chunks[:-1], failure)
 
     def _store_waiting(self) -> None:

@@ -1,0 +1,91 @@
+"""The Limit lines of repair, drains, time at risk and blocked requests, in cases that once misled."""
+
+from __future__ import annotations
+
+import pytest
+
+from feitian_sim.experiments.bottleneck import describe_bottlenecks, detection_bottleneck
+from feitian_sim.scenario import build, load, load_text
+from feitian_sim.scenario.load import Loaded
+from tests.support.paths import TEST_DATA
+
+both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
+THREE = """
+name: three-servers
+duration: 1m
+sample_every: 30s
+cluster: {racks: 3, machines_per_rack: 1, machine: {disks: 1, disk: nvme-8tb, nic: 1Gbit/s}}
+pangu: {dataset: {bytes: 2GiB}, heartbeat: {every: 1s, timeout: 4s}, repair: {delay: 0s}}
+"""
+REPLACED = "faults=[{kind: disk-fail, at: 5s, replace_after: 1s, target: {disk: r2/m0/d0}}]"
+CRASH = "faults=[{kind: machine-crash, at: 5s, target: {machine: r2/m0}}]"
+WRITES = "load=[{kind: write, file_size: 1MB, start: 15s, arrival: {kind: constant, rate: 0.1/s}}]"
+
+
+def describe(loaded: Loaded) -> dict[str, str]:
+    result = build(loaded).run()
+    return dict(describe_bottlenecks(result.metrics, result.tables, has_load=False))
+
+
+def describe_three(model: str, *settings: str, preset: str = "") -> dict[str, str]:
+    text = f"extends: {preset}{THREE}" if preset else THREE
+    return describe(load_text(text, overrides=[f"pangu.model={model}", *settings]))
+
+
+@both_models
+def test_slots_are_named_with_the_cost_that_fills_them(model: str) -> None:
+    limit = describe(load(TEST_DATA / "metrics" / "small-objects-dispatch.yaml", [f"pangu.model={model}"]))["repair"]
+    assert limit.endswith("(lower pangu.repair.dispatch_cost or raise pangu.repair.per_cluster)")
+
+
+@both_models
+def test_slots_do_not_bind_if_one_copy_saturates_the_only_target(model: str) -> None:
+    assert describe_three(model, REPLACED, preset="ceph-nvme")["repair"].endswith("(raise cluster.machine.nic)")
+
+
+@both_models
+def test_the_pause_after_each_object_is_named(model: str) -> None:
+    """16 objects pause for 1.6 s, and cross the NIC in 0.54 s."""
+    assert "lower pangu.repair.dispatch_cost" in describe_three(model, REPLACED, preset="ceph")["repair"]
+
+
+@both_models
+@pytest.mark.parametrize(("machines", "limit"), [(1, "too few servers"), (2, "no legal target")])
+def test_a_blocked_drain_says_whether_servers_or_racks_are_missing(model: str, machines: int, limit: str) -> None:
+    drain = "operations=[{kind: machine-drain, at: 5s, target: {rack: r2}}]"
+    assert describe_three(model, drain, f"cluster.machines_per_rack={machines}")["drain"].startswith(limit)
+
+
+@both_models
+@pytest.mark.parametrize("min_pieces", [2, 3])
+@pytest.mark.parametrize("setting", [WRITES, "pangu.placement=crush"])
+def test_the_minimum_of_pieces_is_named_if_it_blocks_requests(model: str, min_pieces: int, setting: str) -> None:
+    limits = describe_three(model, CRASH, setting, f"pangu.min_pieces={min_pieces}", "pangu.repair.delay=10m")
+    assert ("lower pangu.min_pieces" in limits.get("requests", "")) == (min_pieces == 3)
+    assert limits["repair"].startswith("too few servers")
+
+
+def test_detection_counts_in_every_incident() -> None:
+    """Each of three losses is detected after a minute, and repaired within seconds."""
+    losses = ", ".join(
+        f"{{kind: machine-loss, at: {2 * rack + 1}m, target: {{machine: r{rack}/m3}}}}" for rack in range(3)
+    )
+    settings = "cluster.machines_per_rack=4", "pangu.heartbeat.timeout=1m", "duration=7m", f"faults=[{losses}]"
+    assert describe_three("batched", *settings)["time at risk"].endswith("(lower pangu.heartbeat.timeout)")
+
+
+def test_latent_damage_waits_for_the_scrubber() -> None:
+    damage = "faults=[{kind: disk-bitrot, at: 5s, target: {disk: r2/m0/d0}}]"
+    limits = describe_three("batched", damage, "pangu.scrub={every: 1d}", "duration=2d", "sample_every=1d")
+    assert limits["time at risk"].endswith("(lower pangu.scrub.every)")
+
+
+@pytest.mark.parametrize(("repair_limit", "is_named"), [("rate", True), ("delay", False), ("servers", False)])
+def test_a_majority_that_is_lost_after_detection_binds_only_a_running_repair(repair_limit: str, is_named: bool) -> None:
+    values = {
+        "pangu.time_at_risk_s": 420.0,
+        "pangu.risk_limit_detection_ratio": 0.05,
+        "replog.leaderless_s.max": 300.0,
+        f"pangu.repair_limit_{repair_limit}_ratio": 1.0,
+    }
+    assert (detection_bottleneck(values) is not None) == is_named
