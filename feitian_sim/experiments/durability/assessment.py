@@ -20,6 +20,7 @@ import numpy.typing as npt
 from feitian_sim.experiments.bottleneck import Bottleneck
 from feitian_sim.experiments.durability.limits import binding_limit, detection_note
 from feitian_sim.experiments.durability.plain import plain_losses
+from feitian_sim.experiments.durability.repairs import ProbedRepair, RepairEstimator, Repairs
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.faults.cluster_names import machine_of, places
@@ -126,6 +127,7 @@ class Assessment:
         self._states: dict[tuple[tuple[int, ...], ...], State | None] = {}
         # Of each probe, the time for which each limit of repair was binding.
         self._probed_limits_s: list[tuple[float, ...]] = []
+        self._probed_repairs: list[ProbedRepair] = []
         if scenario.operations and self._spares.count < _FEW_SPARES:
             self.notes.append(
                 f"counting and failure biasing take the {self._spares.count} spare servers of the start for the whole "
@@ -224,10 +226,12 @@ class Assessment:
         refined = self.runs.table_on(rows.disks, rows.origins, rows.weight)
         others = np.delete(np.arange(table.disk_count), disks)
         refined.arrays.used_bytes[others] = whole.arrays.used_bytes[others]
-        groups, missing, waits_s = self._probe(refined, disks, source)
+        groups, missing, waits_s = self._probe(refined, disks, source, group, level)
         return rows.origins[groups], missing, waits_s
 
-    def _probe(self, table: GroupTable | None, disks: Ints, source: Source, *_: object) -> tuple[Ints, Ints, Floats]:
+    def _probe(
+        self, table: GroupTable | None, disks: Ints, source: Source, _group: int, level: int, *_: object
+    ) -> tuple[Ints, Ints, Floats]:
         raise_if_requested()
         names = [self._disk_names[disk] for disk in disks.tolist()]
         kind: type[DiskFail | MachineLoss] = DiskFail
@@ -235,7 +239,9 @@ class Assessment:
         if source.unit != "disk":
             kind, keys["kind"], names = MachineLoss, "machine-loss", list(dict.fromkeys(map(machine_of, names)))
         parts: list[tuple[list[str], str | None]]
+        blocked_ratio = 0.0
         if self._spares.takes_servers(source):
+            blocked_ratio = max(0.0, 1 - self._spares.count / len(names))
             # Servers beyond the spare ones are replaced at once: their wait for a replacement is blocked repair.
             parts = [(names[: self._spares.count], None), (names[self._spares.count :], "1s")]
         else:
@@ -253,7 +259,38 @@ class Assessment:
         repairs = outcome.repairs
         assert repairs is not None
         groups, missing, times_ns = repairs
+        if level == 1 and outcome.repaired_pieces:
+            probed = ProbedRepair(
+                source=source,
+                outcome=replace(outcome, repairs=None, cross_zone_bytes=self._count_zone_bytes(source, outcome)),
+                lost_pieces=int((self.runs.layout.table if table is None else table).arrays.held[disks].sum()),
+                first_s=max(0.0, outcome.recovery_mean_s - float(times_ns.mean() - times_ns.min()) / SECOND),
+                blocked_ratio=blocked_ratio,
+            )
+            self._probed_repairs.append(probed)
         return groups, missing, times_ns / SECOND
+
+    def _count_zone_bytes(self, source: Source, probe: Outcome) -> int:
+        """Return the bytes of a probe between zones, with those of the pieces that return after the replacement."""
+        rule = self.runs.layout.policy.rule
+        returns = probe.misplaced and rule is not None and rule.zone is not None and source.mean_replace_s < math.inf
+        return probe.cross_zone_bytes + (probe.repaired_bytes if returns else 0)
+
+    def estimate_rare_repairs(self) -> Repairs | None:
+        """Return the repairs by the probes; None if the simulated runs must give them. Call after :meth:`verdict`."""
+        assert self.scenario.pangu is not None
+        # A lazy repair follows several failures, and repairs that overlap take longer than their probes.
+        if not self._probed_repairs or self.scenario.pangu.repair.lazy_below or self._busy_ratio > _BUSIEST:
+            return None
+        estimator = RepairEstimator(
+            table=self.table,
+            sources=self.faults.sources,
+            waits=self.waits,
+            probes=self._probed_repairs,
+            horizon_s=self.horizon_s,
+            timeout_s=self.scenario.pangu.heartbeat.timeout / SECOND,
+        )
+        return estimator.estimate(len(self.outcomes))
 
     @property
     def _assumes_spares(self) -> bool:
@@ -332,20 +369,23 @@ class Assessment:
     def bottleneck(self, method: Method | None) -> Bottleneck | None:
         """Return the repair bottleneck behind a method's estimate, or None if there were no repairs.
 
-        Call this after :meth:`verdict`. For plain simulation it comes from the simulated runs. For the other methods it
-        comes from single-failure simulations and from the model of repairs that wait for a replacement server.
+        Call this after :meth:`verdict`. For plain simulation of frequent failures it comes from the simulated runs.
+        Otherwise it comes from the probes, and from the model of repairs that wait for a replacement server.
         """
-        share = self._blocked_share + (1 - self._blocked_share) * self._displaced_share
+        replacement_ratio = self._blocked.replacement_ratio if self._blocked_share and self._blocked else 0.0
+        share = self._blocked_share * replacement_ratio + (1 - self._blocked_share) * self._displaced_share
         if method != "plain" and share > 0.5:
-            return Bottleneck("replacement", round(share, 4), _REPLACE_AFTER)
+            return Bottleneck("replacement", round(share, 4), _REPLACE_AFTER, direction="lower")
         if self.config.repair is not None:
-            return Bottleneck("stated time", 1.0, "durability.repair.time")
+            return Bottleneck("stated time", 1.0, "durability.repair.time", direction="lower")
         of_runs = binding_limit([outcome.limit_durations_s for outcome in self.outcomes])
         of_probes = binding_limit(self._probed_limits_s)
         found = (of_runs or of_probes) if method == "plain" else (of_probes or of_runs)
+        if (repairs := self.estimate_rare_repairs()) is not None:
+            found = binding_limit([repairs.limit_shares])
         is_replaced = any(source.effect == "loss" and source.mean_replace_s < math.inf for source in self.faults.sources)
         if found is not None and found.key in (LIMITS[NO_TARGET].key, LIMITS[DISK_SPACE].key) and is_replaced:
-            return Bottleneck("replacement", found.share, _REPLACE_AFTER)
+            return Bottleneck("replacement", found.share, _REPLACE_AFTER, direction="lower")
         return found
 
     def detection_notes(self, bottleneck: Bottleneck | None) -> list[str]:
@@ -368,10 +408,9 @@ class Assessment:
         assert self._blocked is not None
         spares = self._spares
         return (
-            f"the data needs {spares.needed} of the {counted(len(spares.servers), 'server')}. With fewer, "
-            f"repairs wait for a "
-            f"replacement (replace_after): that is {self._blocked.blocked_ratio:.2g} of the time, and causes "
-            f"{self._blocked_share:.0%} of the incidents"
+            f"the data needs {spares.needed} of the {counted(len(spares.servers), 'server')}. With fewer, repairs wait "
+            f"for a replacement (replace_after): with its refill that is {self._blocked.blocked_ratio:.2g} of the time, "
+            f"and causes {self._blocked_share:.0%} of the incidents"
         )
 
     def _finding(self, method: Method) -> Finding:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from feitian_sim.experiments.results.statistics import interval, mean
+from feitian_sim.experiments.durability.repairs import average_runs, measure_repairs
 from feitian_sim.kernel import SECOND, YEAR, Simulation
 from feitian_sim.pangu.durability.estimates import Estimate, Losses
 from feitian_sim.pangu.survey.capacity import full_capacity
@@ -48,7 +48,7 @@ OF_LOSSES = (
     ),
     Figure("durability.mttdl_s", "MTTDL", "s", "Mean time to data loss: the horizon over the incidents expected in it."),
 )  # fmt: skip
-#: The metrics of the simulated runs, as means over them, and of the layout.
+#: The metrics of the simulated runs, or of the probes where failures are rare (:mod:`.repairs`), and of the layout.
 OF_RUNS = (
     Figure(
         "durability.unavailable_s", "unavailable in a year", "s",
@@ -128,20 +128,19 @@ def run_figures(assessment: Assessment) -> dict[str, Estimate]:
     usd = falling(usable, lambda ratio: usd_per_year(cluster) / usable_tb(cluster, ratio))
     found = {}
     if outcomes:
-        read = _over_runs([outcome.read_bytes * per_year for outcome in outcomes])
+        repairs = assessment.estimate_rare_repairs() or measure_repairs(outcomes)
+        read = repairs.read_bytes * per_year
         found = {
-            "durability.unavailable_s": _over_runs([outcome.unavailable_s * per_year for outcome in outcomes]),
+            "durability.unavailable_s": average_runs([outcome.unavailable_s * per_year for outcome in outcomes]),
             "durability.repair_read_bytes": read,
-            "durability.cross_rack_bytes": _over_runs([outcome.cross_rack_bytes * per_year for outcome in outcomes]),
+            "durability.cross_rack_bytes": repairs.cross_rack_bytes * per_year,
         }
-        if any(outcome.repaired_pieces for outcome in outcomes):
-            found["durability.repair_after_detection_s"] = _over_runs(
-                [outcome.recovery_mean_s for outcome in outcomes if outcome.repaired_pieces]
-            )
+        if repairs.wait_s is not None:
+            found["durability.repair_after_detection_s"] = repairs.wait_s
         if cluster.costs.moved_tb_usd:
             usd += read * (cluster.costs.moved_tb_usd / layout.data_bytes)
         if cluster.zones is not None:
-            crossed = _over_runs([outcome.cross_zone_bytes * per_year for outcome in outcomes])
+            crossed = repairs.cross_zone_bytes * per_year
             cost = (
                 crossed * (cluster.zones.transfer_gb_usd / 1e9) if cluster.zones.transfer_gb_usd else Estimate.exact(0.0)
             )
@@ -151,9 +150,3 @@ def run_figures(assessment: Assessment) -> dict[str, Estimate]:
         found["durability.unavailable_s"] = _capped(found["durability.unavailable_s"], YEAR_S)
     fill = Estimate.exact(assessment.fill_ratio)
     return {**found, "durability.fill_ratio": fill, "durability.usable_ratio": usable, "durability.usd_per_tb_year": usd}
-
-
-def _over_runs(values: Sequence[float]) -> Estimate:
-    """Return the mean over runs with its confidence interval, which is unbounded for a single run."""
-    low, high = interval(values) or (0.0, math.inf)
-    return Estimate(mean(values), max(0.0, low), high, len(values))

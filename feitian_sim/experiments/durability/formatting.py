@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
+from itertools import zip_longest
 from typing import Any
 
 from feitian_sim.experiments.durability.figures import YEAR_S
@@ -98,9 +99,11 @@ def _bottleneck_rows(variants: Sequence[Part]) -> list[tuple[str, ...]]:
     found = [variant.get("bottleneck") for variant in variants]
     if not any(found):
         return []
+    other_keys = [[key for _, key in cell.get("alternatives", ())] if cell else [] for cell in found]
     return [
         ("repair limited by", *(f"{cell['resource']}, {100 * cell['share']:.0f} %" if cell else "-" for cell in found)),
         ("  set by", *(cell["key"] if cell else "-" for cell in found)),
+        *(("  or", *keys) for keys in zip_longest(*other_keys, fillvalue="-")),
     ]
 
 

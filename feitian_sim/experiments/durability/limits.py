@@ -10,7 +10,7 @@ import numpy as np
 from feitian_sim.experiments.bottleneck import Bottleneck, repair_bottleneck
 from feitian_sim.pangu.durability.sources import Source
 from feitian_sim.pangu.metrics.bottleneck import metric_id
-from feitian_sim.pangu.repair_limits import LIMITS
+from feitian_sim.pangu.repair_limits import LIMITS, compute_shares
 
 
 def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
@@ -18,7 +18,7 @@ def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
 
     ``durations_s`` has one row per simulation, with the time for which each of ``LIMITS`` throttled repair.
     """
-    shares = [np.array(row) / math.fsum(row) for row in durations_s if any(row)]
+    shares = [compute_shares(row) for row in durations_s if any(row)]
     if not shares:
         return None
     means = [round(float(share), 4) for share in np.array(shares).mean(axis=0)]
@@ -34,9 +34,8 @@ def detection_note(sources: Sequence[Source], waits_s: Sequence[float], timeout_
     for source, wait_s in zip(sources, waits_s, strict=True):
         if source.effect != "loss" or not math.isfinite(wait_s):
             continue
-        taken = source.chance if source.taken is None else float(source.taken.sum() / source.sizes.sum())
         # The expected number of times that a piece is lost to this source.
-        losses = float(source.injections.sum()) * taken * float(np.mean(source.member >= 0))
+        losses = source.expected_failures * float(np.mean(source.member >= 0))
         at_risk_s += losses * wait_s
         detection_s += losses * min(wait_s, timeout_s) * (source.unit != "disk")
     if 2 * detection_s <= at_risk_s:

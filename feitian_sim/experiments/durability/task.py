@@ -49,10 +49,11 @@ def variant_document(
     answer = verdict.answer
     bottleneck = assessment.bottleneck(None if answer is None else answer.method)
     of_losses = {} if answer is None else methods[answer.method]["figures"]
-    of_runs = {
-        name: _cell(amount, "layout" if amount.effective == math.inf else "plain")
-        for name, amount in run_figures(assessment).items()
-    }
+    repair_method = "plain" if assessment.estimate_rare_repairs() is None else "probes"
+    of_runs = {}
+    for name, amount in run_figures(assessment).items():
+        sampled_by = "plain" if name == "durability.unavailable_s" else repair_method
+        of_runs[name] = _cell(amount, "layout" if amount.effective == math.inf else sampled_by)
     return {
         "redundancy": assessment.table.scheme.name,
         "horizon_s": assessment.horizon_s,

@@ -142,6 +142,17 @@ class BlockedRepair:
         """The fraction of the horizon in which repair is blocked by a server shortage."""
         return float(self._deficits[0][1:].sum())
 
+    @property
+    def replacement_ratio(self) -> float:
+        """The share of the absence of a lost piece that precedes the replacement; the rest is the refill."""
+        replacing_s = absent_s = 0.0
+        for absence in self._absences(for_any_group=False):
+            source = absence.source
+            if source.effect == "loss" and (self._spares.takes_servers(source) or self._are_disks_blocked):
+                replacing_s += source.expected_failures * min(source.mean_replace_s, absence.mean_s)
+                absent_s += source.expected_failures * absence.mean_s
+        return replacing_s / absent_s if absent_s else 1.0
+
     def total(self, unblocked: Losses, estimator: Estimator, stream: Stream) -> Losses:
         """Return ``unblocked`` plus the losses at each level of server shortage. Raises :class:`Degenerate`."""
         scheme, total = self._table.scheme, unblocked

@@ -76,6 +76,12 @@ class Source:
         return 0.0 if self.replace_s is None else float((self.replace_s * np.diff(TAILED)).sum())
 
     @property
+    def expected_failures(self) -> float:
+        """The expected number of events within the horizon that fail one given member."""
+        taken_ratio = self.chance if self.taken is None else float(self.taken.sum() / self.sizes.sum())
+        return float(self.injections.sum()) * taken_ratio
+
+    @property
     def is_single(self) -> bool:
         """Whether each disk, machine or rack fails independently of the others."""
         return len(self.sizes) == len(self.domain) and self.taken is not None

@@ -36,7 +36,7 @@ _FEWEST, _MAXIMUM, _PRECISE = 3, 24, 0.03
 #: Probing stops at the minimum once this many pieces were repaired for a source and level.
 _PIECES = 300_000
 #: One probe suffices if it repaired this many pieces; the error of its mean is taken as this share.
-_LARGE, _ERROR_OF_ONE = 1_000_000, 0.1
+_LARGE, ERROR_OF_ONE = 1_000_000, 0.1
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,6 +85,13 @@ def stated_waits(sources: Sequence[Source], repair: StatedRepair, scrub_s: float
     return Waits(quantiles, np.array(known), is_shared=True, is_serial=repair.order == "serial", cells=cells)
 
 
+def identify_probes(source: Source) -> tuple[str, bytes, bytes, float]:
+    """Return a key that is equal for sources whose events are repaired alike, so that they share their probes."""
+    amounts = np.array(source.chance) if source.taken is None else source.taken
+    replace_s = source.mean_replace_s if source.unit == "disk" else 0.0
+    return source.unit, source.member.tobytes(), amounts.tobytes(), replace_s
+
+
 def measured_waits(
     table: PieceTable, sources: Sequence[Source], probe: Probe, scrub_s: float, stream: Stream, precision: float = 0.0
 ) -> Waits:
@@ -102,9 +109,7 @@ def measured_waits(
         if source.effect == "damage":
             quantiles[number] = scrub_s * middles(EVEN)
             continue
-        amounts = np.array(source.chance) if source.taken is None else source.taken
-        replace_s = source.mean_replace_s if source.unit == "disk" else 0.0
-        first = alike.setdefault((source.unit, source.member.tobytes(), amounts.tobytes(), replace_s), number)
+        first = alike.setdefault(identify_probes(source), number)
         if first != number:
             quantiles[number], known[number] = quantiles[first], known[first]
             continue
@@ -148,7 +153,7 @@ def _measured(
         pieces += len(groups)
         means = np.array([quantiles.mean() for quantiles in probes])
         if len(probes) == 1 and pieces >= _LARGE:
-            error = _ERROR_OF_ONE
+            error = ERROR_OF_ONE
             break
         if len(probes) >= _FEWEST:
             finite = means[np.isfinite(means)]
