@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from feitian_sim.kernel import SECOND
 from feitian_sim.nuwa import metrics
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.results import SERVER_ERRORS
 from feitian_sim.replog import metrics as log_metrics
 from feitian_sim.runtime.decisions import describe_log_catch_ups
 from feitian_sim.runtime.health import inspect_log
-from feitian_sim.runtime.limitations import Limitation
+from feitian_sim.runtime.limitations import Limitation, MeasuredRun
 from feitian_sim.runtime.subsystem import Number, Subsystem, log_window, one_per_rack, quorum_choice
 
 if TYPE_CHECKING:
@@ -47,15 +48,41 @@ def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
     return nuwa
 
 
+_EXPIRIES = "nuwa.session_expiry_s.* nuwa.sessions_expired_count nuwa.locks_lost_count nuwa.fenced_count"
+
+
+def _list_session_timeouts_s(run: MeasuredRun) -> list[float]:
+    default_ns = (run.scenario.nuwa or NuwaConfig()).session
+    loads = [load for load in run.scenario.load if load.kind in ("nuwa", "nuwa-history", "lock")]
+    return [(getattr(load, "session", None) or default_ns) / SECOND for load in loads]
+
+
+def _expires_after_an_election(run: MeasuredRun) -> bool:
+    has_both = run.value("nuwa.sessions_expired_count") > 0 and run.value("replog.elections_count") > 0
+    return has_both and bool(_list_session_timeouts_s(run))
+
+
+def _outlasts_a_session(run: MeasuredRun) -> bool:
+    # The last heartbeat is up to a third of the timeout old when an outage starts.
+    pause_s = max(run.value("nuwa.write_pause_s"), run.value("nuwa.read_pause_s"))
+    return any(pause_s > 2 / 3 * timeout_s for timeout_s in _list_session_timeouts_s(run))
+
+
 _LIMITATIONS = (
     Limitation(
+        "lease-outage",
+        _EXPIRIES,
+        "sessions expire sooner than etcd's leases, which outlast an outage: Nuwa's clients give up",
+        lambda run: _expires_after_an_election(run) and _outlasts_a_session(run),
+        factor=10,
+    ),
+    Limitation(
         "lease-extension",
-        "nuwa.session_expiry_s.* nuwa.sessions_expired_count nuwa.locks_lost_count nuwa.fenced_count",
+        _EXPIRIES,
         "sessions expire sooner than etcd's leases, which a failover extends (nuwa.extends_sessions)",
         lambda run: (
-            run.value("nuwa.sessions_expired_count") > 0
-            and any(load.kind in ("nuwa", "nuwa-history", "lock") for load in run.scenario.load)
-            and run.value("replog.elections_count") > 0
+            _expires_after_an_election(run)
+            and not _outlasts_a_session(run)
             and not (run.scenario.nuwa or NuwaConfig()).extends_sessions
         ),
         factor=3,

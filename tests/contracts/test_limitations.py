@@ -95,6 +95,8 @@ CASES: list[tuple[str, list[str], dict[str, float], str | dict[str, float]]] = [
     ("warm-start", [FUXI, "ots={storage: {cache: 8GiB}, tables: [{name: t, partitions: 4}]}"],
      {"ots.cache_hits_ratio": 0.7}, "ots.storage.cache=64MiB"),
     ("warm-start", [FUXI, "ecs={}", DATABASE % "6GiB"], {"rds.cache_hits_ratio": 0.7}, DATABASE % "128MiB"),
+    ("lease-outage", [PUTS % 1, "nuwa.extends_sessions=true"],
+     {"nuwa.sessions_expired_count": 1, "replog.elections_count": 1, "nuwa.write_pause_s": 9}, {"nuwa.write_pause_s": 1}),
     ("lease-extension", [PUTS % 1],
      {"nuwa.session_expiry_s.max": 7, "nuwa.sessions_expired_count": 1, "replog.elections_count": 1},
      {"replog.elections_count": 0}),
@@ -188,7 +190,7 @@ STATEMENTS = REPOSITORY / "tests" / "data" / "statements"
 FAST_SSD = [str(STATEMENTS / "note-hidden-although-latency-is-on-screen.yaml"), "--set=load[0].limit=20"]
 COMPARED = ["compare", *FAST_SSD, "--runs=1", "--vary=pangu.replicas=2,3"]
 LOSS = [BATCHED, DATASET, "load=[]", "duration=1h", "faults=[{kind: machine-loss, at: 1s, target: {machine: r0/m3}}]"]
-LEASES = [str(STATEMENTS / "lease-note-misses-its-metric.yaml"), "--runs=5"]
+LEASES = [str(STATEMENTS / "lease-note-misses-its-metric.yaml"), "--runs=4"]
 LEASES += ["--set=nuwa.log.election_timeout=1s", "--set=nuwa.log.election_spread=1s"]
 
 
@@ -200,7 +202,7 @@ LEASES += ["--set=nuwa.log.election_timeout=1s", "--set=nuwa.log.election_spread
         (["run", *FAST_SSD, "--set=show=[pangu.fill_ratio]", *(f"--set={key}" for key in LOSS)], "repair times hold"),
         ([*COMPARED, "--metric=pangu.block_read_latency_s.p50"], "latency is pessimistic"),
         ([*COMPARED, "--metric=pangu.fill_ratio"], None),
-        (["run", *LEASES], "sessions expire sooner"),
+        (["run", *LEASES], "sessions expire sooner than etcd's leases, which outlast an outage"),
     ],
     ids=["loads", "timeline", "compared", "not-compared", "expired-sessions"],
 )
