@@ -12,7 +12,12 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.remedy import Direction, Remedy, format_remedies
 from feitian_sim.pangu.facts import BelowMinimum
 from feitian_sim.pangu.metrics import bottleneck as pangu
-from feitian_sim.pangu.metrics.moves import find_blocked_drains, measure_paused_s, summarize_moves
+from feitian_sim.pangu.metrics.moves import (
+    find_blocked_drains,
+    measure_last_round_ratio,
+    measure_paused_s,
+    summarize_moves,
+)
 from feitian_sim.pangu.move_facts import MoveLimited
 from feitian_sim.pangu.placement.policy import DISKS_FULL
 from feitian_sim.pangu.repair_limits import DELAY, DISK_SEEKS, DISK_SPACE, DISKS, LIMITS, NO_TARGET, RATE, SERVERS, Limit
@@ -124,11 +129,14 @@ def move_bottleneck(reason: str, tables: Tables) -> Bottleneck | None:
     if not (facts := rows(tables.columns(MoveLimited.kind), reason=reason)):
         return None
     by_name = dict(zip(facts["limit"].tolist(), facts["share"].tolist(), strict=True))
+    if "server_slots" in by_name and summary.is_finished and not is_backfill:
+        # The models count the servers' slots whenever the cluster has free ones, but nothing waits in the last round.
+        free_ratio = 1 - by_name.get("cluster_slots", 0.0)
+        by_name["server_slots"] *= max(0.0, 1 - measure_last_round_ratio(reason, tables) / free_ratio)
     shares = []
-    for number, limit in enumerate(LIMITS):
-        share = 0.0 if number < RATE and summary.is_one_round else by_name.get(limit.name, 0.0)
+    for limit in LIMITS:
         key = f"{section}.{_MOVE_KEYS[limit.name]}" if limit.name in _MOVE_KEYS and not is_backfill else limit.key
-        shares.append((limit._replace(key=key), share))
+        shares.append((limit._replace(key=key), by_name.get(limit.name, 0.0)))
     return _choose_limits(shares)
 
 

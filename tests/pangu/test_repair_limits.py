@@ -65,6 +65,15 @@ def test_the_minimum_of_pieces_is_named_if_it_blocks_requests(model: str, min_pi
     assert limits["repair"].startswith("too few servers")
 
 
+@both_models
+def test_the_last_round_of_a_drain_waits_for_no_slot(model: str) -> None:
+    """About 24 moves share 20 slots of the cluster. More slots of a server would only divide its bandwidth further."""
+    settings = "cluster.racks=4", "cluster.machine.nic=40Gbit/s", "pangu.repair.dispatch_cost=10s"
+    throttles = "pangu.drain={per_server: 64, per_cluster: 20, bandwidth: 4GB/s}"
+    drain = "operations=[{kind: machine-drain, at: 5s, target: {rack: r3}}]"
+    assert describe_three(model, *settings, throttles, drain)["drain"].endswith("(lower pangu.repair.dispatch_cost)")
+
+
 def test_detection_counts_in_every_incident() -> None:
     """Each of three losses is detected after a minute, and repaired within seconds."""
     losses = ", ".join(

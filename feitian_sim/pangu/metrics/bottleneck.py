@@ -79,6 +79,7 @@ METRICS: tuple[Metric, ...] = (
             partial(_measure_repair_share, number),
             label=f"repair bound by {limit.label}",
             category="share",
+            sampled=number in (NO_TARGET, DELAY, SERVERS),
         )
         for number, limit in enumerate(LIMITS)
     ),

@@ -39,8 +39,6 @@ class MoveSummary:
     size_bytes: float
     #: The time in which some move was running.
     active_s: float
-    #: Whether all moves ran at the same time, so that none has waited for a slot.
-    is_one_round: bool
 
     @property
     def duration_s(self) -> float:
@@ -72,13 +70,19 @@ def summarize_moves(reason: str, tables: Tables) -> MoveSummary | None:
         moves=tables.count(_MOVE, reason=reason) + int(tables.total(_BATCH, "moves", reason=reason)),
         size_bytes=_moved_bytes(tables, reason=reason),
         active_s=fsum(end_s - start_s for start_s, end_s in active),
-        is_one_round=_is_one_round(tables, started_s, ended_s) and bool(np.isfinite(ends_s).all()),
     )
 
 
-def _is_one_round(tables: Tables, started_s: Column, ended_s: Column) -> bool:
-    # A weighted row takes many rounds.
-    return not tables.count("pangu.weighted") and bool(started_s.max(initial=0.0) < ended_s.min(initial=np.inf))
+def measure_last_round_ratio(reason: str, tables: Tables) -> float:
+    """Return the share of the time of the finished moves for ``reason`` that is of those after whose end none started.
+
+    It is 0 for weighted rows, each of which takes many rounds.
+    """
+    moves = rows(tables.columns(_MOVE) or tables.columns(_BATCH), reason=reason)
+    if not moves or not len(moves["time_s"]) or tables.count("pangu.weighted"):
+        return 0.0
+    durations_s = (moves["time_s"] - moves["started_s"]) * moves.get("moves", 1)
+    return float(durations_s[moves["time_s"] > moves["started_s"].max()].sum() / durations_s.sum())
 
 
 def _with_open(tables: Tables, starts_s: Column, ends_s: Column, ends_as: str, *what: str) -> tuple[Floats, Floats]:

@@ -136,7 +136,8 @@ def _relieve(run: Run, key: str) -> Settings:
     cluster, disks = scenario.cluster, np.array([len(machine.disks) for machine in machines])
     value: str | int
     match key:
-        case "cluster.machine.disk":
+        case _ if key.startswith("cluster.machine.disk") and key.endswith(("disk", "_bandwidth", ".seek")):
+            key = "cluster.machine.disk"
             disk = machines[0].disks[0].config
             faster = {name: f"{2 * getattr(disk, name)}bit/s" for name in ("read_bandwidth", "write_bandwidth")}
             faster |= {name: f"{getattr(disk, name) // 2}ns" for name in ("seek", "sync_latency")}
