@@ -15,8 +15,9 @@ from feitian_sim.kernel.number_format import format_quantity
 if TYPE_CHECKING:
     from feitian_sim.experiments.compare.comparison import Comparison
 
-#: Minor differences that get a sentence in any case.
+#: Minor differences that get a sentence in any case; and how many are stated in all, if they are large.
 _MAX_MINOR = 3
+_MAX_LARGE = 6
 #: A large difference, as a share of the larger value: a factor of 1.5.
 LARGE = 1 / 3
 #: Distinct values that a sentence lists before it gives a range.
@@ -93,7 +94,7 @@ def select_gaps(gaps: Iterable[Gap], objective: str | None) -> list[Gap]:
             key = (gap.goal.concern, gap.goal.category == "loss", gap.pairs)
             major[key] = replace(major[key], likewise=(*major[key].likewise, gap.goal)) if key in major else gap
         elif (
-            len(minor) < _MAX_MINOR
+            len(minor) < (_MAX_LARGE if gap.size >= LARGE else _MAX_MINOR)
             or gap.goal.metric == objective
             or gap.losers.difference(*(earlier.losers for earlier in minor))
         ):

@@ -92,6 +92,13 @@ def test_a_choice_must_be_shown_to_be_no_worse(others: dict, advice: str):
     assert bool(answer.recommended) == advice.startswith("Choose")
 
 
+@pytest.mark.parametrize(("worse", "count"), [(12, 3), (20, 5)])
+def test_large_minor_differences_are_not_crowded_out(worse: int, count: int):
+    names = (TIME, "pangu.balancing_s", "pangu.moved_bytes", "pangu.restore_after_detection_s", "hardware.uplink_bytes")
+    answer = answer_of(compare(dict.fromkeys(names, ([10] * 5, [worse] * 5))))
+    assert sum("worse with b" in sentence for sentence in answer.sentences) == count
+
+
 def test_an_objective_chooses_but_hides_no_drawback():
     tolerated = {"a": {"disk losses": 1}, "b": {"disk losses": 2}}
     comparison = replace(compare(FASTER), objective=TIME, tolerated=tolerated, overheads={"a": 2, "b": 3})
