@@ -155,7 +155,8 @@ def test_requests_that_a_crash_loses_are_errors_and_the_oracle_reads_the_text(mo
         "faults: [{kind: machine-crash, at: 3020ms, duration: 2s, target: {machine: r0/m0}}]"
     )
     result = build(loaded).run()
-    assert collect_answer(loaded, result).loads[0].during.errors == 21
+    (requests,) = collect_answer(loaded, result).loads
+    assert (requests.before.errors, requests.during.errors) == (0, 21)
     assert not list(check_summary(loaded, result))
     monkeypatch.setattr(text, "format_number", lambda count: str(count + 1))
     assert "the error count of the worst phase differs from the facts" in dict(check_summary(loaded, result))

@@ -88,7 +88,7 @@ def window_stats(
     span_s = min(until_s, last_s) - max(from_s, first_s)
     if span_s <= 0:
         return None
-    ended_within = (end_s >= from_s) & (end_s <= until_s)
+    ended_within = (end_s >= from_s) & (end_s < until_s if ended_only else end_s <= until_s)
     chosen = ended_within if ended_only else (end_s >= from_s) & (start_s <= until_s)
     del end_s  # Arrays of millions of requests are released as soon as possible.
     stats = summarize_requests(requests, chosen, requests.count(ended_within & answered) / span_s)

@@ -147,6 +147,8 @@ def _format_phase_cells(load: LoadResult, phase: IncidentPhase, stats: WindowSta
     cells = {name: cell(stats) for name, cell in _LOAD_COLUMNS.items()}
     if max(stats.count, (load.before or stats).rate_per_s * phase.duration_s) < MIN_RATE_REQUESTS:
         cells["rate"] = "-"
+    if stats.errors == stats.count:
+        cells.update(p50="-", p99="-", max="-")
     return cells
 
 
