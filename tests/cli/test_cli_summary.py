@@ -130,7 +130,7 @@ def test_a_large_answer_fits_on_the_screen(incident: Path, capsys: pytest.Captur
     print_footer(replace(result, directory=Path("results")))
     lines = capsys.readouterr().out.splitlines()
     assert len(lines) <= 30
-    assert max(map(len, lines)) <= 100
+    assert [line for line in lines if len(line) > 100] == []
 
 
 @pytest.mark.slow

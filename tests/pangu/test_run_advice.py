@@ -86,6 +86,6 @@ def test_the_timeline_leaves_out_the_usual_tail_after_the_recovery(late, causes)
     bins = [(float(at), at + 10.0, 0.01, 10_000, True, False) for at in range(0, 100, 10)]
     bins += [(10.0, 20.0, 0.5, 500, True, False), (90.0, 100.0, 0.5, late, True, False)]
     fault = {"time_s": [10.0], "fault": ["0"], "kind": ["machine-loss"], "target": ["r0/m0"]}
-    tables = request_tables(bins, faults__started=fault, pangu__server_dead={"time_s": [20.0]})
+    tables = request_tables(bins, faults__started=fault, pangu__server_dead={"server": ["r0/m0"], "time_s": [20.0]})
     links = timeline(tables, {"web": requests_of(tables, "web", ["pangu.operation"], ())})
     assert [link.cause.split()[0] for link in links if link.layer == "users"] == causes
