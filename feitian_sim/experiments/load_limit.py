@@ -71,13 +71,12 @@ def find_load_limit(values: Mapping[str, float], run: MeteredRun | None = None) 
     if utilizations[busiest] < _SATURATED:
         busiest = _find_busiest({resource: used for resource, used in utilizations.items() if resource.meter != "queue"})
     limit = describe(busiest) if utilizations[busiest] else None
-    if run is None:
+    if run is None or (limit is not None and limit.is_saturated):
         return limit
-    if limit is None or not limit.is_saturated:
-        steps = (_describe_wait(wait, run) for wait in candidates if isinstance(wait, Wait) and not wait.is_contention)
-        serial = next(filter(None, steps), None) or _describe_largest_cost(costs, run)
-        if serial and (limit is None or limit.share < max(_BUSY, serial.share)):
-            limit = serial
+    steps = (_describe_wait(wait, run) for wait in candidates if isinstance(wait, Wait) and not wait.is_contention)
+    serial = next(filter(None, steps), None) or _describe_largest_cost(costs, run)
+    if serial and (limit is None or limit.share < max(_BUSY, serial.share)):
+        limit = serial
     return limit and limit._replace(more_clients=tuple(_advise_on_clients(run.scenario)))
 
 

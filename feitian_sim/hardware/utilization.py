@@ -252,7 +252,7 @@ def _add_disk_costs(totals_s: _BusySeconds, disk: Disk, by_link: Mapping[int, fl
     seek_s = max(0.0, by_link.get(disk.read_links[-1], 0.0) - read_s - write_s)
     seek_ns = disk.queue_busy_ns - queue.spare_ns - queue.read_ns - queue.write_ns - queue.sync_ns
     totals_s["disk.seek", disk.name, _TOTAL] = seek_s + seek_ns / SECOND
-    totals_s["disk.seek", "", _TOTAL] += queue.parallel_seek_ns / SECOND
+    totals_s["disk.parallel_seek", "", _TOTAL] += queue.parallel_seek_ns / SECOND
     totals_s["disk.read", disk.name, _TOTAL] = read_s + queue.read_ns / SECOND
     totals_s["disk.write", disk.name, _TOTAL] = write_s + queue.write_ns / SECOND
     totals_s["disk.sync", disk.name, _TOTAL] = queue.sync_ns / SECOND

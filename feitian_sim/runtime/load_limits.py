@@ -59,7 +59,7 @@ class ServiceCost(NamedTuple):
     remedies: tuple[Remedy, ...]
     #: The type of resource that is busy meanwhile, if any.
     resource_type: str = ""
-    #: Returns its seconds from facts, instead of a meter.
+    #: Returns its seconds, if they are not just those of ``meter``.
     measure: Callable[[MeteredRun], float] | None = None
     #: Whether every message pays it, including heartbeats and others for which no request waits.
     is_per_message: bool = False
@@ -107,7 +107,13 @@ _LATENCY = "cluster.network.latency"
 
 #: Those that belong to no subsystem. Subsystems declare theirs in ``Subsystem.load_limits``.
 LOAD_LIMITS: tuple[ServiceCost | Wait, ...] = (
-    ServiceCost("disk.seek", "disk access time", lowering(f"{_DISK}.seek"), "disk"),
+    ServiceCost(
+        "disk.seek",
+        "disk access time",
+        lowering(f"{_DISK}.seek"),
+        "disk",
+        measure=lambda run: run.read_meter("disk.seek") + run.read_meter("disk.parallel_seek"),
+    ),
     ServiceCost("disk.read", "reading from disk", raising(f"{_DISK}.read_bandwidth"), "disk"),
     ServiceCost("disk.write", "writing to disk", raising(f"{_DISK}.write_bandwidth"), "disk"),
     ServiceCost("disk.sync", "syncing to disk", lowering(f"{_DISK}.sync_latency"), "disk"),

@@ -50,6 +50,11 @@ def test_an_ssd_at_a_ninth_of_its_rate_is_not_the_limit(model):
             ["cluster.zones={count: 2, latency: 20ms}"],
             f"{UNSATURATED}latency between zones, 100 % of the service time (lower cluster.zones.latency){MORE}",
         ),
+        # Two clients spend 40 ms of every 50 ms at the server, so more of them would mostly wait.
+        (
+            ["load[0].service=20ms", "load[0].think=30ms"],
+            "server thread rpc/server-0@r1/m0, 80 % busy (lower load[0].service)",
+        ),
         # The window is always full, but only because the server is.
         (
             ["load[0].service=20ms", "load[0].outstanding=9", "kuafu.window=1KiB"],
@@ -82,6 +87,14 @@ def test_the_sentence_about_calls(settings, expected):
 )
 def test_contention_is_named_although_the_hardware_idles(sections, advice):
     assert f"({advice}" in describe(load_text(CELL + sections))[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("model", ["explicit", "batched"])
+def test_the_access_time_of_an_ssd_limits_bulk_reads_without_using_capacity(model):
+    sections = "pangu: {dataset: {bytes: 64MiB}}\nload: [{kind: read, start: 1s, read_size: 2MiB, clients: 1}]"
+    text, _ = describe(load_text(CELL + sections, overrides=[f"pangu.model={model}", "cluster.machine.disk.seek=50ms"]))
+    assert text.startswith(f"{UNSATURATED}disk access time")
 
 
 @pytest.mark.slow

@@ -377,7 +377,7 @@ class RequestHardware:
         self._bytes += (weight * carried).astype(np.int64)
         self._disk_bytes += [int(weight * progress.read_bytes), int(weight * progress.written_bytes)]
         self._note_caches()
-        self._disk_costs.add_window(traffic, weight)
+        self._disk_costs.add_window(traffic, requests, weight)
         self._meter_messages(weight * requests)
         carried[:] = disks["work_ns"] = disks["accesses"] = progress.read_bytes = progress.written_bytes = 0
 
