@@ -61,7 +61,7 @@ class HeartbeatConfig(StrictModel):
         description="What decides that a silent server is dead: fixed-timeout, or file.py:Class, which may decide sooner "
         "than pangu.heartbeat.timeout but not later; default fixed-timeout. Source: HDFS, MSST 2010, sec. 2.",
     )
-    scan: Annotated[Duration, Times(0.5, 2)] = Field(
+    scan: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
         default=written("1s"),
         gt=0,
         description="The master checks for silent servers at multiples of this; or half-timeout: half of what the "

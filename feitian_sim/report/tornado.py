@@ -58,6 +58,9 @@ def draw(findings: Findings, width_in: float | None = None) -> Drawing | Omitted
             panel.axes.set_title(label, loc="left")
             panel.axes.set_xlabel(f"Change of {findings.label}" + (f" ({scale.unit})" if scale.unit else ""))
             _draw_bars(panel, effects, findings.unit, is_relative=is_relative)
+        for panel in builder.panels:
+            limits = [end for other in builder.panels if other.x_scale == panel.x_scale for end in other.axes.get_xlim()]
+            panel.axes.set_xlim(min(limits), max(limits))
     caption = f"Change of {findings.metric} if one setting is halved or doubled, against runs with the same random draws."
     return builder.finish("tornado", "What the result rests on", caption)
 

@@ -24,6 +24,7 @@ from feitian_sim.scenario.source.extends import PRESETS, read_extended
 from feitian_sim.scenario.source.overrides import key_path
 from tests.support.declared_keys import list_declared_keys
 from tests.tools.bottlenecks.families import FAMILIES
+from tests.tools.bottlenecks.settings import find_values
 from tests.tools.digests import path_of
 
 #: How the descriptions of capacities and costs start.
@@ -65,9 +66,12 @@ def test_every_key_that_can_bind_has_the_direction_that_relieves_it(tmp_path: Pa
     }
     wrong = set()
     for family in FAMILIES.values():
-        (tmp_path / "roomy.yaml").write_text(json.dumps({"name": "roomy"} | family.draw(Random(1))))
+        scenario = {"name": "roomy"} | family.draw(Random(1))
+        (tmp_path / "roomy.yaml").write_text(json.dumps(scenario))
         acts = {setting.key: setting.acts for setting in list_settings(load(tmp_path / "roomy.yaml", lint=False), {})}
-        wrong |= {knob.key for knob in family.knobs if acts.get(knob.key) not in relieved_by[knob.direction]}
+        unmarked = [knob.key for knob in family.knobs if acts.get(knob.key) not in relieved_by[knob.direction]]
+        # Only some scenarios of a family have zones.
+        wrong |= {key for key in unmarked if find_values(scenario, key)}
     assert not wrong
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from itertools import combinations
 
 from feitian_sim.experiments.results.statistics import interval, mean
@@ -49,7 +49,7 @@ def is_beyond_chance(changed: Sample, baseline: Sample) -> bool:
     """
     new, old = pair_up(changed, baseline)
     unchanged = [float(value) for value in baseline if value is not None]
-    transform = math.log if all(value > 0 for value in (*new, *unchanged)) else float
+    transform: Callable[[float], float] = math.log if all(value > 0 for value in (*new, *unchanged)) else float
     differences = [transform(after) - transform(before) for after, before in zip(new, old, strict=True)]
     if paired := interval(differences):
         return not paired[0] <= 0 <= paired[1]

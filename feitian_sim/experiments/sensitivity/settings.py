@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property
@@ -29,7 +29,7 @@ STATED = "stated"
 DEFAULT = "default"
 #: The source of a stated value, which only its author knows.
 YOURS = "yours"
-_WHOLE_QUANTITIES = (
+_WHOLE_QUANTITIES: tuple[tuple[Callable[[str], int], Callable[[int], str]], ...] = (
     (units.parse_duration, units.format_duration),
     (units.parse_size, units.format_size),
     (units.parse_bandwidth, units.format_bandwidth),
@@ -85,7 +85,7 @@ def format_setting(value: Any) -> str:
         return " ".join(inner for inner in value.values() if isinstance(inner, str))
     if not isinstance(value, str):
         return f"{value:,.9g}"
-    if sum(map(str.isdigit, value)) > 3 and (parsed := units.parse_numbers([value])):
+    if sum(map(str.isdigit, value)) > 4 and (parsed := units.parse_numbers([value])):
         return format_quantity(parsed[1][0], parsed[0])
     return value
 
@@ -134,7 +134,7 @@ def find_preset_keys(loaded: Loaded) -> dict[str, str]:
 def list_settings(loaded: Loaded, preset_keys: Mapping[str, str]) -> list[Setting]:
     """Return the numeric settings of the cluster, the running systems, the loads, the faults and the operations."""
     scenario = loaded.scenario
-    sections = {"cluster": scenario.cluster, "kuafu": scenario.kuafu, **scenario.configured()}
+    sections: dict[str, Any] = {"cluster": scenario.cluster, "kuafu": scenario.kuafu, **scenario.configured()}
     sections |= {"load": scenario.load, "faults": scenario.faults, "operations": scenario.operations}
     walk = _Walk(loaded, preset_keys)
     return [setting for key, value in sections.items() for setting in walk.visit(value, _Place((key,)))]

@@ -229,7 +229,7 @@ class FuxiBeatConfig(StrictModel):
         description="Silence after which a machine is lost with all that ran there; default 30s. Source: VLDB 2014 "
         "4.3.2 has a timeout; ten beats are an assumption.",
     )
-    scan: Annotated[Duration, Times(0.5, 2)] = Field(
+    scan: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
         default=written("1s"),
         gt=0,
         description="The FuxiMaster scans for silent machines at multiples of this; default 1s. Source: as Pangu's.",
