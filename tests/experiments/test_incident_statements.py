@@ -126,17 +126,21 @@ def test_a_percentile_is_a_bound_while_requests_wait_and_missing_only_when_idle(
 
 
 @pytest.mark.slow
-def test_a_sampled_run_shows_its_stall_and_its_sampling_error():
+def test_a_sampled_run_shows_its_stall_and_its_sampling_error(monkeypatch):
     loaded = load(CASES / "stall-before-detection.yaml")
     result = build(loaded).run()
     answer = collect_answer(loaded, result)
     (reads,) = answer.loads
     assert answer.phases[reads.worst_phase].name == "before detection"
     assert reads.during.p99_s < 0.2
-    assert 1 < reads.phases[reads.worst_phase].p99_s < 6.1
+    # The explicit model gives 4.2 s and 6.03 s.
+    assert reads.phases[reads.worst_phase].p99_s == pytest.approx(4.2, rel=0.15)
+    assert reads.phases[reads.worst_phase].max_s == pytest.approx(6.03, rel=0.05)
     assert not list(check_summary(loaded, result))
     curve = collect_lines(result, "throughput")["throughput", "read"]
     assert 0.88 < np.mean((curve.low < 40 * 2**20) & (curve.high > 40 * 2**20)) < 1
+    monkeypatch.setattr("feitian_sim.experiments.answer.answer.select_worst", lambda *_: None)
+    assert "the summary hides a stall" in dict(check_summary(loaded, result))
 
 
 @pytest.mark.slow
