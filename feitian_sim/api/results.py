@@ -23,8 +23,11 @@ from feitian_sim.experiments.planning import text as decision_text
 from feitian_sim.experiments.planning.document import read_decision
 from feitian_sim.experiments.results import reader
 from feitian_sim.experiments.results.summary import read_verdict
+from feitian_sim.experiments.sensitivity import text as sensitivity_text
+from feitian_sim.experiments.sensitivity.findings import Findings
+from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.sweep import text as sweep_text
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import counted, format_quantity
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -99,10 +102,13 @@ class Results(_Plotted, reader.Results):
     def answer(self) -> str:
         """Whether the expectations held, what happened, its effect on the loads, and the bottleneck."""
         if not self._summary:
-            return f"{self.name} was interrupted after {len(self.digests)} runs."
+            return f"{self.name} was interrupted after {counted(len(self.digests), 'run')}."
         if "points" in self._summary:
             points, failed = len(self._summary["points"]), len(self._summary["failed"])
-            opening = f"A sweep of {self.name}: {points} points have results, {failed} runs failed. See .summary."
+            opening = (
+                f"A sweep of {self.name}: {counted(points, 'point')} have results, "
+                f"{counted(failed, 'run')} failed. See .summary."
+            )
             return "\n".join([opening, *sweep_text.answer_lines(self._summary)])
         verdicts = list(map(read_verdict, self.expectations))
         lines = [": ".join(verdict_sentence(verdicts))] if verdicts else []
@@ -161,7 +167,7 @@ class ComparisonResults(_Plotted):
 
     @property
     def answer(self) -> str:
-        """Which variant to choose and why, or that the runs show no clear difference."""
+        """Which variant to choose or else the trade-off, and the differences that the runs show."""
         return "\n".join(self.document["answer"])
 
     @property
@@ -299,6 +305,59 @@ class FindResults(Displayed, reader.StudyFolder):
         return self.table, [*failed, *(f"warning: {warning}" for warning in self._document["warnings"])]
 
 
+class SensitivityResults(Displayed, reader.StudyFolder):
+    """Results of ``sensitivity``: the settings that move one metric most."""
+
+    def __init__(self, directory: str | Path) -> None:
+        super().__init__(directory, Sensitivity.document_file)
+        self._findings = Findings.model_validate(self._files.json(Sensitivity.document_file))
+        #: The name of the metric.
+        self.metric: str = self._findings.metric
+        #: The keys that the runs used and that were never changed, by reason.
+        self.not_screened: dict[str, list[str]] = self._findings.not_screened
+
+    @property
+    def answer(self) -> str:
+        """Whether the ranking of the variants survives, and what the metric of each rests on."""
+        return "\n".join(sensitivity_text.answer_lines(self._findings))
+
+    @property
+    def table(self) -> pd.DataFrame:
+        """A row per ``variant`` and ``key`` that was changed alone, the largest established effect first.
+
+        It has the setting's ``value``, ``origin`` and ``source``, the relative changes of the metric if it is ``halved``
+        and ``doubled``, and whether one of them is ``established``: at least 2 %, and beyond chance.
+        """
+        rows = [
+            (
+                variant.label,
+                effect.key,
+                effect.value,
+                effect.origin,
+                effect.source,
+                effect.halved.relative,
+                effect.doubled.relative,
+                effect.strongest[1].is_established,
+            )
+            for variant in self._findings.variants
+            for effect in variant.effects
+        ]
+        return pd.DataFrame(
+            rows, columns=["variant", "key", "value", "origin", "source", "halved", "doubled", "established"]
+        )
+
+    def plot(self, name: str = "tornado", width_in: float | None = None) -> Any:
+        """Return the tornado plot, a matplotlib Figure. Raises ScenarioError if no setting moves the metric."""
+        from feitian_sim.report import tornado
+        from feitian_sim.report.figure_builder import draw_named
+
+        return draw_named({"tornado": tornado.draw}, name, self._findings, width_in)
+
+    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+        warnings = [f"warning: {warning}" for warning in self.warnings]
+        return self.table, [*sensitivity_text.coverage_lines(self._findings), *warnings, f"In {self.directory}"]
+
+
 class PlacementResults(Displayed, reader.StudyFolder):
     """Results of ``place``: the layout of the dataset under each variant."""
 
@@ -365,9 +424,9 @@ class CheckResults(Displayed):
         found = self._checked.found
         if found.failed:
             labels = ", ".join(dict.fromkeys(finding.label for finding in found.failed))
-            first = f"{len(found.failed)} of {self.seeds} seeds violate {labels}."
+            first = f"{len(found.failed)} of {counted(self.seeds, 'seed')} violate {labels}."
         else:
-            first = f"no invariant was violated in {self.seeds} seeds."
+            first = f"no invariant was violated in {counted(self.seeds, 'seed')}."
         leaks = [f"Not repeatable: {leak}" for leak in self._checked.leaks]
         idle = [f"Never evaluated: {', '.join(found.unevaluated)}."] if found.unevaluated else []
         return "\n".join([f"{'Passed' if self.ok else 'FAILED'}: {first}", *leaks, *idle])
@@ -379,7 +438,8 @@ class CheckResults(Displayed):
 
     def _details(self) -> tuple[pd.DataFrame, list[str]]:
         notes = [
-            f"Seed {saved.finding.seed}, shrunk to {saved.shrunk.faults} faults: {saved.path}" for saved in self.shrunk
+            f"Seed {saved.finding.seed}, shrunk to {counted(saved.shrunk.faults, 'fault')}: {saved.path}"
+            for saved in self.shrunk
         ]
         about = f"{self.document['scenario']}, profile {self.document['profile']}, digest {self.document['digest'][:12]}"
         return self.failures.set_index("seed"), [*notes, *filter(None, [self.document["note"]]), about]

@@ -47,7 +47,7 @@ def print_table(
     for row in rows:
         table.add_row(*map(escape, row))
     # A pipe has no width: lines that a script will read are never folded.
-    width = None if sys.stdout.isatty() else 200
+    width = None if sys.stdout.isatty() else 100_000
     console = Console(highlight=False, width=width, color_system=None, file=io.StringIO())
     console.print(table)
     assert isinstance(console.file, io.StringIO)
@@ -63,3 +63,10 @@ def quantity(value: float | None, unit: str = "") -> str:
     from feitian_sim.kernel.number_format import format_quantity
 
     return format_quantity(value, unit)
+
+
+def counted(count: int, noun: str) -> str:
+    """A count with its noun. The import is deferred, so that ``--help`` does not load the kernel."""
+    from feitian_sim.kernel import number_format
+
+    return number_format.counted(count, noun)

@@ -7,8 +7,10 @@ until the summary fits on a screen.
 from __future__ import annotations
 
 import os
+import re
+import shlex
 import textwrap
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.results.statistics import Estimate
     from feitian_sim.experiments.studies.result import StudyResult
     from feitian_sim.experiments.studies.run import Experiment
+    from feitian_sim.scenario import Scenario
 
 MAX_LINES, _WIDTH = 30, 100
 #: Lines that :func:`print_footer` prints at most.
@@ -34,14 +37,23 @@ _DECISION_COUNTS = (8, 3, 1)
 _MARGIN = 9
 #: The answer of a failed query starts with its error code.
 _FAILED = "ODPS-"
+_NO_BREAK = "\N{NO-BREAK SPACE}"
 
 Lines = list[str]
 
 
 def print_summary(
-    done: Experiment, max_lines: int = MAX_LINES, *, notes: Sequence[Note] = (), everything: bool = False
+    done: Experiment,
+    max_lines: int = MAX_LINES,
+    *,
+    notes: Sequence[Note] = (),
+    scenario: Scenario | None = None,
+    everything: bool = False,
 ) -> None:
-    """Print the run summary; with the footer it fits in ``max_lines`` unless ``everything`` is set."""
+    """Print the run summary; with the footer it fits in ``max_lines`` unless ``everything`` is set.
+
+    Of ``notes``, which need their ``scenario``, it prints those about a number that it prints.
+    """
     sections = {
         "question": [textwrap.wrap(done.answer.question, _WIDTH)],
         "verdict": _verdict(done),
@@ -49,29 +61,33 @@ def print_summary(
         "incident": _incident(done),
         "decisions": [_format_decisions(done, count) for count in _DECISION_COUNTS],
         "loads": _loads(done),
+        "worst": _format_worst(done),
         "simulated": [_simulated(done)],
         "moves": [_labelled("Moves", (text + " (run 0)" * (done.summary.runs > 1) for text in done.answer.moves))],
         "bottlenecks": [_labelled("Limit", (f"{what}: {text}" for what, text in done.answer.bottlenecks))],
         "headlines": _headlines(done),
-        "notes": [format_notes(notes, everything=everything)],
+        "notes": [_labelled("Note", (note.text for note in notes))],
         "queries": _query_answers(done),
     }
     if done.summary.violation:
         sections = {"verdict": sections["verdict"], **sections}
     if everything:
         sections["headlines"] = [_all_metrics(done)]
+        sections["worst"] = [sections["worst"][0] + _format_phases(done)]
         sections["decisions"] = [_format_decisions(done, len(done.answer.decisions))]
     else:
         # In a scenario without an incident, the query answers are the main result.
         first = ["queries"] if done.answer.timeline else []
         order = [*first, "verdict", "headlines", "decisions", "incident", "queries", "verdict"]
-        order += [*["headlines"] * len(sections["headlines"]), "decisions", "loads", "incident"]
+        order += [*["headlines"] * len(sections["headlines"]), "decisions", "loads", "incident", "worst"]
+        sections["notes"] = [format_notes(notes, _list_shown(done, scenario, sections))]
         if sections["notes"][0]:
             # Notes take the room of the expectations' long form.
             sections["verdict"] = sections["verdict"][1:] or sections["verdict"]
         for name in order:
             if sum(len(forms[0]) for forms in sections.values()) > max_lines - _FOOTER_LINES:
                 sections[name] = sections[name][1:] or sections[name]
+                sections["notes"] = [format_notes(notes, _list_shown(done, scenario, sections))]
     for forms in sections.values():
         for line in forms[0]:
             click.echo(line.rstrip())
@@ -97,13 +113,38 @@ def print_footer(result: StudyResult[Experiment]) -> None:
     if done.violated_run is not None:
         run = f" --run {done.violated_run}" if done.violated_run else ""
         command, directory = "why", f"{directory}{run} --fact run.violated:0"
-    click.echo(f"Next     feitian {command} {directory}")
+    line = f"Next     feitian {command} {directory}"
+    if done.violated_run is None and (done.answer.headlines or done.answer.loads):
+        base = result.study.base
+        arguments = shlex.join([shown_path(base.path), *(f"--set={override}" for override in base.overrides)])
+        line += ", or feitian sensitivity "
+        line += arguments if len(line + arguments) <= _WIDTH else "FILE"
+    click.echo(line)
 
 
-def format_notes(notes: Sequence[Note], *, everything: bool = False) -> Lines:
-    """Return a line for each limitation that affects a value on the screen, or any value if ``everything`` is set."""
-    texts = [note.text for note in notes if everything or note.is_shown]
-    if not everything and len(texts) > _MAX_NOTES:
+def _list_shown(done: Experiment, scenario: Scenario | None, sections: Mapping[str, Sequence[Lines]]) -> list[str]:
+    """Return the names of the values that the first form of each section shows, or stands for."""
+    from feitian_sim.experiments.answer.notes import list_load_values
+    from feitian_sim.experiments.answer.text import LOAD_COLUMNS
+
+    if scenario is None:
+        return []
+    text = {name: " ".join(forms[0]) for name, forms in sections.items()}
+    names = [verdict.metric for verdict in done.summary.verdicts if verdict.metric in text["verdict"]]
+    names += [headline.name for headline in done.answer.headlines if headline.label in text["headlines"]]
+    for subsystem in scenario.used:
+        names += [metric for event, metric in subsystem.timeline_metrics if event in text["incident"]]
+    if text["loads"]:
+        names += list_load_values(scenario, LOAD_COLUMNS)
+    return names
+
+
+def format_notes(notes: Sequence[Note], shown: Iterable[str]) -> Lines:
+    """Return a line for each of the first few notes that concern one of the values named ``shown``."""
+    from feitian_sim.experiments.answer.notes import select_notes
+
+    texts = [note.text for note in select_notes(notes, shown)]
+    if len(texts) > _MAX_NOTES:
         texts[_MAX_NOTES - 1 :] = [f"{len(texts) - _MAX_NOTES + 1} more limitations apply: see the report, or --json"]
     return _labelled("Note", texts)
 
@@ -125,11 +166,16 @@ def _labelled(label: str, lines: Iterable[str]) -> Lines:
 
 
 def _aligned(rows: Sequence[Sequence[str]], width: int | None = _WIDTH - 2) -> Lines:
-    """Format rows as aligned, indented columns cut at ``width``; a row's last cell does not widen its column."""
+    """Format rows as aligned, indented columns wrapped at ``width``; a row's last cell does not widen its column."""
     columns = max(map(len, rows), default=0)
     widths = [max((len(row[at]) for row in rows if at < len(row) - 1), default=0) for at in range(columns)]
     lines = ["  ".join(cell.ljust(size) for cell, size in zip(row, widths, strict=False)).rstrip() for row in rows]
-    return [f"  {line if width is None or len(line) <= width else line[: width - 1] + '…'}" for line in lines]
+    if width is not None:
+        indent = " " * min(sum(widths) + 2 * (columns - 1), width // 2)
+        wrapper = textwrap.TextWrapper(width, subsequent_indent=indent, break_on_hyphens=False)
+        # A line never breaks between a number and its unit.
+        lines = [part for line in lines for part in wrapper.wrap(re.sub(r"(?<=[\d>]) (?=\S)", _NO_BREAK, line))]
+    return [f"  {line.replace(_NO_BREAK, ' ')}" for line in lines]
 
 
 def _packed(label: str, items: Iterable[str]) -> Lines:
@@ -224,6 +270,22 @@ def _loads(done: Experiment) -> list[Lines]:
     return [[*lines, *notes, *backlogs], [*_cut(lines, 6), *notes, *backlogs[:2]]]
 
 
+def _format_worst(done: Experiment) -> list[Lines]:
+    from feitian_sim.experiments.answer.text import list_worst_phases
+
+    wrapper = textwrap.TextWrapper(_WIDTH - _MARGIN, subsequent_indent="  ", break_on_hyphens=False)
+    run = " (run 0)" if done.summary.runs > 1 else ""
+    lines = _labelled("Worst", (line for phrase in list_worst_phases(done.answer) for line in wrapper.wrap(phrase + run)))
+    return [lines, _cut(lines, 2)]
+
+
+def _format_phases(done: Experiment) -> Lines:
+    from feitian_sim.experiments.answer.text import PHASE_COLUMNS, list_phase_rows
+
+    rows = list_phase_rows(done.answer)
+    return ["Phases", *_aligned([PHASE_COLUMNS, *rows], width=None)] if rows else []
+
+
 def _simulated(done: Experiment) -> Lines:
     from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 
@@ -241,8 +303,10 @@ def _headlines(done: Experiment) -> list[Lines]:
     if not shown:
         return [[]]
     rows = [(headline.label, _value(estimate), headline.name) for headline, estimate in shown]
-    head = _labelled("Metrics", [f"{'mean (95 % interval); ' if done.summary.runs > 1 else ''}--all prints the others"])
-    lines: Lines = []
+    scope = "over the whole run; " if done.answer.timeline and done.answer.loads else ""
+    statistic = "mean (95 % interval); " if done.summary.runs > 1 else ""
+    head = _labelled("Metrics", [f"{scope}{statistic}--all prints the others"])
+    lines = _labelled("Metrics", [f"means of {done.summary.runs} runs"] if done.summary.runs > 1 else [])
     for subsystem, group in groupby(shown, lambda pair: pair[0].name.partition(".")[0]):
         items = [f"{headline.label} {_value(estimate, interval=False)}" for headline, estimate in group]
         lines += _packed(subsystem[: _MARGIN - 1], items)[: None if done.answer.has_show else 1]
@@ -261,7 +325,7 @@ def _value(estimate: Estimate | None, *, interval: bool = True) -> str:
 
 def _all_metrics(done: Experiment) -> Lines:
     rows = [(estimate.name, _value(estimate)) for estimate in done.summary.metrics]
-    return ["Metrics", *_aligned(rows, width=None)]
+    return ["Metrics  mean (95 % interval)" if done.summary.runs > 1 else "Metrics", *_aligned(rows, width=None)]
 
 
 def _query_answers(done: Experiment) -> list[Lines]:

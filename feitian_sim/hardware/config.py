@@ -23,6 +23,8 @@ from feitian_sim.hardware.power.models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import VARIATIONS, VariationConfig, VariationPreset
 from feitian_sim.kernel import Bandwidth, Size, StrictModel
+from feitian_sim.kernel.presets import PRESET
+from feitian_sim.kernel.setting_marks import Acts
 
 __all__ = [
     "ClientMachines",
@@ -55,10 +57,10 @@ class MachineConfig(StrictModel):
     core, 96 GB, twelve disks of 2 TB), with a NIC of today's usual speed.
     """
 
-    cores: int = Field(
+    cores: Annotated[int, Acts.CAPACITY] = Field(
         default=24, ge=1, description="Cores (count); default 24. Source: VLDB 2014, 2 x 6 cores x 2 threads."
     )
-    memory: Size = Field(
+    memory: Annotated[Size, Acts.CAPACITY] = Field(
         default="96GiB",
         validate_default=True,
         gt=0,
@@ -71,7 +73,8 @@ class MachineConfig(StrictModel):
     )
     disk: str | DiskConfig = Field(
         default="hdd-2tb",
-        description="Model of the disks (no unit): the name of a preset or explicit parameters; default "
+        description="Model of the disks (no unit): the name of a preset, parameters, or both, as in "
+        "{preset: ssd-1tb, capacity: 4TB}; default "
         f"hdd-2tb. Source: VLDB 2014. Presets: {', '.join(DISKS)}.",
     )
     nic: Bandwidth = Field(
@@ -230,7 +233,7 @@ class PowerConfig(StrictModel):
 class ClientMachines(StrictModel):
     """Client machines: one more rack, called ``clients``, in no power domain and without disks."""
 
-    machines: int = Field(
+    machines: Annotated[int, Acts.CAPACITY] = Field(
         default=16,
         ge=1,
         description="Client machines (count); default 16, and more if Pangu's loads could keep them over half busy. "
@@ -589,4 +592,7 @@ def _completed(kind: Any, common: dict[str, Any]) -> Any:
         return kind
     if isinstance(own.get("power"), dict):
         own = {**own, "power": {**common["power"], **own["power"]}}
+    if isinstance(own.get("disk"), dict) and PRESET not in own["disk"]:
+        disk = {PRESET: common["disk"]} if isinstance(common["disk"], str) else common["disk"]
+        own = {**own, "disk": {**disk, **own["disk"]}}
     return {**kind, "machine": {**common, **own}}

@@ -210,6 +210,26 @@ class Busiest(Fact):
     busy_ratio: float
 
 
+@fact("hardware.setup_traffic", canonical=False)
+class SetupTraffic(Fact):
+    """The bytes that the links of one class had carried when a service had loaded the scenario's initial data."""
+
+    link_class: str
+    bytes: int
+
+
+@fact("hardware.metered", canonical=False)
+class Metered(Fact):
+    """The total of a meter over the same time as ``hardware.busiest``: seconds, or a count if its name says so.
+
+    A meter is a type of resource or a cause of service time. ``resource`` is one of the busiest, or empty for all.
+    """
+
+    meter: str
+    resource: str
+    total: float
+
+
 @fact("hardware.traffic", canonical=False)
 class Traffic(Fact):
     """A sample of the total bytes that all links of one class have carried since the start."""

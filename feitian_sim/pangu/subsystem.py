@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.pangu.batched import metrics as batched_metrics
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
@@ -22,7 +22,16 @@ from feitian_sim.pangu.replica_selection import SELECTORS, ReplicaSelector
 from feitian_sim.pangu.survey import metrics as survey_metrics
 from feitian_sim.runtime.decisions import describe_log_catch_ups
 from feitian_sim.runtime.failure_detector import DETECTORS, DetectionPolicy
-from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack, quorum_choice
+from feitian_sim.runtime.subsystem import (
+    Choice,
+    LoadKind,
+    Number,
+    Subsystem,
+    every_server,
+    log_window,
+    one_per_rack,
+    quorum_choice,
+)
 from feitian_sim.workloads.metrics import TRACE_METRICS
 
 PANGU = Subsystem(
@@ -69,7 +78,12 @@ PANGU = Subsystem(
             "Under-replicated chunks that wait for repair or are being repaired; of the active master.",
         ),
     ),
-    thread_pools=(ResourceType("chunk_server", "read threads", "pangu.admission.threads"),),
+    resources=(
+        log_window("pangu", "Pangu log"),
+        ResourceType("chunk_server", "read threads", "pangu.admission.threads", meter="slots"),
+        ResourceType("chunk_writes", "appends to a chunk", "load.append.files", meter="queue"),
+    ),
+    load_limits="feitian_sim.pangu.load_limits:LOAD_LIMITS",
     metrics=(
         *metrics.METRICS,
         *move_metrics.METRICS,
@@ -79,6 +93,9 @@ PANGU = Subsystem(
         *batched_metrics.METRICS,
         *bottleneck_metrics.METRICS,
     ),
+    load_metrics="pangu.*_latency_s pangu.goodput_per_s pangu.read_bytes_per_s pangu.write_bytes_per_s "
+    "pangu.operations_failed_count",
+    timeline_metrics=(("chunks at risk", "pangu.time_at_risk_s"), ("re-replication", "pangu.restore_after_detection_s")),
     loads=(
         LoadKind(WriteLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
         LoadKind(ReadLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),

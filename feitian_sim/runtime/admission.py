@@ -13,13 +13,15 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, Generic, Literal, Self, TypeVar
+from typing import Annotated, Any, Generic, Literal, Self, TypeVar
 
 from pydantic import Field, model_validator
 
+from feitian_sim.hardware.resources import open_meter
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.config_types import Duration, StrictModel, WithOwnPolicy, written
+from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.kuafu.endpoint import Handler
 
@@ -101,7 +103,7 @@ class AdmissionConfig(WithOwnPolicy):
 class HandlerAdmissionConfig(AdmissionConfig):
     """Admission control of a server that otherwise starts every request on arrival."""
 
-    threads: int = Field(
+    threads: Annotated[int, Acts.CAPACITY] = Field(
         default=64,
         ge=1,
         description="Requests in service at a time (count), each until it is answered; the others wait; default 64. "
@@ -336,7 +338,7 @@ class HandlerAdmission:
         meter = None
         if resource_type:
             name = endpoint.address.removeprefix("tcp://")
-            meter = endpoint.machine.cpu.thread_pool(endpoint.sim, resource_type, name, config.threads, endpoint.owner)
+            meter = open_meter(endpoint.sim, resource_type, name, config.threads, endpoint.owner)
         self._threads = Admission(endpoint.sim, config, config.threads, self._start, self._drop, meter)
         #: The calls that hold a thread, and since when.
         self.in_service: dict[IncomingCall, int] = {}

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.experiments.bottleneck import Bottleneck, load_bottleneck, repair_bottleneck
 from feitian_sim.experiments.durability.formatting import remarks, table_rows
-from feitian_sim.hardware.utilization import ResourceType
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel.metric import measure
 from feitian_sim.pangu.metrics import bottleneck as bottleneck_metrics
 from feitian_sim.pangu.repair_limits import LIMITS
@@ -41,7 +41,8 @@ def repair(model: str, limits: dict[str, int], *overrides: str) -> tuple[Bottlen
     settings = [f"{key}={VALUES.get(key, '{0}').format(number)}" for key, number in limits.items()]
     tables = build(load(CASE, [f"pangu.model={model}", *settings, *overrides])).run().tables
     values = measure(bottleneck_metrics.METRICS, tables)
-    assert not values or sum(values.values()) == pytest.approx(1)
+    shares = [share for metric, share in values.items() if "repair_limit" in metric and "slots" not in metric]
+    assert not shares or sum(shares) == pytest.approx(1)
     repairs = tables.columns("pangu.repair")
     return repair_bottleneck(values), float(repairs["time_s"].max() - repairs["queued_s"].min()) if repairs else 0.0
 
@@ -69,7 +70,8 @@ def test_doubling_the_named_limit_shortens_the_repair(
     """A slot moves a chunk in 1.9 s + 67 MB / 50 MB/s = 3.2 s, or 21 MB/s; each tightened disk or link carries less."""
     found, repair_s = repair(model, limits, *overrides)
     assert found is not None
-    assert found.key == key
+    assert found.key.startswith(key)
+    assert other not in found.advice
     assert found.share > 0.6
     assert repair_s / repair(model, limits | {key: 2 * limits[key]}, *overrides)[1] > 1.5
     assert repair_s / repair(model, limits | {other: 2 * limits[other]}, *overrides)[1] < 1.2
@@ -80,7 +82,9 @@ def test_doubling_the_named_limit_shortens_the_repair(
 def test_waits_without_a_running_copy_have_their_reason(model: str) -> None:
     """Three replicas have no place on two servers. A delay of 600 s is that share of the whole repair."""
     three = ("cluster.racks=3", "cluster.machines_per_rack=1", "faults[0].target.machine=r2/m0")
-    assert repair(model, {}, *three)[0] == Bottleneck("no legal target", 1.0, "cluster.racks")
+    found, _ = repair(model, {}, *three)
+    assert found is not None
+    assert found.text == "too few servers, 100 % of the time (raise cluster.machines_per_rack or cluster.racks)"
     found, repair_s = repair(model, {}, "pangu.repair.delay=10m")
     assert found is not None
     assert (found.key, found.share) == ("pangu.repair.delay", pytest.approx(600 / repair_s, rel=0.01))
@@ -113,9 +117,9 @@ def test_cpu_utilisation_is_integrated_after_the_warmup(overrides: tuple[str, ..
     later = "load[1]={kind: requests, machine: r0/m1, arrival: {kind: constant, rate: 20/s}, service: 20ms, start: 10s}"
     ran = run(REQUESTS, later, *overrides)
     assert ran.metrics["hardware.busiest_cpu_ratio"] == pytest.approx(expected, rel=0.02)
-    found = load_bottleneck(ran.metrics, ran.tables)
+    found = load_bottleneck(ran.metrics, ran.tables, load_text(REQUESTS).scenario)
     assert found is not None
-    assert found.text == f"CPU r0/m1, {100 * expected:.0f} % busy (cluster.machine.cores)"
+    assert found.text == f"nothing is saturated on average; the busiest is CPU r0/m1, {100 * expected:.0f} % busy"
 
 
 READS = """
@@ -190,9 +194,10 @@ load:
 def test_the_thread_of_an_rpc_server_can_be_the_busiest_resource(overrides: tuple[str, ...], percent: int) -> None:
     """60/s x 10 ms are 60 %, and 120/s saturate the thread. It is idle after a crash."""
     ran = run(CALLS, *overrides)
-    found = load_bottleneck(ran.metrics, ran.tables)
+    found = load_bottleneck(ran.metrics)
     assert found is not None
-    assert found.text == f"server thread q/server-0@r1/m0, {percent} % busy (load.rpc.service)"
+    assert found.text.endswith(f"server thread, {percent} % busy (lower load.rpc.service)")
+    assert found.is_saturated == (percent == 100)
 
 
 def test_the_read_threads_of_a_chunk_server_can_be_the_busiest_resource() -> None:
@@ -212,15 +217,14 @@ def test_every_key_exists() -> None:
 
 def test_a_thread_pool_that_a_subsystem_declares_gets_a_metric() -> None:
     pool = ResourceType("indexer", "indexer threads", "pangu.admission.threads")
-    assert library((replace(PANGU, thread_pools=(pool,)),)).find("hardware.busiest_indexer_ratio")
+    assert library((replace(PANGU, resources=(pool,)),)).find("hardware.busiest_indexer_ratio")
     assert library().find("hardware.busiest_rds_member_ratio")
     assert not library((PANGU,)).find("hardware.busiest_rds_member_ratio")
 
 
-def test_the_text_fits_a_line() -> None:
+def test_the_text_names_the_key() -> None:
     assert Bottleneck("server slots", 0.92, SERVER).text == "server slots, 92 % of the time (pangu.repair.per_server)"
     assert Bottleneck("disk r2/m1/d0", 0.97, DISK, "busy").text == "disk r2/m1/d0, 97 % busy (cluster.machine.disk)"
-    assert len(Bottleneck("worker threads " + "x" * 80, 1.0, "ots.threads").text) == 80
     assert load_bottleneck({}) is None
 
 

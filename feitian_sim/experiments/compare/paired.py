@@ -17,7 +17,7 @@ from typing import Literal
 
 import numpy as np
 
-from feitian_sim.experiments.results.statistics import CONFIDENCE, interval, mean
+from feitian_sim.experiments.results.statistics import CONFIDENCE, compute_metric_interval, interval, mean
 from feitian_sim.kernel.metric import AtLeast, upper_bound
 
 Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "one layout", "none"]
@@ -40,11 +40,6 @@ class Difference:
     high: float | None
     pairs: int
     method: Method
-
-    @property
-    def is_certain(self) -> bool:
-        """Whether the interval excludes zero: the variants differ."""
-        return self.low is not None and self.high is not None and (self.low > 0 or self.high < 0)
 
 
 def difference(name: str, ours: Sequence[float], baseline: Sequence[float], variants: int) -> Difference:
@@ -130,7 +125,7 @@ def interval_of(name: str, values: Sequence[float]) -> tuple[float, float] | Non
         found = bootstrapped(name, values, CONFIDENCE)
         if found is not None:
             return found
-    return interval(values)
+    return compute_metric_interval(name, values)
 
 
 def runs_needed(values: Sequence[float], precision: float) -> int:

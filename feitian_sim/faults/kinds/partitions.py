@@ -16,6 +16,7 @@ from feitian_sim.faults.timing import Streams
 from feitian_sim.hardware.network.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
 from feitian_sim.kernel.config_types import Names
+from feitian_sim.kernel.number_format import counted
 
 _SIDES = " | "
 #: The minimum number of machines for each of these splits.
@@ -26,6 +27,7 @@ class NetworkPartition(Fault):
     """Splits the machines into sides that cannot reach each other; traffic within a side is unaffected."""
 
     unit: ClassVar[Unit] = "groups"
+    isolates: ClassVar[bool] = True
     kind: Literal["network-partition"]
     split: Literal["one", "majority", "racks", "ring", "bridge", "link"] | None = Field(
         default=None,
@@ -95,7 +97,7 @@ class NetworkPartition(Fault):
             return []
         fewest = _FEWEST.get(self.split or "", 0)
         if names and len(names) < fewest:
-            return [f"split: {self.split} cuts no machine off among {len(names)}: it needs {fewest} machines"]
+            return [f"split: {self.split} cuts no machine off among {len(names)}: it needs {counted(fewest, 'machine')}"]
         return []
 
     @property
@@ -164,6 +166,7 @@ class ZonePartition(Fault):
     """A zone, with its client machines, is cut off from all other zones; traffic within it is unaffected."""
 
     unit: ClassVar[Unit] = "zone"
+    isolates: ClassVar[bool] = True
     kind: Literal["zone-partition"]
     target: Target = Field(description="Which zones: zone. Each is cut off by itself.")
     direction: Literal["both", "out", "in"] = Field(

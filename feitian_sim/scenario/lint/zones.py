@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.quorums import custom_logs
@@ -13,7 +14,7 @@ from feitian_sim.scenario.roles import roles
 
 
 def quorums_survive_a_zone(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Warn if the servers of a replicated log that are outside some zone form no quorums."""
+    """Warn if the servers of a replicated log that are outside some zone form no quorums, and faults can take a zone."""
     scenario = partial_scenario.scenario
     cluster, names = scenario.cluster, scenario.cluster.zone_names
     if len(names) < 2 or (scenario.pangu is not None and scenario.pangu.model == "batched"):
@@ -22,6 +23,8 @@ def quorums_survive_a_zone(partial_scenario: PartialScenario) -> Iterator[Proble
     custom = custom_logs(scenario, partial_scenario.policies)
     for subsystem in scenario.subsystems:
         for role in filter(hosted.__contains__, subsystem.quorums):
+            if not partial_scenario.can_lose("zone", role):
+                continue
             size = len(hosted[role])
             if role in custom:
                 members, quorums = tuple(range(size)), custom[role].quorums
@@ -41,6 +44,7 @@ def quorums_survive_a_zone(partial_scenario: PartialScenario) -> Iterator[Proble
                 remedy = "run 3 or 5 servers, with enough machines with disks in each of three zones"
             yield partial_scenario.problem(
                 ("cluster", "zones"),
-                f"{role} has {count} of its {size} servers in zone {names[zone]}, and stops without a majority if that "
+                f"{role} has {count} of its {counted(size, 'server')} in zone {names[zone]}, and stops without "
+                f"a majority if that "
                 f"zone is lost: {remedy}",
             )

@@ -19,8 +19,9 @@ from feitian_sim.kernel.metric import (
     ratio,
     rows,
 )
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
-from feitian_sim.runtime.incident import Incident, Span, counted, waves
+from feitian_sim.runtime.incident import Incident, Span, waves
 from feitian_sim.runtime.limitations import Limitation, MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 
@@ -59,6 +60,9 @@ def _errors(tables: Tables) -> Measured:
 
 def _errors_ratio(tables: Tables) -> Measured:
     served, failed, overdue = _outcomes(tables)
+    if tables.count("workloads.dropped"):
+        loads = tuple(dict.fromkeys(tables.column(_PAGE, "load")))
+        failed += len(tables.settled("workloads.dropped", load=loads)["load"])
     requests = served + failed + overdue
     return AtLeast(failed / requests, (failed + overdue) / requests) if overdue else ratio(failed, requests)
 
@@ -128,8 +132,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ace.errors_ratio",
         "ratio",
-        "Share of the requests after the warm-up that had an error (ace.page). A lower bound if requests were overdue at "
-        "the end (ace.requests_failed_count).",
+        "Share of the requests after the warm-up that had an error (ace.page) or were dropped on arrival. A lower bound "
+        "if requests were overdue at the end (ace.requests_failed_count).",
         _errors_ratio,
         label="page error rate",
         category="share",
@@ -256,5 +260,6 @@ LIMITATIONS = (
         "ace.instances_count.* ace.page_latency_s.* ace.errors_ratio",
         "scale-out is faster than in Kubernetes, whose autoscaler sees a pod's CPU only after a lag",
         _has_scaled_out,
+        factor=3,
     ),
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
@@ -16,7 +17,6 @@ ECS = Subsystem(
     roles={MASTER_ROLE: one_per_rack("servers", place=5, has_first_leader=True), HOST_ROLE: every_server},
     elected=(MASTER_ROLE,),
     health=lambda cell: cell.active_master.inspect_health(cell.drains.machines),
-    limitations="feitian_sim.services.ecs.metrics:LIMITATIONS",
     degraded="feitian_sim.services.ecs.metrics:find_degraded",
     choices=(
         Choice(
@@ -41,6 +41,8 @@ ECS = Subsystem(
             "Share of the CPU time that instances of the host want and do not get, since others want it too.",
         ),
     ),
+    resources=(ResourceType("ecs_master", "ECS threads", "ecs.admission.threads", meter="slots"),),
+    load_limits="feitian_sim.services.ecs.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.ecs.metrics:METRICS",
     loads=(
         LoadKind(

@@ -3,6 +3,7 @@
 - A plotted byte rate is at most what the disks' counters saw. Where nothing else uses the disks, it is not less either.
 - A plotted request rate counts the requests that ended in its window.
 - A latency percentile counts a failed request as no faster than any other.
+- A percentile curve has no hole while requests wait.
 - The summary does not report a normal rate for an outage in which nothing was answered.
 - The figures that compare variants have a line for each load, and pass through the run's metrics.
 
@@ -272,9 +273,14 @@ def _check_latencies(
             own[name].to_numpy() for name in ("from_s", "time_s", "latency_s", "count", "ok")
         )
         edges_s = np.append(2 * series.x[0] * np.arange(len(series.x)), np.inf)
-        for (start_s, end_s), shown_s in zip(pairwise(edges_s), series.y, strict=True):
+        assert series.is_bound is not None
+        for (start_s, end_s), shown_s, is_bound in zip(pairwise(edges_s), series.y, series.is_bound, strict=True):
             overlaps = ((until_s > start_s) | (from_s >= start_s)) & (from_s < end_s)
             inside = overlaps & (from_s >= start_s) & (until_s <= end_s)
+            is_waiting = (ok | failed) & (until_s - latency_s < start_s) & (from_s >= start_s)
+            if np.isnan(shown_s) and count[is_waiting].any():
+                yield f"the {figure} figure has a hole where requests wait", f"{panel} {label} from {start_s:g} s"
+                return
             if np.isnan(shown_s):
                 is_wrong = "simulated" not in own and count[inside & (ok | failed)].sum() > 2 + 1 / (1 - share)
             else:
@@ -282,7 +288,8 @@ def _check_latencies(
                 slower = (ok | failed) & (np.where(failed, np.maximum(latency_s, slowest_s), latency_s) > 1.001 * shown_s)
                 faster, total = ok & (latency_s < 0.999 * shown_s), count[overlaps].sum()
                 is_wrong = count[inside & slower].sum() > (1 - share) * total + 2
-                is_wrong |= not has_drops and count[inside & faster].sum() > share * total + 2
+                # A bound also counts the requests that still wait.
+                is_wrong |= not (has_drops or is_bound) and count[inside & faster].sum() > share * total + 2
             if is_wrong:
                 lost = count[inside & failed].sum()
                 problem = "leaves out failed requests" if lost else "shows a wrong percentile"

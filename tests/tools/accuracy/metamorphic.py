@@ -113,8 +113,8 @@ def check_limit(trial: Trial) -> Iterator[Finding]:
 
 def _limit_keys(run: Run) -> dict[str, str]:
     """Return the scenario key that each ``Limit`` line names, by its subject."""
-    lines = bottleneck.describe_bottlenecks(run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load))
-    return {subject: text[text.rindex("(") + 1 : -1] for subject, text in lines if not text.startswith("on average")}
+    limits = bottleneck.find_bottlenecks(run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load))
+    return {subject: limit.key for subject, limit in limits.items() if getattr(limit, "is_saturated", True)}
 
 
 def _speed(run: Run, subject: str) -> float:
@@ -136,7 +136,8 @@ def _relieve(run: Run, key: str) -> Settings:
     cluster, disks = scenario.cluster, np.array([len(machine.disks) for machine in machines])
     value: str | int
     match key:
-        case "cluster.machine.disk":
+        case _ if key.startswith("cluster.machine.disk") and key.endswith(("disk", "_bandwidth", ".seek")):
+            key = "cluster.machine.disk"
             disk = machines[0].disks[0].config
             faster = {name: f"{2 * getattr(disk, name)}bit/s" for name in ("read_bandwidth", "write_bandwidth")}
             faster |= {name: f"{getattr(disk, name) // 2}ns" for name in ("seek", "sync_latency")}
