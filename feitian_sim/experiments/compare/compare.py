@@ -75,6 +75,10 @@ class Compare(Sweep):
         resolve_objective(self.objective)
         return study
 
+    def folder_name(self, study: Study) -> str:
+        """Leave out the objective, so that naming one after a trade-off reuses the runs."""
+        return Sweep.folder_name(self.model_copy(update={"objective": None}), study)
+
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
         while True:

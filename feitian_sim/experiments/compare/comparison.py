@@ -291,6 +291,7 @@ class Comparison:
                 *self._layout_note(),
             ],
             "recommended": list(answer.recommended),
+            "objective": self.objective,
             "baseline": self.baseline,
             "variants": list(self.labels),
             "pairing": "run n of every variant draws the same chance (common random numbers)",

@@ -147,10 +147,14 @@ def test_the_cost_and_the_loss_of_a_rack_are_stated(tmp_path: Path):
 
 @pytest.mark.slow
 def test_the_size_of_a_loss_is_stated_and_no_price_in_time(tmp_path: Path):
-    """23,842 chunks in 26 copysets are 917 in each."""
+    """With a tenth of the data, 2,385 chunks in 26 copysets are 91.7 in each."""
+    options = {"overrides": {"pangu.dataset.bytes": "160GB"}, "output": tmp_path}
     path = CASES / "price-omits-size-of-loss.yaml"
-    results = feitian_sim.compare(path, runs=3, output=tmp_path)
+    results = feitian_sim.compare(path, runs=3, **options)
     assert not results.recommended
-    assert "if any: worse with copyset (917) than with rack-spread (3.2" in results.answer
+    assert "if any: worse with copyset (91.7) than with rack-spread (1." in results.answer
     assert "Time at risk: worse" not in results.answer
-    assert "But with copyset, a loss takes 917 chunks" in feitian_sim.place(path, output=tmp_path).answer
+    decided = feitian_sim.compare(path, runs=3, objective="pangu.burst_loss_ratio", **options)
+    assert decided.directory == results.directory
+    assert decided.recommended == ["copyset"]
+    assert "But with copyset, a loss takes 91.7 chunks" in feitian_sim.place(path, **options).answer
