@@ -72,7 +72,8 @@ CASES = {
         "hardware.request",
     ),
     "compare": Case(
-        QUEUE, f"compare --vary {CORES}=1,2 --runs 2 --baseline 2 --objective {MEAN} --precision 1% --of {MEAN} --max-runs 4",
+        QUEUE,
+        f"compare --vary {CORES}=1,2 --runs 2 --baseline 2 --objective {MEAN} --precision 1% --of {MEAN} --max-runs 4",
         lambda path, **more: feitian_sim.compare(
             path, {CORES: [1, 2]}, runs=2, baseline="2", objective=MEAN, precision=0.01, of=MEAN, max_runs=4, **more
         ),
