@@ -249,7 +249,7 @@ def _shrunk(layout: Layout, policy: PlacementPolicy, config: PanguConfig) -> Mov
     smaller.alive[gone] = False
     optimum = removal_optimum(layout, gone)
     width = layout.replicas
-    rule = policy.rule or SpreadRule(**limits_of(policy, view, width))
+    rule = policy.rule or SpreadRule(rack=limits_of(policy, view, width).get("rack"))
     if rule.room(smaller, smaller.alive * smaller.disks, width) < width:
         # No legal place is left. The policy would misplace every chunk of the sample, one by one.
         return Movement(-len(gone), optimum, optimum, has_legal_place=False)
