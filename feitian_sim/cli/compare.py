@@ -40,7 +40,7 @@ def compare_command(
     It prints which variants meet the expectations, which one to choose or else the trade-off, and a table. Each cell has
     the mean over runs and its difference to the baseline, in brackets if that may be chance or too small to matter. *
     marks a variant that meets the expectations and is clearly better than all others. `feitian explain METRIC` explains a
-    number. Each variant has 5 runs by default.
+    number. Each variant has 5 runs by default, and up to 20 while a large difference may be chance.
     """
     from feitian_sim.experiments.compare.compare import Compare, check_metrics
 

@@ -21,7 +21,7 @@ from statistics import fmean
 from time import process_time
 from typing import Any
 
-from feitian_sim.experiments.compare.compare import Compare
+from feitian_sim.experiments.compare.compare import Compare, extend_default_runs
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.kernel import less_collection
@@ -205,9 +205,14 @@ class Outcome:
 
 def check_case(case: Case, folder: Path) -> Outcome:
     """Compare the variants with the default number of runs, and check each difference with another seed."""
-    runs = {label: simulate(keys, case.seed, Compare.default_runs, folder) for label, keys in case.variants.items()}
+    count = 0
+    needed = Compare.default_runs
+    while count < needed:
+        count = needed
+        runs = {label: simulate(keys, case.seed, count, folder) for label, keys in case.variants.items()}
+        comparison = Comparison(tuple(runs), "a", runs, units_of(declared()))
+        needed = extend_default_runs(comparison, count)
     assert runs["a"] != runs["b"] or case.kind == "free", "the variants have identical runs"
-    comparison = Comparison(tuple(runs), "a", runs, units_of(declared()))
     stated = [
         (goal, winner, loser)
         for goal in comparison.goals

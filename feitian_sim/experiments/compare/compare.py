@@ -1,7 +1,8 @@
 """Compares scenario variants with a baseline on the same random numbers, or compares stored results.
 
 A comparison is executed like a sweep. With a target precision, runs are added until the chosen metric's confidence
-interval is narrow enough for every variant; finished runs are kept.
+interval is narrow enough for every variant; finished runs are kept. Without one, the default number of runs is doubled
+while a large difference may be chance.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from pydantic import Field
 
 from feitian_sim.experiments.answer.goals import goal_of, value_names
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
+from feitian_sim.experiments.compare.comparison_answer import needs_more_runs
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord
@@ -34,6 +36,9 @@ from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.quorums import tolerated_members
 from feitian_sim.scenario.roles import NUWA_ROLE
 from feitian_sim.scenario.validation_config import reference_of
+
+#: Four times the default halves the standard error. Source: own choice.
+_MAX_DEFAULT_RUNS = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +82,11 @@ class Compare(Sweep):
 
     def folder_name(self, study: Study) -> str:
         """Leave out the objective, so that naming one after a trade-off reuses the runs."""
-        return Sweep.folder_name(self.model_copy(update={"objective": None}), study)
+        max_runs = _MAX_DEFAULT_RUNS if self._extends_default(study) else self.max_runs
+        return Sweep.folder_name(self.model_copy(update={"objective": None, "max_runs": max_runs}), study)
+
+    def _extends_default(self, study: Study) -> bool:
+        return study.has_default_runs and self.precision is None
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
@@ -87,7 +96,14 @@ class Compare(Sweep):
             samples = self._samples(comparison)
             needed = max((runs_needed(sample, self.precision or 0) for sample in samples), default=0)
             # An estimate from a few runs is itself uncertain: at most three times as many at once.
-            if (runs := min(needed, 3 * study.run_count, self.max_runs)) <= study.run_count:
+            runs = min(needed, 3 * study.run_count, self.max_runs)
+            if self._extends_default(study):
+                runs = extend_default_runs(comparison, study.run_count)
+                if runs > study.run_count:
+                    context.execution.notify(
+                        f"a large difference may be chance: continuing to {runs} runs; --runs sets a fixed number"
+                    )
+            if runs <= study.run_count:
                 break
             study = study.with_runs(runs)
         result = write_results(study, outcomes, context.folder)
@@ -116,6 +132,11 @@ class Compare(Sweep):
                 f"{metric} was measured in fewer than two runs, so it has no precision: choose another metric with --of"
             )
         return [sample for sample in samples if len(sample) >= 2]
+
+
+def extend_default_runs(comparison: Comparison, runs: int) -> int:
+    """Return the number of runs that a comparison should have after these ``runs``, if the user has stated none."""
+    return min(2 * runs, _MAX_DEFAULT_RUNS) if needs_more_runs(comparison) else runs
 
 
 def check_metrics(names: Sequence[str]) -> None:

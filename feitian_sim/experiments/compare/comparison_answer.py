@@ -228,6 +228,18 @@ def _find_unsettled(comparison: Comparison, goals: Sequence[Goal], gaps: Sequenc
     ]
 
 
+def needs_more_runs(comparison: Comparison) -> bool:
+    """Whether the means of a metric differ by a factor of 1.5, although the runs show no difference in it yet."""
+    for goal in comparison.goals:
+        if goal.better is None or comparison.list_wins(goal):
+            continue
+        for label, other in permutations(comparison.finished, 2):
+            evidence = comparison.weigh(goal, label, other)
+            if evidence is not None and evidence.lead >= LARGE and not comparison.is_bound(goal, label):
+                return True
+    return False
+
+
 def _format_unsettled(comparison: Comparison, goals: Sequence[Goal]) -> str:
     """Name a goal of each major concern and a few minor ones, without a direction, which may be chance."""
     if not goals:

@@ -109,7 +109,9 @@ class StudyRequest(BaseModel):
         if default > 1 and study.base.own["runs"] == 1:
             # The default counts as the file's own number, so the folder's name does not show it.
             study = replace(study, base=replace(study.base, own={**study.base.own, "runs": default}))
-        return study.with_runs(default) if self.runs is None and study.run_count == 1 else study
+        if self.runs is None and study.run_count == 1:
+            return replace(study.with_runs(default), has_default_runs=True)
+        return study
 
 
 def read_source_files(study: Study) -> dict[str, bytes]:

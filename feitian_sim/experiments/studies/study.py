@@ -85,6 +85,8 @@ class Study:
     warnings: tuple[str, ...] = ()
     #: The preset of each key that has its value from one, for a kind that reports it.
     preset_keys: dict[str, str] = field(default_factory=dict)
+    #: Whether the number of runs is the default of its kind, because the user has stated none.
+    has_default_runs: bool = False
 
     @cached_property
     def points(self) -> tuple[Point, ...]:
