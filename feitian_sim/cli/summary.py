@@ -64,7 +64,7 @@ def print_summary(
         "worst": _format_worst(done),
         "simulated": [_simulated(done)],
         "moves": [_labelled("Moves", (text + " (run 0)" * (done.summary.runs > 1) for text in done.answer.moves))],
-        "bottlenecks": [_labelled("Limit", (f"{what}: {text}" for what, text in done.answer.bottlenecks))],
+        "bottlenecks": [_wrap_phrases("Limit", (f"{what}: {text}" for what, text in done.answer.bottlenecks))],
         "headlines": _headlines(done),
         "notes": [_labelled("Note", (note.text for note in notes))],
         "queries": _query_answers(done),
@@ -163,6 +163,11 @@ def shown_path(path: Path) -> str:
 def _labelled(label: str, lines: Iterable[str]) -> Lines:
     """Indent the lines, and put ``label`` in the left margin of the first one."""
     return [f"{'' if place else label:<{_MARGIN}}{line}" for place, line in enumerate(lines)]
+
+
+def _wrap_phrases(label: str, phrases: Iterable[str]) -> Lines:
+    wrapper = textwrap.TextWrapper(_WIDTH - _MARGIN, subsequent_indent="  ", break_on_hyphens=False)
+    return _labelled(label, (line for phrase in phrases for line in wrapper.wrap(phrase)))
 
 
 def _aligned(rows: Sequence[Sequence[str]], width: int | None = _WIDTH - 2) -> Lines:
@@ -273,9 +278,8 @@ def _loads(done: Experiment) -> list[Lines]:
 def _format_worst(done: Experiment) -> list[Lines]:
     from feitian_sim.experiments.answer.text import list_worst_phases
 
-    wrapper = textwrap.TextWrapper(_WIDTH - _MARGIN, subsequent_indent="  ", break_on_hyphens=False)
     run = " (run 0)" if done.summary.runs > 1 else ""
-    lines = _labelled("Worst", (line for phrase in list_worst_phases(done.answer) for line in wrapper.wrap(phrase + run)))
+    lines = _wrap_phrases("Worst", (phrase + run for phrase in list_worst_phases(done.answer)))
     return [lines, _cut(lines, 2)]
 
 

@@ -29,9 +29,10 @@ class MessageTracingEndpoint(Endpoint):
     def _respond(self, request: Request, message: object, error: CallError | None) -> None:
         if error is None:
             self.sim.trace(ReplySent, request.payload_class, self.owner, request.caller.owner)
-            if losing := [daemon.name for daemon in self._kuafu.losing_replies if daemon.hosts(self.owner)]:
-                self._kuafu.lost_replies.update(losing)
-                message, error = None, CallError("reset", self.address)
+            for daemon in self._kuafu.losing_replies:
+                if daemon.hosts(self.owner):
+                    self._kuafu.lost_replies[daemon.name] += 1
+                    message, error = None, CallError("reset", self.address)
         super()._respond(request, message, error)
 
     def _deny(self, request: Request, reason: str) -> None:

@@ -280,7 +280,7 @@ class _Walk:
             preset = self._written.get((*path[:-1], PRESET), self._disk_presets.get(path[:-1]))
             if isinstance(preset, str):
                 return PRESET_FILE + preset, (Basis.ASSUMED if (preset, name) in ASSUMED_VALUES else basis).value
-            if name not in section.model_fields_set or (inherited := self._find_inherited(path, value)) is None:
+            if (inherited := self._find_inherited(path, value)) is None:
                 return DEFAULT, basis.value
             path = inherited
         preset = self._preset_keys.get(dotted(path))

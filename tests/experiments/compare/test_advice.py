@@ -10,7 +10,7 @@ import numpy as np
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments.compare.compare import list_unmeasured, resolve_objective
+from feitian_sim.experiments.compare.compare import extend_default_runs, list_unmeasured, resolve_objective
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.compare.comparison_answer import answer_of
 from feitian_sim.experiments.results.summary import units_of
@@ -158,3 +158,13 @@ def test_the_size_of_a_loss_is_stated_and_no_price_in_time(tmp_path: Path):
     assert decided.directory == results.directory
     assert decided.recommended == ["copyset"]
     assert "But with copyset, a loss takes 91.7 chunks" in feitian_sim.place(path, **options).answer
+
+
+@pytest.mark.parametrize(
+    ("other_s", "runs"),
+    [([1, 8, 1, 9, 1], 10), ([1, 8, 1, 1, 1, 1, 1, 1, 1, 24] * 2, 20), ([4, 5, 4, 5, 4], 5), ([1, 3, 1, 3, 3], 5)],
+    ids=["large-and-noisy", "at-the-maximum", "clear", "small"],
+)
+def test_default_runs_are_doubled_while_a_large_difference_may_be_chance(other_s, runs):
+    comparison = compare({"pangu.time_at_risk_s": [[2] * len(other_s), other_s]})
+    assert extend_default_runs(comparison, len(other_s)) == runs

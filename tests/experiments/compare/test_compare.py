@@ -360,12 +360,11 @@ def test_published_numbers_stand_beside_the_variants_that_they_are_of(
 
 
 @pytest.mark.slow
-def test_default_runs_continue_while_a_large_difference_may_be_chance(queue: Path, tmp_path: Path):
-    """The waits are 100 and 233 ms in the long run, but 20 requests say little about them."""
-    options = {"overrides": ("duration=3s", f"show=[{WAIT}]"), "output": tmp_path}
-    axes = {"load[0].arrival.rate": ("5/s", "7/s")}
-    extended = compare(queue, axes=axes, **options)
-    fixed = compare(queue, axes=axes, runs=5, **options)
-    assert extended.study.run_count > fixed.study.run_count == 5
+def test_only_default_runs_are_extended(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    monkeypatch.setattr("feitian_sim.experiments.compare.compare.needs_more_runs", lambda runs: len(runs.runs["1"]) < 6)
+    options = {"overrides": ("duration=1s",), "axes": {"cluster.machine.cores": ("1", "2")}, "output": tmp_path}
+    extended = compare(queue, **options)
+    fixed = compare(queue, runs=5, **options)
+    assert (extended.study.run_count, fixed.study.run_count) == (10, 5)
     assert extended.directory != fixed.directory
     assert invoke(["verify", str(extended.directory), "-q"]) == ExitCode.DONE
