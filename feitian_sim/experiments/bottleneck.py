@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from operator import itemgetter
 
 from feitian_sim.experiments.load_limit import find_load_limit
@@ -156,7 +156,17 @@ def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
     halts_repair = leaderless > 0.5 and waiting < 0.5
     if delays_detection or halts_repair:
         return Bottleneck("lost majority of Nuwa or the masters", leaderless, "nuwa.servers, pangu.masters")
-    return _name_limits(max(shares, key=itemgetter(1))) if undetected > 0.5 else None
+    return _name_undetected(dict(shares)) if undetected > 0.5 else None
+
+
+def _name_undetected(shares: Mapping[Limit, float]) -> Bottleneck:
+    """Name scrubbing, or else detection. As in the timeline, that is the timeout and the wait for the next scan."""
+    detection = shares[pangu.TIMEOUT] + shares[pangu.SCAN]
+    if shares[pangu.SCRUB] > detection:
+        return _name_limits((pangu.SCRUB, shares[pangu.SCRUB]))
+    parts = [(limit, shares[limit]) for limit in (pangu.TIMEOUT, pangu.SCAN) if shares[limit] >= detection / 4]
+    parts.sort(key=itemgetter(1), reverse=True)
+    return replace(_name_limits(*parts), resource="detection", share=detection)
 
 
 @dataclass(frozen=True, slots=True)

@@ -249,7 +249,9 @@ def _name_problems(target: Target, where: Places) -> list[str]:
         if key != "role" and role in where.guest_roles:
             problems.append(f"target.{key} does not go with {role}: say role: {role}")
         elif role is not None and role not in where.roles:
-            problems.append(unknown("role", role, (*where.roles, *where.guest_roles)))
+            member = role.rpartition(".")[2]
+            hint = f"; for the {member} of a role, write {member}: ROLE" if member in ("leader", "follower") else ""
+            problems.append(unknown("role", role, (*where.roles, *where.guest_roles)) + hint)
     if target.follower is not None and target.follower in where.roles:
         members, wanted = len(where.roles[target.follower]), int(target.value or 1) if target.mode == "fixed" else 1
         if members <= wanted:

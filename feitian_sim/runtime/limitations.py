@@ -132,7 +132,7 @@ GENERAL = (
     Limitation(
         "congestion",
         "*latency_s.p99* *latency_s.max",
-        "tail latency is optimistic: saturated links lose no packets, and SSDs collect no garbage",
+        "tail latency is optimistic: a saturated link or SSD has no packet loss or GC pauses",
         lambda run: run.utilization(*LINKS) > SATURATED or (run.utilization("disk") > SATURATED and run.has_only_ssds),
         factor=_weigh_congestion,
     ),

@@ -86,6 +86,7 @@ def test_the_leader_is_who_leads_now() -> None:
         ({"kind": "network-partition", "groups": [["r0"], ["r0/m1"]]}, "r0/m1 is in two groups"),
         ({"kind": "network-partition", "groups": [["r7"]]}, "no rack or machine 'r7'"),
         ({"kind": "process-kill", "target": {"leader": "nuwa.server"}}, "there is no role 'nuwa.server'"),
+        ({"kind": "process-kill", "target": {"role": "nuwa.leader"}}, "write leader: ROLE"),
     ],
 )
 def test_what_matches_nothing_is_rejected_with_the_candidates(fields: dict[str, Any], says: str) -> None:

@@ -98,3 +98,9 @@ def test_a_majority_that_is_lost_after_detection_binds_only_a_running_repair(rep
         f"pangu.repair_limit_{repair_limit}_ratio": 1.0,
     }
     assert (detection_bottleneck(values) is not None) == is_named
+
+
+def test_detection_has_the_share_that_the_timeline_shows() -> None:
+    values = {"pangu.time_at_risk_s": 1e3, "pangu.risk_limit_detection_ratio": 0.57, "pangu.risk_limit_scan_ratio": 0.24}
+    text = detection_bottleneck(values).text
+    assert text == "detection, 81 % of the time (lower pangu.heartbeat.timeout or pangu.heartbeat.scan)"

@@ -36,7 +36,7 @@ from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import parse_numbers
-from feitian_sim.runtime.lint import suggestion
+from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario import Loaded, load
 
 Settings = Mapping[Point, Mapping[str, Setting]]
@@ -75,9 +75,11 @@ class Sensitivity(StudyKind):
         known = _merge(_list_unvaried(study)) if self.keys else {}
         for key in self.keys:
             if key not in known:
-                raise ScenarioError(
-                    f"--key: {key} is varied, or has no numeric value in this scenario{suggestion(key, known)}"
-                )
+                if key in study.axes:
+                    raise ScenarioError(f"--key: {key} differs between the variants: name another key")
+                near = nearest(key, known)
+                hint = f"; did you mean {near!r}?" if near else ": see `feitian explain`"
+                raise ScenarioError(f"--key: this scenario has no fixed numeric setting {key}{hint}")
             if not known[key].can_scale(DOUBLED):
                 raise ScenarioError(f"--key: {key} is zero, so it has no half or double: give it a value with --set")
         return study.with_warnings()

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 
 from feitian_sim.experiments.sensitivity.effects import MIN_CHANGE, MIN_SIZE, UNBOUNDED_SIZE
 from feitian_sim.experiments.sensitivity.findings import Change, Effect, Findings, Upset, Variant
-from feitian_sim.experiments.sensitivity.settings import STATED
+from feitian_sim.experiments.sensitivity.settings import DEFAULT, STATED
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.kernel.number_format import format_quantity
 
@@ -20,7 +21,9 @@ def answer_lines(findings: Findings) -> list[str]:
     """Return whether the ranking survives, if there are variants, and what the metric of each rests on."""
     lines = _describe_ranking(findings) if len(findings.variants) > 1 else []
     lines += [_describe_variant(findings, variant) for variant in findings.variants]
-    if any(variant.at_least for variant in findings.variants):
+    effects = [effect for variant in findings.variants for effect in variant.effects if effect.matters]
+    has_cut_effect = any(change.at_least for effect in effects for change in effect.changes.values())
+    if has_cut_effect or any(variant.at_least for variant in findings.variants):
         lines.append("A lower bound hides effects: lengthen duration, or choose another metric with --metric.")
     return lines
 
@@ -42,11 +45,29 @@ def _describe_variant(findings: Findings, variant: Variant) -> str:
     text += f" The largest effect found is that of {_describe_effect(established[0], findings.unit)}."
     unstated = next((effect for effect in established if effect.origin != STATED), None)
     if unstated is established[0]:
-        return f"{text} You did not state this value; it is {unstated.source}."
-    if unstated is not None:
+        origin = "a default" if unstated.origin == DEFAULT else f"from the {unstated.origin}"
+        text += f" This value is {origin}; it is {unstated.source}."
+    elif unstated is not None:
         effect = _describe_effect(unstated, findings.unit)
         text += f" Of the values that you did not state, it is the {unstated.source} {effect}."
-    return text
+    return text + _describe_gain(findings, established)
+
+
+def _describe_gain(findings: Findings, established: Sequence[Effect]) -> str:
+    """Name the change that improves the metric most, unless it is the largest effect too."""
+    gains = []
+    for effect in established:
+        for side, change in effect.changes.items():
+            if not change.is_established or change.at_least or change.relative is None:
+                continue
+            if findings.better == ("higher" if change.relative > 0 else "lower"):
+                gains.append((change, effect, side))
+    if not gains:
+        return ""
+    change, effect, side = max(gains, key=lambda gain: gain[0].size)
+    if change is established[0].strongest[1]:
+        return ""
+    return f" The largest gain is from {effect.key} ({effect.value}): {format_change(change, findings.unit)} if {side}."
 
 
 def _describe_effect(effect: Effect, unit: str) -> str:

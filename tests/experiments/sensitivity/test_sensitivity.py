@@ -30,7 +30,8 @@ def test_a_value_from_a_preset_is_found_and_verified(tmp_path: Path, monkeypatch
     results = feitian_sim.sensitivity(tmp_path / "queue.yaml", runs=2, max_runs=13, output=tmp_path)
     assert results.answer == (
         "workloads.request_response_s.mean is 100 ms. The largest effect found is that of load[0].service (100ms): "
-        "+100 % if doubled. You did not state this value; it is fitted."
+        "+100 % if doubled. This value is from the preset product; it is fitted. "
+        "The largest gain is from load[0].service (100ms): -50 % if halved."
     )
     assert {row[1]: row[2] for row in results.plot().rows} == pytest.approx(
         {"load[0].service halved": -0.5, "load[0].service doubled": 1.0}
