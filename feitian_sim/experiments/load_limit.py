@@ -14,7 +14,7 @@ from feitian_sim.hardware.resources import FLOW_CONTROL, RESOURCE_TYPES, Resourc
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.lint import KeyPath, dotted
-from feitian_sim.runtime.load_limits import LOAD_LIMITS, MeteredRun, ServiceCost, Wait
+from feitian_sim.runtime.load_limits import LOAD_LIMITS, MeteredRun, Relief, ServiceCost, Wait
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: From the first utilisation a resource has next to no reserve. From the second it limits if nothing else does: an M/M/1
@@ -31,6 +31,10 @@ _MIN_COST_RATIO = 0.3
 #: replicated write through a service and its storage.
 _MAX_SERIAL_MESSAGES = 16
 _CLIENT_KEYS = ("clients", "clients_per_server", "outstanding")
+#: The hardware that grows by parallel units, as the subsystems' pools do. A link gets faster instead.
+_HARDWARE_POOLS = ("disk", "cpu", "proxy")
+#: If other clients keep a disk busy for a smaller share of the time, twice the disks gain under 10 %.
+_MIN_COLLISION_RATIO = 0.2
 
 
 class LoadLimit(NamedTuple):
@@ -54,6 +58,10 @@ def find_load_limit(values: Mapping[str, float], run: MeteredRun | None = None) 
     utilizations = {
         resource: _compute_utilization(resource, values) for resource in candidates if isinstance(resource, ResourceType)
     }
+
+    for resource, used in utilizations.items():
+        if run and resource.meter == "slots" and used >= _BUSY and not _can_queue(resource, run):
+            utilizations[resource] = 0.0
 
     def describe(resource: ResourceType) -> LoadLimit:
         return _describe_resource(resource, values, run, costs)
@@ -87,7 +95,8 @@ def _list_candidates(run: MeteredRun | None) -> list[ResourceType | ServiceCost 
     ]
     configured = run.scenario.configured() if run else {}
     for subsystem in run.scenario.used if run else SUBSYSTEMS:
-        candidates += subsystem.load_limits if subsystem.name in configured else ()
+        if subsystem.name in configured:
+            candidates += (limit for limit in subsystem.load_limits if not isinstance(limit, Relief))
         candidates += subsystem.resources
     candidates += FLOW_CONTROL
     return [*candidates, *LOAD_LIMITS]
@@ -128,9 +137,63 @@ def _describe_resource(
         of_cause = _locate(_advise_on_cause(resource, name, run, costs), run.scenario)
     else:
         # Slots are free sooner if requests are shorter.
-        cost = _describe_largest_cost(costs, run)
+        cost = _describe_largest_cost(costs, run, has_reserve=False)
         of_cause = cost.remedies if cost and cost.share >= _MIN_WAIT_RATIO else ()
-    return limit._replace(remedies=tuple(dict.fromkeys(own + of_cause if resource.direction else of_cause + own)))
+    has_reserve = utilization < _FULL and resource.meter != "queue"
+    if not _can_queue(resource, run):
+        own = tuple(remedy for remedy in own if remedy.direction != "raise")
+        limit = limit._replace(key="" if resource.direction else limit.key)
+        # Unless the clients wait for one hot disk, further ones use the idle disks.
+        disks = run.scenario.cluster.disk_count if run.scenario.pangu is not None else 0
+        busy_disks = run.read_meter("disk") / run.read_meter("measured")
+        has_reserve |= resource.name == "disk" and run.clients / 2 < busy_disks < _SATURATED * disks
+    remedies = own + of_cause if resource.direction else of_cause + own
+    remedies += _list_reliefs({resource.name}, run, has_reserve=has_reserve)
+    more_clients = tuple(_advise_on_clients(run.scenario)) if has_reserve else ()
+    return limit._replace(remedies=tuple(dict.fromkeys(remedies)), more_clients=more_clients)
+
+
+def _can_queue(resource: ResourceType, run: MeteredRun) -> bool:
+    """Whether requests may wait for a unit of a busy resource. False if closed loads have too few clients for that."""
+    if resource.meter == "queue" or (resource in RESOURCE_TYPES and resource.name not in _HARDWARE_POOLS):
+        return True
+    is_closed = all(getattr(load, "is_closed", False) for load in run.scenario.load)
+    if not is_closed or not run.clients or _has_other_work(run) or _has_parallel_parts(run):
+        return True
+    clients = max(1, round(run.clients))
+    cluster = run.scenario.cluster
+    measured_s = run.read_meter("measured")
+    if resource.name == "disk":
+        mean_utilization = run.read_meter("disk") / measured_s / cluster.disk_count
+        return bool(clients > cluster.disk_count or mean_utilization * (clients - 1) / clients >= _MIN_COLLISION_RATIO)
+    utilization = run.values[metric_id(resource)]
+    if resource.name == "proxy":
+        units = run.scenario.kuafu.count_threads(cluster.machine.cores, cluster.machine.disk_count)
+    else:
+        name = run.tables.lookup(Busiest.kind, "resource_type", "resource").get(resource.name, "")
+        units = round(run.read_meter(resource.name, name) / measured_s / utilization)
+    # More busy units than clients show that a request uses several at once.
+    return bool(clients > units or round(units * utilization) > clients)
+
+
+def _has_parallel_parts(run: MeteredRun) -> bool:
+    """Whether requests are jobs or multipart objects, whose parts can wait for each other."""
+    objects = run.tables.columns("oss.operation")
+    has_parts = objects and (objects["size_bytes"] > run.scenario.oss.client.part).any()
+    return bool(has_parts or run.tables.count("fuxi.job_started"))
+
+
+def _list_reliefs(names: set[str], run: MeteredRun, *, has_reserve: bool) -> tuple[Remedy, ...]:
+    """Return the remedies that the subsystems add for these types of resources and meters of costs."""
+    configured = run.scenario.configured()
+    remedies: list[Remedy] = []
+    for subsystem in run.scenario.used:
+        for relief in subsystem.load_limits if subsystem.name in configured else ():
+            if not isinstance(relief, Relief) or names.isdisjoint(relief.relieves):
+                continue
+            if (has_reserve or not relief.needs_reserve) and relief.applies(run):
+                remedies += relief.remedies
+    return _locate(remedies, run.scenario)
 
 
 def _advise_on_cause(
@@ -140,8 +203,8 @@ def _advise_on_cause(
     own = [cost for cost in costs if cost.resource_type == resource.name]
     # Some costs are known only for all resources of a type together.
     where = name if any(run.read_meter(cost.meter, name) for cost in own) else ""
-    cause = max(own, key=lambda cost: run.read_meter(cost.meter, where), default=None)
-    if cause is None or run.read_meter(cause.meter, where) <= _MIN_COST_RATIO * run.read_meter(resource.name, where):
+    cause = max(own, key=lambda cost: cost.read_s(run, where), default=None)
+    if cause is None or cause.read_s(run, where) <= _MIN_COST_RATIO * run.read_meter(resource.name, where):
         return ()
     return cause.remedies
 
@@ -154,7 +217,9 @@ def _describe_wait(wait: Wait, run: MeteredRun) -> LoadLimit | None:
     return LoadLimit(wait.label, share, wait.phrase, remedies, is_saturated=wait.is_contention)
 
 
-def _describe_largest_cost(costs: Sequence[ServiceCost], run: MeteredRun) -> LoadLimit | None:
+def _describe_largest_cost(
+    costs: Sequence[ServiceCost], run: MeteredRun, *, has_reserve: bool = True
+) -> LoadLimit | None:
     """Return the cost with the most service time, if it is large enough to explain the response time."""
     if not run.request_s or _has_other_work(run):
         return None
@@ -162,13 +227,14 @@ def _describe_largest_cost(costs: Sequence[ServiceCost], run: MeteredRun) -> Loa
     serial_ratio = min(1.0, _MAX_SERIAL_MESSAGES * run.read_meter("load.started_count") / messages) if messages else 0.0
     times_s = {}
     for cost in costs:
-        time_s = cost.measure(run) if cost.measure else run.read_meter(cost.meter)
+        time_s = cost.measure(run) if cost.measure else cost.read_s(run)
         times_s[cost] = time_s * serial_ratio if cost.is_per_message else time_s
     largest = max(times_s, key=times_s.__getitem__)
     total_s = math.fsum(times_s.values())
     if times_s[largest] < _MIN_COST_RATIO * max(total_s, run.request_s):
         return None
     remedies = _locate(largest.remedies, run.scenario)
+    remedies += _list_reliefs({largest.meter, largest.resource_type}, run, has_reserve=has_reserve)
     return LoadLimit(largest.label, times_s[largest] / total_s, "of the service time", remedies, is_saturated=False)
 
 

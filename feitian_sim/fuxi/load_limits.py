@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, Wait, lowering, raising
 
 
 def _list_task_keys(name: str) -> list[str]:
@@ -49,6 +49,25 @@ def _measure_downloads_s(run: MeteredRun) -> float:
     return float((jobs["workers"] * jobs["worker_start_s"]).sum()) - _measure_worker_starts_s(run)
 
 
+def _has_few_fetches(run: MeteredRun) -> bool:
+    """Whether most of the time of reading is that of tasks whose fetches together cannot reach all their producers."""
+    started = run.tables.columns("fuxi.task_started")
+    phases = run.tables.settled("fuxi.task_phases")
+    if not started or not phases:
+        return False
+    tasks = list(zip(started["job"], started["task"], strict=True))
+    instances = dict(zip(tasks, started["instances"], strict=True))
+    sources = dict(zip(tasks, started["after"], strict=True))
+    machines = sum(kind.count for kind in run.scenario.cluster.kinds)
+    capped_s = 0.0
+    for job, task, read_s in zip(phases["job"], phases["task"], phases["read_s"], strict=True):
+        producers = sum(instances.get((job, source), 0) for source in sources.get((job, task), "").split(","))
+        fetches = instances.get((job, task), 0) * run.scenario.fuxi.jobs.shuffle.fetches
+        if fetches < min(producers, machines):
+            capped_s += read_s
+    return bool(capped_s > phases["read_s"].sum() / 2)
+
+
 LOAD_LIMITS = (
     Wait(
         "the maximum of workers",
@@ -76,4 +95,5 @@ LOAD_LIMITS = (
     ServiceCost("fuxi.offer", "the FuxiMaster's offers", lowering("fuxi.offer"), "scheduler"),
     ServiceCost("fuxi.message", "the FuxiMaster's messages", lowering("fuxi.message"), "scheduler", is_per_message=True),
     ServiceCost("worker", "the workers' computation", lowering("load.service.roles.service"), "worker"),
+    Relief(("disk",), raising("fuxi.jobs.shuffle.fetches"), _has_few_fetches, needs_reserve=True),
 )

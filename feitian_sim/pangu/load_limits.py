@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, lowering
+from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, list_log_costs, lowering, raising
 
 
 def _measure_reads_s(run: MeteredRun) -> float:
@@ -21,5 +21,6 @@ LOAD_LIMITS = (
     ServiceCost(
         "pangu.write", "the overhead of a write", lowering("pangu.request.write_cost"), measure=_measure_writes_s
     ),
-    ServiceCost("pangu.propose", "the masters' CPU for proposals", lowering("pangu.log.propose_cpu"), "cpu"),
+    *list_log_costs("pangu", "the masters' CPU", members_key="masters"),
+    Relief(("disk",), raising("pangu.page_cache"), lambda run: run.misses_cache("pangu.cache_hits_ratio")),
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, list_log_costs, lowering, raising
 
 
 def _measure_lock_waits(run: MeteredRun) -> float:
@@ -19,6 +19,6 @@ def _measure_lock_waits(run: MeteredRun) -> float:
 LOAD_LIMITS = (
     ServiceCost("nuwa.read", "Nuwa's CPU for reads", lowering("nuwa.read_cpu"), "cpu"),
     ServiceCost("nuwa.write", "Nuwa's CPU for writes", lowering("nuwa.write_cpu"), "cpu"),
-    ServiceCost("nuwa.propose", "Nuwa's CPU for proposals", lowering("nuwa.log.propose_cpu"), "cpu"),
+    *list_log_costs("nuwa", "Nuwa's CPU", members_key="servers"),
     Wait("locks", raising("load.lock.locks") + lowering("load.lock.hold"), _measure_lock_waits, "of the time held"),
 )

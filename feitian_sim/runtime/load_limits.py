@@ -45,6 +45,18 @@ class MeteredRun:
             return self.sum_durations_s("pangu.read_latency_s") + self.sum_durations_s("pangu.write_latency_s")
         return self.read_meter("load.in_flight")
 
+    @cached_property
+    def clients(self) -> float:
+        """The mean number of requests in flight and of clients that think; 0 if it is unknown."""
+        if not self.request_s or not self.read_meter("measured"):
+            return 0.0
+        return self.request_s / (1 - _measure_thinking(self)) / self.read_meter("measured")
+
+    def misses_cache(self, metric: str) -> bool:
+        """Whether the cache whose hit ratio is ``metric`` has misses, and the disks mostly read."""
+        writes_s = self.read_meter("disk.write") + self.read_meter("disk.sync")
+        return self.values.get(metric, 1.0) < 1 and self.read_meter("disk.read") > writes_s
+
     def divide_by_requests(self, time_s: float) -> float:
         """Return ``time_s`` as a share of :attr:`request_s`, at most 1."""
         return min(1.0, time_s / self.request_s) if self.request_s else 0.0
@@ -63,6 +75,13 @@ class ServiceCost(NamedTuple):
     measure: Callable[[MeteredRun], float] | None = None
     #: Whether every message pays it, including heartbeats and others for which no request waits.
     is_per_message: bool = False
+    #: Returns the factor from ``meter`` to this cost in a scenario, if the meter is that of a proportional cost.
+    scale: Callable[[Any], float] | None = None
+
+    def read_s(self, run: MeteredRun, resource: str = "") -> float:
+        """Return the metered seconds at one of the busiest resources, or by default at all."""
+        time_s = run.read_meter(self.meter, resource)
+        return time_s * self.scale(run.scenario) if time_s and self.scale else time_s
 
 
 class Wait(NamedTuple):
@@ -76,6 +95,17 @@ class Wait(NamedTuple):
     is_contention: bool = True
 
 
+class Relief(NamedTuple):
+    """Further remedies for a limit whose cause has no meter, as a small cache is the cause of a busy disk."""
+
+    #: The types of resources and the meters of costs that they relieve.
+    relieves: tuple[str, ...]
+    remedies: tuple[Remedy, ...]
+    applies: Callable[[MeteredRun], bool]
+    #: Whether they add parallel work, which gains nothing at a full resource.
+    needs_reserve: bool = False
+
+
 def raising(*keys: str) -> tuple[Remedy, ...]:
     """Return the remedies that raise these keys."""
     return tuple(Remedy("raise", key) for key in keys)
@@ -84,6 +114,28 @@ def raising(*keys: str) -> tuple[Remedy, ...]:
 def lowering(*keys: str) -> tuple[Remedy, ...]:
     """Return the remedies that lower these keys."""
     return tuple(Remedy("lower", key) for key in keys)
+
+
+def list_log_costs(subsystem: str, label: str, *, members_key: str) -> tuple[ServiceCost, ...]:
+    """Return the CPU costs of the leader of a subsystem's replicated log. ``label`` names that CPU."""
+
+    def scale_to_sends(scenario: Any) -> float:
+        config = scenario.configured()[subsystem]
+        return float((getattr(config, members_key) - 1) * config.log.send_cpu / config.log.propose_cpu)
+
+    meter = f"{subsystem}.propose"
+    return (
+        ServiceCost(meter, f"{label} for proposals", lowering(f"{subsystem}.log.propose_cpu"), "cpu"),
+        ServiceCost(
+            meter, f"{label} for replication", lowering(f"{subsystem}.log.send_cpu"), "cpu", scale=scale_to_sends
+        ),
+    )
+
+
+def _measure_jitter_s(run: MeteredRun) -> float:
+    if run.scenario.is_batched:
+        return 0.0
+    return float(run.read_meter("messages_count") * run.scenario.cluster.network.latency.jitter / 2 / 1e9)
 
 
 def _measure_thinking(run: MeteredRun) -> float:
@@ -121,6 +173,9 @@ LOAD_LIMITS: tuple[ServiceCost | Wait, ...] = (
     ServiceCost("client_nic", "transmission by client NICs", raising("cluster.clients.nic")),
     ServiceCost("latency.nic", "NIC latency", lowering(f"{_LATENCY}.nic"), is_per_message=True),
     ServiceCost("latency.rack", "latency between racks", lowering(f"{_LATENCY}.rack"), is_per_message=True),
+    ServiceCost(
+        "latency.jitter", "network jitter", lowering(f"{_LATENCY}.jitter"), measure=_measure_jitter_s, is_per_message=True
+    ),
     ServiceCost(
         "latency.zone",
         "latency between zones",

@@ -23,7 +23,7 @@ from feitian_sim.kernel.remedy import Remedy
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
     from feitian_sim.runtime.limitations import Limitation
-    from feitian_sim.runtime.load_limits import ServiceCost, Wait
+    from feitian_sim.runtime.load_limits import Relief, ServiceCost, Wait
 
 #: An object, or where it is: ``"module:name"``, imported when it is first needed.
 Reference = str | Callable[..., Any]
@@ -212,7 +212,7 @@ class Subsystem:
     #: gets a metric of utilisation, ``hardware.busiest_NAME_ratio``, and can be named as the limit of a load.
     resources: tuple[ResourceType, ...] = ()
     #: The costs and waits that can be named as well.
-    load_limits: Lazy[tuple[ServiceCost | Wait, ...]] = Lazy(())
+    load_limits: Lazy[tuple[ServiceCost | Wait | Relief, ...]] = Lazy(())
     #: Gauges that its processes export to monitoring.
     numbers: tuple[Number, ...] = ()
     #: Whether it reads the accounts of machines (:mod:`feitian_sim.hardware.accounts`): they are kept only then.

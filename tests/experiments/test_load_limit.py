@@ -50,10 +50,10 @@ def test_an_ssd_at_a_ninth_of_its_rate_is_not_the_limit(model):
             ["cluster.zones={count: 2, latency: 20ms}"],
             f"{UNSATURATED}latency between zones, 100 % of the service time (lower cluster.zones.latency){MORE}",
         ),
-        # Two clients spend 40 ms of every 50 ms at the server, so more of them would mostly wait.
+        # Two clients spend 40 ms of every 50 ms at the server, so a third one gains a quarter.
         (
             ["load[0].service=20ms", "load[0].think=30ms"],
-            "server thread rpc/server-0@r1/m0, 80 % busy (lower load[0].service)",
+            f"server thread rpc/server-0@r1/m0, 80 % busy (lower load[0].service){MORE}",
         ),
         # The window is always full, but only because the server is.
         (
@@ -95,6 +95,28 @@ def test_the_access_time_of_an_ssd_limits_bulk_reads_without_using_capacity(mode
     sections = "pangu: {dataset: {bytes: 64MiB}}\nload: [{kind: read, start: 1s, read_size: 2MiB, clients: 1}]"
     text, _ = describe(load_text(CELL + sections, overrides=[f"pangu.model={model}", "cluster.machine.disk.seek=50ms"]))
     assert text.startswith(f"{UNSATURATED}disk access time")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("setting", "advice"),
+    [
+        ("load[0].clients=1", "); for more throughput, raise load[0].clients"),
+        ("cluster.machine.disk.seek=40ms", "); for more throughput, raise load[0].clients"),
+        ("load[0].clients=8", " or raise cluster.machine.disks)"),
+    ],
+)
+def test_more_disks_are_advised_only_if_requests_queue(setting, advice):
+    case = TEST_DATA / "statements" / "more-disks-advised-for-one-client.yaml"
+    text, _ = describe(load(case, [setting, "duration=3s", "warmup=2s"]))
+    assert text.endswith(f"(lower cluster.machine.disk.seek{advice}")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("clients", "advice"), [(1, "(lower kuafu.cpu_per_message)"), (4, "(raise kuafu.threads or")])
+def test_more_threads_are_advised_only_if_requests_queue(clients, advice):
+    settings = ["kuafu={threads: 1, cpu_per_message: 9ms}", f"load[0].outstanding={clients}"]
+    assert advice in describe(load_text(CALLS, overrides=settings))[0]
 
 
 @pytest.mark.slow

@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import ServiceCost, lowering
+from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, lowering
+
+
+def _has_slow_versions(run: MeteredRun) -> bool:
+    return all(version.slowdown > 1 for application in run.scenario.ace.applications for version in application.versions)
+
 
 LOAD_LIMITS = (
     ServiceCost(
         "ace.compute", "the pages' computation", lowering("ace.applications.pages.steps.compute.time"), "ace_vcpu"
     ),
     ServiceCost("ace.sleep", "the pages' sleep", lowering("ace.applications.pages.steps.sleep.time")),
+    Relief(("ace_vcpu",), lowering("ace.applications.versions.slowdown"), _has_slow_versions),
 )

@@ -28,6 +28,20 @@ def _measure_few_hosts(run: MeteredRun) -> float:
     return _measure_rejections(NO_STOCK, run) if run.scenario.ecs.hosts.count else 0.0
 
 
+def _measure_small_hosts(run: MeteredRun, *, of_cores: bool) -> float:
+    """Return the share of rejections, if every flavour in question exhausts a host's cores first, or else its memory."""
+    ecs = run.scenario.ecs
+    share = _measure_rejections(NO_STOCK, run)
+    if not share or ecs.hosts.resources is not None:
+        return 0.0
+    host = ecs.hosts.resources_in(run.scenario.cluster)
+    bytes_per_core = host.memory / (host.cpu * ecs.hosts.oversubscription)
+    requested = set(run.tables.columns(InstanceRequested.kind)["cores"].tolist())
+    flavours = [flavour for flavour in ecs.flavours.values() if flavour.cores in requested]
+    lacks_cores = {flavour.memory < flavour.cores * bytes_per_core for flavour in flavours}
+    return share if lacks_cores == {of_cores} else 0.0
+
+
 def _measure_boots(run: MeteredRun) -> float:
     start_s = run.values.get("ecs.start_s.mean", 0.0)
     images = [load.image for load in run.scenario.load if getattr(load, "image", None) in run.scenario.ecs.images]
@@ -44,6 +58,18 @@ LOAD_LIMITS = (
     ),
     Wait("the quota of cores", raising("ecs.quota.cores"), lambda run: _measure_quota(of_cores=True, run=run), _REJECTED),
     Wait("room on hosts", raising("ecs.hosts.count"), _measure_few_hosts, _REJECTED),
+    Wait(
+        "cores of hosts",
+        raising("cluster.machine.cores", "cluster.machines_per_rack"),
+        partial(_measure_small_hosts, of_cores=True),
+        _REJECTED,
+    ),
+    Wait(
+        "memory of hosts",
+        raising("cluster.machine.memory", "cluster.machines_per_rack"),
+        partial(_measure_small_hosts, of_cores=False),
+        _REJECTED,
+    ),
     Wait("room on hosts", raising("cluster.machines_per_rack"), partial(_measure_rejections, NO_STOCK), _REJECTED),
     Wait("booting", lowering("ecs.images.boot_cpu"), _measure_boots, "of the start of a VM", is_contention=False),
 )

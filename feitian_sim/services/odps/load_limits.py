@@ -2,7 +2,24 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import ServiceCost, Wait, lowering, raising
+from functools import partial
+
+from feitian_sim.kernel import SECOND
+from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, Wait, lowering, raising
+
+
+def _dominates(key: str, run: MeteredRun) -> bool:
+    """Whether ``key`` sets most of the instances' computation. The operators have no meters, and count as one."""
+    queries = run.tables.columns("odps.query_started")
+    if not queries or run.tables.count("fuxi.job_started") >= 2 * len(queries["query"]):
+        return False
+    costs = run.scenario.odps.costs
+    start_s = run.tables.total("fuxi.task_phases", "instances") * costs.start / SECOND
+    scan_s = run.tables.total("odps.query_started", "input_bytes") * costs.scan / SECOND
+    rest_s = run.tables.total("fuxi.task_phases", "compute_s") - start_s - scan_s
+    times_s = {"odps.costs.start": start_s, "odps.costs.scan": scan_s, "odps.costs": rest_s}
+    return key == max(times_s, key=times_s.__getitem__)
+
 
 LOAD_LIMITS = (
     Wait(
@@ -17,4 +34,8 @@ LOAD_LIMITS = (
         is_contention=False,
     ),
     ServiceCost("odps.compile", "compilation", lowering("odps.compile"), "cpu"),
+    *(
+        Relief(("fuxi.compute",), lowering(key), partial(_dominates, key))
+        for key in ("odps.costs.start", "odps.costs.scan", "odps.costs")
+    ),
 )

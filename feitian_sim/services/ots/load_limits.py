@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import ServiceCost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, Wait, lowering, raising
+
+
+def _has_small_cache(run: MeteredRun) -> bool:
+    return not run.scenario.ots.storage.cold_start and run.misses_cache("ots.cache_hits_ratio")
+
 
 LOAD_LIMITS = (
     ServiceCost("ots.read", "OTS's CPU for reads", lowering("ots.cost.read"), "ots_worker"),
@@ -13,4 +18,5 @@ LOAD_LIMITS = (
         raising("ots.storage.memtable", "ots.storage.merge_rate"),
         lambda run: run.divide_by_requests(run.read_meter("ots.stall")),
     ),
+    Relief(("disk",), raising("ots.storage.cache"), _has_small_cache),
 )

@@ -2,6 +2,7 @@
 
 The folder keeps a log of each seed's cases, and the same command continues where it stopped. Each miss is written as a
 scenario. The exit code is 1 if Limit names under 90 % of the planted keys, or if following it makes a result worse.
+Advice that gains nothing is listed, and does not fail the campaign.
 """
 
 from __future__ import annotations
@@ -45,6 +46,8 @@ def _run_case(options: argparse.Namespace, number: int) -> Record:
     return {
         "number": number,
         "cause": cause,
+        "followed": sum(gain is not None for gain in outcome.gains.values()),
+        "useless": outcome.useless_keys,
         "detail": detail,
         "is_named": outcome.is_named,
         "is_worse": outcome.is_worse,
@@ -71,6 +74,10 @@ def main(arguments: list[str] | None = None) -> int:
     for record in sorted(records, key=lambda record: record["number"]):
         if record["cause"] or options.verbose:
             print(f"{record['number']} ({record['cause'] or 'passed'}) {record['detail']}")
+        if record.get("useless"):
+            print(f"{record['number']} gains nothing: {', '.join(record['useless'])}")
+    useless = sum(len(record.get("useless", ())) for record in records)
+    print(f"{useless} of {sum(record.get('followed', 0) for record in records)} remedies gain nothing")
     named = sum(record["is_named"] for record in records)
     worse = sum(record["is_worse"] for record in records)
     minutes = sum(record["cpu_s"] for record in records) / 60

@@ -8,7 +8,7 @@ from typing import Any
 
 from feitian_sim.kernel.remedy import Remedy
 from tests.tools.bottlenecks.planting import Family
-from tests.tools.bottlenecks.settings import Node
+from tests.tools.bottlenecks.settings import Node, set_value
 
 _DISK = "cluster.machine.disk"
 _READY_S = 25
@@ -186,8 +186,80 @@ def _draw_queries(random: Random) -> Node:
 def _draw_pages(random: Random) -> Node:
     steps = [{"kind": "compute", "time": f"{random.choice((3, 6))}ms"}, {"kind": "sleep", "time": "10ms"}]
     application = {"name": "app", "instances": 4, "threads": 16, "pages": {"home": {"steps": steps}}}
+    application["versions"] = [{"version": "1", "slowdown": 1.0}]
     load = {"kind": "web", "application": "app", "clients": 16, "think": "2ms"}
     return _draw_platform(random, load, seconds=0.5, ecs=_ECS, ace={"applications": [application]})
+
+
+def _draw_cached_reads(random: Random) -> Node:
+    scenario = _draw_files("read", "batched", random)
+    scenario["cluster"]["machine"]["disk"] |= {"seek": "8ms", "read_bandwidth": "100MB/s", "half_duplex": True}
+    return set_value(scenario, "pangu.page_cache", "4GiB")
+
+
+def _draw_single_writer(random: Random) -> Node:
+    return set_value(_draw_files("write", "explicit", random), "load[0].clients", 1)
+
+
+def _draw_inbox(random: Random) -> Node:
+    return set_value(_draw_service(random), "kuafu.inbox", "16KiB")
+
+
+def _draw_gpu_jobs(random: Random) -> Node:
+    scenario = set_value(_draw_jobs("explicit", random), "cluster.machine.gpus", 16)
+    return set_value(scenario, f"{_TASK}.resources.gpu", 1)
+
+
+def _draw_shuffle(random: Random) -> Node:
+    cluster = _draw_cluster(random, cores=4, disks=1) | {"machines_per_rack": 3}
+    cluster["machine"]["disk"]["read_bandwidth"] = "20MB/s"
+    tasks = {
+        "map": {"instances": 8, "time": "100ms", "resources": {"cpu": 3}, "output": {"bytes": "200MB"}},
+        "reduce": {"instances": 1, "time": "100ms", "after": "map"},
+    }
+    scenario = set_value(_draw_jobs("explicit", random), "load[0].jobs[0].tasks", tasks)
+    return scenario | {"cluster": cluster, "fuxi": {"jobs": {"shuffle": {"fetches": 8}}}}
+
+
+def _draw_cached_rows(random: Random) -> Node:
+    scenario = set_value(_draw_tables(random), "load[0].workload", "c")
+    scenario["cluster"]["machine"]["disk"] |= {"seek": "8ms", "half_duplex": True}
+    return set_value(scenario, "ots.storage", {"cache": "256KiB", "block": "4KiB"})
+
+
+def _draw_flushed_rows(random: Random) -> Node:
+    scenario = set_value(_draw_tables(random), "load[0].workload", "a")
+    scenario["pangu"]["log"] = {"propose_cpu": "20ms"}
+    scenario["ots"] |= {"cost": {"read": "10ms", "write": "10ms"}, "storage": {"memtable": "8KiB"}}
+    return scenario | {"duration": f"{_READY_S + 0.6}s"}
+
+
+def _draw_large_objects(random: Random) -> Node:
+    load = {"kind": "objects", "objects": 2, "size": "2MiB", "ratios": {"put": 1}, "clients": 1}
+    oss = {"servers": 2, "request_cpu": "1ms", "digest_rate": "10MB/s", "client": {"part": "256KiB", "parallel": 8}}
+    return _draw_platform(random, load, seconds=1, ots={"workers": 2}, oss=oss)
+
+
+def _draw_full_hosts(random: Random) -> Node:
+    return set_value(_draw_instances(random), "load[0].arrival.rate", "2/s")
+
+
+def _draw_commits(random: Random) -> Node:
+    scenario = set_value(_draw_database(random), f"{_DISK}.sync_latency", "5ms")
+    return set_value(scenario, "load[0].clients", 16)
+
+
+def _draw_orders(transaction: str, random: Random) -> Node:
+    scenario = set_value(_draw_database(random), "load[0].weights", {transaction: 1})
+    scenario["rds"]["databases"][0] |= {"dataset": {"kind": "tpcc", "warehouses": 8}, "storage": {"buffer": "2GiB"}}
+    return scenario
+
+
+def _draw_cached_orders(random: Random) -> Node:
+    scenario = set_value(_draw_orders("order_status", random), f"{_DATABASE}.dataset.warehouses", 1)
+    scenario = set_value(scenario, f"{_DATABASE}.storage.buffer", "128MiB")
+    scenario["cluster"]["machine"]["disk"] |= {"seek": "8ms", "half_duplex": True}
+    return scenario
 
 
 _LINKS = "cluster.machine.nic cluster.network.uplink cluster.clients.nic cluster.clients.uplink"
@@ -202,7 +274,7 @@ _READS = _list_knobs(
 )
 _WRITES = _list_knobs(
     capacities=f"{_DISK}.write_bandwidth {_LINKS} load[0].clients",
-    costs=f"{_DISK}.seek {_DISK}.sync_latency pangu.request.write_cost",
+    costs=f"{_DISK}.seek {_DISK}.sync_latency pangu.request.write_cost pangu.log.propose_cpu",
 )
 _SMALL_READS = _list_knobs(
     capacities=f"{_DISK}.read_bandwidth pangu.admission.threads cluster.machine.nic load[0].clients",
@@ -210,15 +282,18 @@ _SMALL_READS = _list_knobs(
 )
 _CALLS = _list_knobs(
     capacities="kuafu.threads kuafu.window cluster.machine.nic cluster.network.uplink load[0].outstanding",
-    costs=f"kuafu.cpu_per_message kuafu.send_cpu kuafu.socket {_LATENCY} load[0].service load[0].think",
+    costs=f"kuafu.cpu_per_message kuafu.send_cpu kuafu.socket {_LATENCY} load[0].service load[0].think "
+    "cluster.network.latency.jitter",
 )
 _NUWA_READS = _list_knobs(
     capacities="cluster.machine.cores cluster.machine.nic load[0].clients",
     costs="nuwa.read_cpu kuafu.cpu_per_message cluster.network.latency.nic",
 )
 _NUWA_WRITES = _list_knobs(
-    capacities=f"nuwa.log.batch_commands {_DISK}.write_bandwidth cluster.machine.nic load[0].clients",
-    costs=f"nuwa.write_cpu nuwa.log.propose_cpu {_DISK}.sync_latency {_LATENCY}",
+    capacities=f"nuwa.log.batch_commands nuwa.log.batch_bytes {_DISK}.write_bandwidth "
+    "cluster.machine.nic load[0].clients",
+    costs=f"nuwa.write_cpu nuwa.log.propose_cpu {_DISK}.sync_latency {_LATENCY} "
+    "nuwa.log.send_cpu nuwa.log.accept_cpu zhongkui.check_cpu",
 )
 _JOBS = _list_knobs(
     capacities="cluster.machine.cores cluster.machine.memory fuxi.resources.virtual.slots "
@@ -242,11 +317,12 @@ _TRANSACTIONS = _list_knobs(
 )
 _QUERIES = _list_knobs(
     capacities=f"odps.projects.default.queries {_DISK}.read_bandwidth fuxi.schedule.master_share",
-    costs="odps.compile fuxi.application_master.start",
+    costs="odps.compile odps.costs.start odps.costs.scan fuxi.application_master.start",
 )
 _PAGES = _list_knobs(
     capacities=f"{_APPLICATION}.threads {_APPLICATION}.instances cluster.clients.nic load[0].clients",
-    costs=f"{_APPLICATION}.pages.home.steps[0].time {_APPLICATION}.pages.home.steps[1].time load[0].think",
+    costs=f"{_APPLICATION}.pages.home.steps[0].time {_APPLICATION}.pages.home.steps[1].time load[0].think "
+    f"{_APPLICATION}.versions[0].slowdown",
 )
 
 FAMILIES = (
@@ -268,4 +344,36 @@ FAMILIES = (
     Family("transactions", _draw_database, _TRANSACTIONS, "rds.transactions_per_s"),
     Family("queries", _draw_queries, _QUERIES, "odps.statement_s.mean"),
     Family("pages", _draw_pages, _PAGES, "ace.pages_per_s"),
+    Family("cached-reads", _draw_cached_reads, _list_knobs(capacities="pangu.page_cache"), "pangu.read_bytes_per_s"),
+    Family("inbox", _draw_inbox, _list_knobs(capacities="kuafu.inbox"), "fuxi.requests_per_s"),
+    Family("gpu-jobs", _draw_gpu_jobs, _list_knobs(capacities="cluster.machine.gpus"), "fuxi.job_completion_s.mean"),
+    Family("shuffle", _draw_shuffle, _list_knobs(capacities="fuxi.jobs.shuffle.fetches"), "fuxi.job_completion_s.mean"),
+    Family("cached-rows", _draw_cached_rows, _list_knobs(capacities="ots.storage.cache"), "ots.operations_per_s"),
+    Family("flushed-rows", _draw_flushed_rows, _list_knobs(capacities="ots.storage.memtable"), "ots.operations_per_s"),
+    Family("large-objects", _draw_large_objects, _list_knobs(capacities="oss.client.parallel"), "oss.operations_per_s"),
+    Family(
+        "hosts",
+        _draw_full_hosts,
+        _list_knobs(capacities="cluster.machine.cores cluster.machine.memory"),
+        "ecs.start_s.count",
+    ),
+    Family(
+        "payments",
+        partial(_draw_orders, "payment"),
+        _list_knobs(capacities=f"{_DATABASE}.dataset.warehouses"),
+        "rds.transactions_per_s",
+    ),
+    Family(
+        "cached-orders",
+        _draw_cached_orders,
+        _list_knobs(capacities=f"{_DATABASE}.storage.buffer"),
+        "rds.transactions_per_s",
+    ),
+    Family("commits", _draw_commits, (Remedy("enable", f"{_DATABASE}.storage.group_commit"),), "rds.transactions_per_s"),
+    Family(
+        "single-writer",
+        _draw_single_writer,
+        _list_knobs(capacities=f"{_DISK}.write_bandwidth", costs=f"{_DISK}.seek kuafu.cpu_per_message"),
+        "pangu.write_bytes_per_s",
+    ),
 )

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from copy import deepcopy
 from typing import Any
 
+from feitian_sim.kernel.units import format_size, parse_size
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.resolved import resolved_data
@@ -48,14 +49,18 @@ def _walk(node: Any, rest: KeyPath, path: KeyPath) -> Iterator[tuple[str, Any]]:
 def scale_value(value: Any, factor: float) -> Any:
     """Multiply a count (to at least 1), a number, a quantity such as ``20us``, or a distribution.
 
-    Raises ValueError for anything else.
+    A switch is on for a factor above 1. Raises ValueError for anything else.
     """
+    if isinstance(value, bool):
+        return factor > 1
     if isinstance(value, int):
         return max(1, round(value * factor))
     if isinstance(value, float):
         return value * factor
     if isinstance(value, dict) and value.keys() & _SCALES:
         return value | {name: scale_value(value[name], factor) for name in _SCALES if name in value}
+    if isinstance(value, str) and value.endswith("B"):
+        return format_size(max(1, round(parse_size(value) * factor)))
     if isinstance(value, str) and (match := _QUANTITY.fullmatch(value)):
         return f"{float(match[1]) * factor:.9f}".rstrip("0").rstrip(".") + match[2]
     raise ValueError(f"{value!r} is not a quantity")

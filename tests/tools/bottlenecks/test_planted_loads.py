@@ -31,6 +31,9 @@ def plant_key(name: str, key: str) -> Planted:
         ("batched-jobs", "cluster.machine.memory"),
         ("batched-jobs", "fuxi.resources.virtual.slots"),
         ("batched-jobs", "load[0].jobs[0].tasks.work.workers"),
+        ("cached-reads", "pangu.page_cache"),
+        ("shuffle", "fuxi.jobs.shuffle.fetches"),
+        ("hosts", "cluster.machine.cores"),
         ("pages", "ace.applications[0].pages.home.steps[0].time"),
     ],
 )
@@ -47,3 +50,8 @@ def test_advice_in_the_wrong_direction_is_found(monkeypatch: pytest.MonkeyPatch)
     outcome = verdict.evaluate(plant_key("batched-jobs", key))
     assert not outcome.is_named
     assert outcome.is_worse
+
+
+def test_advice_that_gains_nothing_is_listed() -> None:
+    outcome = verdict.Outcome("", is_named=True, gains={"good": 1.5, "useless": 1.01, "harmful": 0.5, "unset": None})
+    assert outcome.useless_keys == ["useless"]

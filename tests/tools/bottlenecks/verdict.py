@@ -27,6 +27,11 @@ class Outcome:
         """Whether any remedy made the result worse."""
         return any(gain is not None and gain < 1 - _NOISE for gain in self.gains.values())
 
+    @property
+    def useless_keys(self) -> list[str]:
+        """The keys of the remedies that changed the result by no more than chance."""
+        return [key for key, gain in self.gains.items() if gain is not None and abs(gain - 1) <= _NOISE]
+
 
 def find_limit(family: Family, scenario: Node) -> Bottleneck | None:
     """Return the ``Limit`` that explains the family's result in this scenario."""
@@ -43,7 +48,7 @@ def follow_remedy(family: Family, scenario: Node, remedy: Remedy) -> float | Non
     values = find_values(scenario, remedy.key)
     try:
         for key, value in values.items():
-            scenario = set_value(scenario, key, scale_value(value, 2 if remedy.direction == "raise" else 0.5))
+            scenario = set_value(scenario, key, scale_value(value, 0.5 if remedy.direction == "lower" else 2))
         return family.measure_speed(scenario) / before if values else None
     except (ValueError, ScenarioError):
         return None
