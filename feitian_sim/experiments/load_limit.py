@@ -147,6 +147,9 @@ def _describe_resource(
         disks = run.scenario.cluster.disk_count if run.scenario.pangu is not None else 0
         busy_disks = run.read_meter("disk") / run.read_meter("measured")
         has_reserve |= resource.name == "disk" and run.clients / 2 < busy_disks < _SATURATED * disks
+    if resource.name == "disk" and utilization >= _FULL and _has_idle_disks(run):
+        # A log or a hot chunk stays on its disks however many there are.
+        own = ()
     remedies = own + of_cause if resource.direction else of_cause + own
     remedies += _list_reliefs({resource.name}, run, has_reserve=has_reserve)
     more_clients = tuple(_advise_on_clients(run.scenario)) if has_reserve else ()
@@ -174,6 +177,12 @@ def _can_queue(resource: ResourceType, run: MeteredRun) -> bool:
         units = round(run.read_meter(resource.name, name) / measured_s / utilization)
     # More busy units than clients show that a request uses several at once.
     return bool(clients > units or round(units * utilization) > clients)
+
+
+def _has_idle_disks(run: MeteredRun) -> bool:
+    """Whether most disk time is unused. Unknown for jobs, whose shuffles may meter the disks of a rack as one."""
+    capacity_s = run.scenario.cluster.disk_count * run.read_meter("measured")
+    return bool(run.read_meter("disk") < _BUSY * capacity_s) and not run.tables.count("fuxi.job_started")
 
 
 def _has_parallel_parts(run: MeteredRun) -> bool:

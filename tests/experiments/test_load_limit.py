@@ -120,6 +120,13 @@ def test_more_threads_are_advised_only_if_requests_queue(clients, advice):
 
 
 @pytest.mark.slow
+def test_more_disks_are_not_advised_for_a_hot_chunk():
+    sections = "pangu: {dataset: {bytes: 1MiB}}\nload: [{kind: read, start: 2s, read_size: 4KiB, clients: 16}]"
+    text, _ = describe(load_text(CELL + sections, overrides=["cluster.machine={disks: 4, disk: hdd-2tb}"]))
+    assert text.endswith("busy (lower cluster.machine.disk.seek)")
+
+
+@pytest.mark.slow
 def test_the_setup_of_a_load_is_not_measured():
     """OTS takes seconds to start, and writes its records. From then on, four clients keep its only thread busy."""
     sections = """pangu: {}
