@@ -62,7 +62,7 @@ def _run_text(text: str) -> Run:
     return simulate(load_data(json.loads(text)))
 
 
-def _lengthen(scenario: Node, factor: float) -> Node:
+def lengthen(scenario: Node, factor: float) -> Node:
     """Return the scenario with ``factor`` times as much time after its warm-up."""
     times = load_data(scenario).scenario
     return scenario | {"duration": f"{times.warmup + round(factor * (times.duration - times.warmup))}ns"}
@@ -85,7 +85,7 @@ def narrow_knob(family: Family, scenario: Node, knob: Remedy) -> Planted | None:
             return None
         if family.metric.endswith("_per_s") and "warmup" in scenario and roomy_speed >= 2 * MIN_SLOWDOWN * speed:
             # Keep as many requests as a case that just binds has: a few dozen would measure only the start of the load.
-            narrowed = _lengthen(narrowed, roomy_speed / speed / MIN_SLOWDOWN)
+            narrowed = lengthen(narrowed, roomy_speed / speed / MIN_SLOWDOWN)
             speed = family.measure_speed(narrowed)
         if roomy_speed >= MIN_SLOWDOWN * speed:
             return Planted(family, narrowed, knob, roomy=roomy, narrow=narrow, slowdown=roomy_speed / speed)

@@ -7,11 +7,13 @@ from dataclasses import dataclass
 from feitian_sim.experiments.bottleneck import Bottleneck, LoadBottleneck, find_bottlenecks
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.remedy import Remedy
-from tests.tools.bottlenecks.planting import Family, Planted, run_scenario
+from tests.tools.bottlenecks.planting import Family, Planted, lengthen, run_scenario
 from tests.tools.bottlenecks.settings import Node, find_values, scale_value, set_value
 
 #: A smaller loss is chance: a changed setting reorders the few hundred requests of a run.
 _NOISE = 0.05
+#: A loss of rate is measured again in a run this many times as long. In a short one, a single batch can exceed the noise.
+_CONFIRMATION_FACTOR = 8
 
 
 @dataclass(frozen=True)
@@ -54,6 +56,13 @@ def follow_remedy(family: Family, scenario: Node, remedy: Remedy) -> float | Non
         return None
 
 
+def _measure_gain(planted: Planted, remedy: Remedy) -> float | None:
+    gain = follow_remedy(planted.family, planted.scenario, remedy)
+    if gain is not None and gain < 1 - _NOISE and planted.family.metric.endswith("_per_s"):
+        return follow_remedy(planted.family, lengthen(planted.scenario, _CONFIRMATION_FACTOR), remedy)
+    return gain
+
+
 def evaluate(planted: Planted) -> Outcome:
     """Read the ``Limit`` of a planted case, and follow each of its remedies."""
     limit = find_limit(planted.family, planted.scenario)
@@ -66,5 +75,5 @@ def evaluate(planted: Planted) -> Outcome:
         remedy.direction == planted.knob.direction and planted.knob.key in find_values(planted.scenario, remedy.key)
         for remedy in remedies
     )
-    gains = {remedy.key: follow_remedy(planted.family, planted.scenario, remedy) for remedy in remedies}
+    gains = {remedy.key: _measure_gain(planted, remedy) for remedy in remedies}
     return Outcome(limit.text, is_named, gains)
