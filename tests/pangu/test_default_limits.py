@@ -50,7 +50,7 @@ def test_limits_of_drains():
         ({}, 1, {}, 72, 1500),
         # A rebuild takes a slot on each of six sources. 15 x 2 / 6: 34 MB/s. 15 x 24 / 6: 405 MB/s.
         ({"redundancy": "rs-6-3"}, 6, BY_SERVERS, 5, 150),
-        ({"redundancy": "rs-6-3"}, 6, {}, 60, 900),
+        ({"redundancy": "rs-6-3"}, 6, {}, 60, 600),
     ],
 )
 def test_rebuild_rate_of_16_hosts_with_24_disks(

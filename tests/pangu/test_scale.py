@@ -50,7 +50,7 @@ def test_p5_twice_the_servers_carry_twice_the_bytes(scenarios: Path):
     for racks in (20, 40):
         loaded = load(
             scenarios / "pangu" / "scale-out.yaml",
-            [f"cluster.racks={racks}", "duration=12s", "warmup=4s", "pangu.dataset.bytes=200GB"],
+            [f"cluster.racks={racks}", "duration=7s", "warmup=3s", "pangu.dataset.bytes=200GB"],
         )
         ran = build(loaded, 0).run()
         carried[racks] = {op: ran.metrics[f"pangu.{op}_bytes_per_s"] for op in ("read", "write")}

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import pytest
 
@@ -26,13 +26,14 @@ CRASH = {"kind": "machine-crash", "at": "30s", "duration": "3m", "target": {"rac
 LOSS = {"kind": "machine-loss", "at": "1m", "target": {"rack": "r1"}}
 DRAIN = {"kind": "machine-decommission", "at": "1m", "target": {"rack": "r5"}}
 RUN = """
+import json
 import sys
 from feitian_sim.kernel import compiled
 compiled.thread_time = lambda: 0.0  # Only the estimates count, so that the speed of this machine does not.
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
-build(load_text(sys.argv[1])).run().metrics
-print("numba" in sys.modules)
+result = build(load_text(sys.argv[1])).run()
+print(json.dumps([result.metrics["pangu.repaired_bytes"], result.digest, "numba" in sys.modules]))
 """
 PRINT_KEY = """
 from feitian_sim.kernel.compiled import _trace
@@ -66,22 +67,33 @@ SCENARIOS = {
 }
 
 
-@pytest.mark.parametrize("name", SCENARIOS)
-def test_a_small_run_with_an_empty_cache_does_not_import_numba(name: str, tmp_path: Path) -> None:
-    environment = {**os.environ, "NUMBA_CACHE_DIR": str(tmp_path), "FEITIAN_COMPILE": "auto", "NUMBA_DISABLE_JIT": "0"}
-    command = [sys.executable, "-c", RUN, SCENARIOS[name]]
-    assert subprocess.check_output(command, cwd=PACKAGE.parent, env=environment, text=True).strip() == "False"
+class FreshRun(NamedTuple):
+    scenario: str
+    repaired_bytes: float
+    digest: str
+    has_imported_numba: bool
 
 
-@pytest.mark.parametrize("name", SCENARIOS)
-def test_compiled_and_interpreted_runs_have_one_digest(name: str) -> None:
-    digests = set()
-    for mode in ("never", "always"):
-        with compiling(mode):
-            result = build(load_text(SCENARIOS[name])).run()
-        assert result.metrics["pangu.repaired_bytes"] > 0
-        digests.add(result.digest)
-    assert len(digests) == 1
+@pytest.fixture(scope="module", params=SCENARIOS)
+def fresh_run(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> FreshRun:
+    """A run in a new process with an empty cache."""
+    scenario = SCENARIOS[request.param]
+    cache = tmp_path_factory.mktemp("cache")
+    environment = {**os.environ, "NUMBA_CACHE_DIR": str(cache), "FEITIAN_COMPILE": "auto", "NUMBA_DISABLE_JIT": "0"}
+    output = subprocess.check_output([sys.executable, "-c", RUN, scenario], cwd=PACKAGE.parent, env=environment)
+    return FreshRun(scenario, *json.loads(output))
+
+
+def test_a_small_run_with_an_empty_cache_does_not_import_numba(fresh_run: FreshRun) -> None:
+    assert not fresh_run.has_imported_numba
+
+
+def test_compiled_and_interpreted_runs_have_one_digest(fresh_run: FreshRun) -> None:
+    assert not fresh_run.has_imported_numba, "the reference must be interpreted"
+    with compiling("always"):
+        result = build(load_text(fresh_run.scenario)).run()
+    assert result.metrics["pangu.repaired_bytes"] == fresh_run.repaired_bytes > 0
+    assert result.digest == fresh_run.digest
 
 
 def test_an_edit_to_an_inlined_function_changes_the_key_of_the_cache(tmp_path: Path) -> None:

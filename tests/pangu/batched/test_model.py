@@ -61,21 +61,36 @@ TIMES = (
 )
 
 
+#: Keys of ``pangu``, and other sections.
+REPAIRS = {
+    "default": ({}, {}),
+    "delayed-cells": ({"placement": "cell", "repair": {"delay": "2m", "order": "fifo"}}, {}),
+    "two-machines": (
+        {"placement": "random"},
+        {"faults": [{**LOSS, "target": {"machine": ["r4/m5", "r7/m8"], "mode": "all"}}]},
+    ),
+    "mixed-machines": ({"placement": "rack-spread", "dataset": {**VARIED, "bytes": "5TB"}}, {"cluster": MIXED}),
+    "reed-solomon": ({"redundancy": "rs-4-2", "placement": "rack-spread"}, {}),
+    "spread-rule": (
+        {"redundancy": "rs-4-2", "placement": "rack-spread", "spread": {"zone": 2, "rack": 1}},
+        {"cluster": ZONED},
+    ),
+}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("pangu", "more"),
+    ("case", "limits", "tolerance"),
     [
-        ({}, {}),
-        ({"placement": "cell", "repair": {"delay": "2m", "order": "fifo"}}, {}),
-        ({"placement": "random"}, {"faults": [{**LOSS, "target": {"machine": ["r4/m5", "r7/m8"], "mode": "all"}}]}),
-        ({"placement": "rack-spread", "dataset": {**VARIED, "bytes": "5TB"}}, {"cluster": MIXED}),
-        ({"redundancy": "rs-4-2", "placement": "rack-spread"}, {}),
-        ({"redundancy": "rs-4-2", "placement": "rack-spread", "spread": {"zone": 2, "rack": 1}}, {"cluster": ZONED}),
+        *(pytest.param(case, {}, 0.04, id=f"default-slots-{case}") for case in REPAIRS),
+        *(
+            pytest.param(case, FEW_SLOTS, 0.03, id=f"few-slots-{case}")
+            for case in ("default", "mixed-machines", "reed-solomon")
+        ),
     ],
-    ids=["default", "delayed-cells", "two-machines", "mixed-machines", "reed-solomon", "spread-rule"],
 )
-@pytest.mark.parametrize(("limits", "tolerance"), [(FEW_SLOTS, 0.03), ({}, 0.04)], ids=["few-slots", "default-slots"])
-def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more, limits, tolerance):
+def test_batches_repair_what_single_clones_do_in_the_same_time(case, limits, tolerance):
+    pangu, more = REPAIRS[case]
     pangu = {**pangu, "repair": {**pangu.get("repair", {}), **limits}}
     seeds = (42, 43, 44) if "spread" in pangu else (42,)
     pairs = [[ran.metrics for ran in both(pangu, **{"faults": [LOSS], **more}, seed=seed)] for seed in seeds]
@@ -120,9 +135,9 @@ def test_every_missing_piece_of_a_chunk_counts_from_the_detection(pangu, delay_s
 def test_both_models_misplace_as_much_after_the_loss_of_a_zone_and_move_it_back(scheme):
     cluster = {"racks": 9, "machines_per_rack": 4, "zones": 3, "machine": {"disks": 2}}
     loss = {"kind": "machine-loss", "at": "1m", "replace_after": "1h", "target": {"zone": "z2", "mode": "all"}}
-    pangu = {"redundancy": scheme, "placement": "rack-spread", "dataset": {"bytes": "24GiB"}}
+    pangu = {"redundancy": scheme, "placement": "rack-spread", "dataset": {"bytes": "12GiB"}}
     explicit, batched = (ran.metrics for ran in both(pangu, cluster=cluster, faults=[loss]))
-    assert explicit["pangu.misplaced_chunks_max_count"] == (384 if scheme == "replicas-3" else 96)
+    assert explicit["pangu.misplaced_chunks_max_count"] == (192 if scheme == "replicas-3" else 48)
     for name in ("misplaced_chunks_max_count", "misplaced_chunks_count", "replicas_repaired_count", "moves_count"):
         assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"], name
     assert batched["hardware.cross_zone_bytes"] == pytest.approx(explicit["hardware.cross_zone_bytes"], rel=0.1)

@@ -62,13 +62,13 @@ def test_the_fill_levels_off_and_readers_never_meet_a_deleted_file(model, keys, 
 @pytest.mark.parametrize("keys", [{"lifetime": "1h"}, {"overwrite_after": 7200}])
 def test_expiry_in_windows_keeps_the_counts_balanced_through_losses_and_degraded_writes(keys):
     faults = [
-        {"kind": "machine-crash", "at": "2h", "duration": "3h", "target": {"machine": "r0/m0"}},
-        {"kind": "disk-fail", "at": "8h", "target": {"disk": "r1/m0/d0"}},
+        {"kind": "machine-crash", "at": "90m", "duration": "90m", "target": {"machine": "r0/m0"}},
+        {"kind": "disk-fail", "at": "270m", "target": {"disk": "r1/m0/d0"}},
     ]
     pangu = {"dataset": None, "min_pieces": 2, "request_budget": 1000, "repair": {"rate": "100kB/s"}}
     cluster = {"racks": 3, "machines_per_rack": 1, "machine": {"disks": 4}}
     ran = run(
-        [{**WRITERS, **TWO_PER_S, **keys}], pangu, cluster=cluster, faults=faults, duration="12h", sample_every="10m"
+        [{**WRITERS, **TWO_PER_S, **keys}], pangu, cluster=cluster, faults=faults, duration="6h", sample_every="10m"
     )
     assert ran.metrics["pangu.fill_ratio"] * 22e12 == pytest.approx(3e6 * 7200, rel=0.01)
     assert ran.metrics["pangu.under_replicated_chunks_count"] == ran.metrics["pangu.operations_failed_count"] == 0

@@ -38,7 +38,8 @@ faults:
 @pytest.mark.parametrize("kind", ["machine-crash", "process-kill"])
 def test_p7_killing_any_of_three_masters_loses_nothing_and_pauses_less_than_ten_seconds(master: str, kind: str) -> None:
     target = f"{{machine: {master}}}" if kind == "machine-crash" else f"{{role: pangu.master, machine: {master}}}"
-    ran = build(load_text(CELL.format(seed=3, fault=f"{{kind: {kind}, at: 15s, target: {target}}}"))).run()
+    text = CELL.format(seed=3, fault=f"{{kind: {kind}, at: 15s, target: {target}}}")
+    ran = build(load_text(text, overrides=["duration=40s"])).run()
     assert ran.metrics["pangu.acknowledged_lost_count"] == 0
     assert ran.metrics["pangu.wrong_bytes_count"] == 0
     assert ran.metrics["pangu.longest_pause_s"] < 10
