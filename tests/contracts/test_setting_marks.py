@@ -69,10 +69,12 @@ def test_every_key_that_can_bind_has_the_direction_that_relieves_it(tmp_path: Pa
         scenario = {"name": "roomy"} | family.draw(Random(1))
         (tmp_path / "roomy.yaml").write_text(json.dumps(scenario))
         acts = {setting.key: setting.acts for setting in list_settings(load(tmp_path / "roomy.yaml", lint=False), {})}
-        unmarked = [knob.key for knob in family.knobs if acts.get(knob.key) not in relieved_by[knob.direction]]
+        numeric = [knob for knob in family.knobs if knob.direction != "enable"]
+        unmarked = [knob.key for knob in numeric if acts.get(knob.key) not in relieved_by[knob.direction]]
         # Only some scenarios of a family have zones.
         wrong |= {key for key in unmarked if find_values(scenario, key)}
-    assert not wrong
+    # More warehouses mean fewer conflicts but also more data, so they must not be changed in a group.
+    assert wrong == {"rds.databases[0].dataset.warehouses"}
 
 
 @pytest.mark.slow

@@ -61,9 +61,11 @@ def _screen(planted: Planted, folder: Path) -> Findings:
 
 
 def _order_families(seed: int) -> list[str]:
-    """Return all families in a random order in which the systems take turns."""
+    """Return the families of numeric settings in a random order in which the systems take turns."""
     by_system: dict[str, list[str]] = {}
     for name in Random(seed).sample(list(FAMILIES), len(FAMILIES)):
+        if any(knob.direction == "enable" for knob in FAMILIES[name].knobs):
+            continue
         by_system.setdefault(FAMILIES[name].metric.partition(".")[0], []).append(name)
     return [name for turn in zip_longest(*by_system.values()) for name in turn if name]
 
