@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import stat
 import warnings
+from functools import lru_cache
 from pathlib import Path
 
 from ruamel.yaml import YAML
@@ -24,6 +25,8 @@ from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, mark
 
 #: A scenario is written by people; a larger file is a mistake.
 MAX_SIZE_BYTES = 1 << 20
+#: The longest text, in characters, whose nodes are cached. They take far more memory than the text.
+_MAX_CACHED_LENGTH = 1 << 15
 
 
 def read(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
@@ -96,15 +99,23 @@ def _shipped(path: Path) -> str:
     return f" (an example has this name: {commands} copies it to {path.stem}.yaml)" if commands else ""
 
 
-def _compose(text: str, name: str) -> Node | None:
+def _compose_nodes(text: str) -> Node | None:
     yaml = YAML(typ="safe", pure=True)
     yaml.max_depth = MAX_DEPTH
+    with warnings.catch_warnings():
+        # YAML 1.2 lets an anchor be defined again.
+        warnings.simplefilter("ignore")
+        root: Node | None = yaml.compose(text)
+        return root
+
+
+#: A study loads the same texts for each of its variants. The nodes are shared, and must not be changed.
+_compose_cached = lru_cache(maxsize=32)(_compose_nodes)
+
+
+def _compose(text: str, name: str) -> Node | None:
     try:
-        with warnings.catch_warnings():
-            # YAML 1.2 lets an anchor be defined again.
-            warnings.simplefilter("ignore")
-            root: Node | None = yaml.compose(text)
-            return root
+        return _compose_cached(text) if len(text) <= _MAX_CACHED_LENGTH else _compose_nodes(text)
     except ReaderError as error:
         before = text[: error.position]
         position = Position(name, before.count("\n") + 1, len(before) - before.rfind("\n"))
