@@ -7,7 +7,7 @@ The recorded digests come from the resolved text of each variant, and the tests 
 also shows that resolving keeps the digest.
 
 By default a variant is one run of the scenario without warm-up, cut to 20 s, with its loads, its first fault and its
-first planned change moved forward so that they happen. Checks are short already and run unchanged. ``OVERRIDES`` has
+first planned change moved forward so that they happen. Scenarios with a check get none of this. ``OVERRIDES`` has
 what a scenario needs beyond that.
 """
 
@@ -64,7 +64,7 @@ OVERRIDES = {
     "overload/retry-storm": "duration=40s",
     "overload/stability-map": "duration=40s",
     "pangu/burst": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB",
-    "pangu/coding": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB duration=40m load[0].arrival.rate=50/s "
+    "pangu/coding": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB duration=40m load[0].arrival.rate=5/s "
     "pangu.survey.bursts=[4] cluster.clients.machines=8",
     "overload/across-layers": "duration=40s faults[0].at=35s",
     "overload/hedged-and-tied-reads": "duration=35s load[0].arrival.rate=20/s",
@@ -77,15 +77,16 @@ OVERRIDES = {
     "pangu/online-beside-repair": "pangu.heartbeat.timeout=5s",
     "pangu/placement": "cluster.machines_per_rack=2 pangu.dataset.bytes=100GB duration=20m "
     "load[0].arrival.rate=100/s cluster.clients.machines=8",
-    "pangu/plan": "pangu.dataset.bytes=100GB faults[0].rate=20/h",
+    "pangu/plan": "pangu.dataset.bytes=100GB faults[0].rate=20/h pangu.request_budget=10000",
     "pangu/rack-power-loss": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=5s",
     "pangu/scale-out": "duration=5s",
     "pangu/ten-petabytes-year": "duration=30d pangu.dataset.bytes=1TB cluster.machines_per_rack=2",
     "pangu/three-zones": "pangu.dataset.bytes=6TB",
     "platform/day-in-the-life": "cluster.machines_per_rack=3 ecs.hosts.count=15 pangu.dataset.bytes=8GB duration=40s",
-    "platform/noisy-neighbour": "duration=50s load[0].start=35s",
+    "platform/noisy-neighbour": "duration=50s load[0].start=35s pangu.dataset.bytes=4GB "
+    "load[1].jobs[0].reduce.instances=8",
     "platform/rack-loss-end-to-end": "duration=40s load[0].start=25s faults[0].at=30s",
-    "platform/zone-outage": "duration=50s faults[0].at=45s",
+    "platform/zone-outage": "duration=80s faults[0].at=45s faults[0].duration=25s",
     "plugins/failure-detector": "duration=50s faults[0].every=10s faults[1].at=40s",
     "plugins/replica-selection": "duration=15s load[0].arrival.rate=100/s",
     "quickstart": "pangu.heartbeat.timeout=5s",
@@ -181,7 +182,7 @@ def short_variant(name: str) -> list[str]:
     """The settings, in the form of ``--set``, that turn a shipped scenario into its short variant."""
     scenario = load(path_of(name), ["validation=null"]).scenario
     if scenario.check is not None:
-        return []
+        return OVERRIDES.get(name, "").split()
     settings = ["validation=null", "runs=1", "warmup=0s"]
     # The batched model simulates months in a second; its variants get less data instead.
     if scenario.duration > _DURATION_NS and not scenario.is_batched:
