@@ -97,6 +97,13 @@ def large_machine(limit_memory: Callable[..., None]) -> None:
 
 
 @pytest.fixture
+def young_collections(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Limits ``gc.collect`` to young objects. A batched run calls it between attempts: a second in a test worker."""
+    collect = gc.collect
+    monkeypatch.setattr(gc, "collect", lambda generation=0: collect(0))
+
+
+@pytest.fixture
 def queue(tmp_path: Path) -> Path:
     """The file of a scenario that takes milliseconds and has chance in it: requests at the cores of one machine."""
     path = tmp_path / "queue.yaml"

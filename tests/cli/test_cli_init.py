@@ -12,6 +12,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.shipped_scenarios import shipped_scenario
 from feitian_sim.scenario import load
 from feitian_sim.scenario.inputs import data_file_names
+from tests.support.scenario.loaded_once import load_once
 from tests.tools.digests import path_of, shipped
 
 
@@ -60,7 +61,7 @@ def test_a_copied_example_has_all_that_it_needs(name: str, tmp_path: Path, capsy
     text = copy.read_text(encoding="utf-8")
     assert (tmp_path / text.partition("\n")[0].partition("$schema=")[2]).is_file()
     assert "scenarios/" not in text
-    original, copied = load(path_of(name)), load(copy)
+    original, copied = load_once(path_of(name)), load(copy, lint=False)
     assert sorted(copied.inputs.values()) == sorted(original.inputs.values())
     # OTS has a key `file` whose value is a size.
     named = set(data_file_names(copied.scenario))

@@ -113,7 +113,7 @@ def test_a_full_disk_while_writing_is_exit_code_2_and_leaves_nothing(queue: Path
 def test_a_signal_in_the_middle_keeps_finished_runs_as_interrupted(queue: Path, number: int, code: int) -> None:
     out = queue.parent / "out"
     process = subprocess.Popen(
-        [*FEITIAN, "run", str(queue), "--runs", "90000", "-o", str(out), "--quiet"],
+        [*FEITIAN, "run", str(queue), "--runs", "5000", "-o", str(out), "--quiet"],
         stderr=subprocess.PIPE,
         text=True,
     )
@@ -131,7 +131,7 @@ def test_a_signal_in_the_middle_keeps_finished_runs_as_interrupted(queue: Path, 
 @pytest.mark.slow
 def test_a_second_run_into_the_same_folder_is_notified(queue: Path) -> None:
     out = queue.parent / "out"
-    command = [*FEITIAN, "run", str(queue), "--runs", "90000", "-o", str(out), "--quiet"]
+    command = [*FEITIAN, "run", str(queue), "--runs", "5000", "-o", str(out), "--quiet"]
     first = subprocess.Popen(command, stderr=subprocess.DEVNULL)
     wait_until(lambda: list(out.glob(".queue-*.partial")))
     second = subprocess.run(command, capture_output=True, text=True, check=False)

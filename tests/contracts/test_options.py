@@ -13,7 +13,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.fuxi import lint as fuxi_lint
 from feitian_sim.pangu import lint as pangu_lint
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.scenario import Loaded, load, load_text
+from feitian_sim.scenario import Loaded, load_text
 from feitian_sim.scenario.lint.batched_limits import left_out
 from feitian_sim.scenario.lint.ineffective_options import RULES as GENERAL_RULES
 from feitian_sim.scenario.platform.wiring import build
@@ -21,6 +21,7 @@ from feitian_sim.services.ecs import lint as ecs_lint
 from feitian_sim.services.ots import lint as ots_lint
 from feitian_sim.services.rds import lint as rds_lint
 from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
+from tests.support.scenario.loaded_once import load_once
 
 RULES = (
     *GENERAL_RULES,
@@ -226,7 +227,7 @@ def test_setting_one_key_of_the_masters_log_keeps_the_other_defaults():
 def test_shipped_scenarios_have_no_ineffective_options(scenarios: Path):
     files = [file for file in scenarios.rglob("*.yaml") if "regressions" not in file.parts]
     files += (PACKAGE / "cli" / "templates").glob("*.yaml")
-    assert [(file.name, found) for file in files if (found := _ineffective(load(file)))] == []
+    assert [(file.name, found) for file in files if (found := _ineffective(load_once(file)))] == []
 
 
 # Options with an effect that no other test shows

@@ -18,6 +18,7 @@ from feitian_sim.trust import Trust, trusting
 SCENARIO = """
 name: subclass
 duration: 40s
+sample_every: 20s
 cluster: {racks: 4, machines_per_rack: 2, machine: {disks: 2, disk: {capacity: 2GB}}}
 pangu:
   model: batched
@@ -71,6 +72,7 @@ def observe(folder: Path, *settings: str) -> tuple[list[str], str | None]:
 
 
 @pytest.mark.parametrize(("key", "kind", "setting"), CASES)
+@pytest.mark.usefixtures("young_collections")
 def test_an_empty_subclass_has_the_warnings_and_the_digest_of_its_parent(tmp_path, key, kind, setting):
     reference = write_subclass(tmp_path, TABLES[key][kind])
     settings = SETTINGS[key][setting]

@@ -13,8 +13,9 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.shipped_scenarios import shipped_scenario
 from feitian_sim.kernel import MissingDataError
-from feitian_sim.scenario import load, scenario_schema
+from feitian_sim.scenario import scenario_schema
 from tests.support.outside_data import skip_without
+from tests.support.scenario.loaded_once import load_once
 from tests.tools.digests import FAST, SCENARIOS, from_resolved, path_of, recorded, shipped
 from tests.tools.metric_properties import check
 
@@ -33,7 +34,7 @@ _TEMPLATES = sorted((Path(feitian_sim.__file__).parent / "cli" / "templates").gl
 @pytest.mark.parametrize("path", [*map(path_of, shipped()), *_TEMPLATES], ids=lambda path: "/".join(path.parts[-2:]))
 def test_resolving_is_idempotent(path: Path):
     """The resolved text gives the same model, text, hash and warnings."""
-    source = load(path)
+    source = load_once(path)
     again = from_resolved(source)
     assert again.scenario == source.scenario
     assert json.dumps(again.resolved_data()) == json.dumps(source.resolved_data())

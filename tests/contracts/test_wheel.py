@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -53,9 +54,12 @@ def test_the_wheel_has_the_package_and_the_scenarios_and_nothing_else(installed:
 
 
 @pytest.mark.slow
-def test_the_wheel_works_in_an_empty_folder(installed: Path, tmp_path: Path):
+def test_the_wheel_works_in_an_empty_folder(installed: Path, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory):
+    # In a copy, the commands may leave bytecode for each other.
+    installed = shutil.copytree(installed, tmp_path_factory.mktemp("copy") / "site")
+
     def feitian(*arguments: str) -> str:
-        environment = os.environ | {"PYTHONPATH": str(installed), "PYTHONDONTWRITEBYTECODE": "1", "COLUMNS": "200"}
+        environment = os.environ | {"PYTHONPATH": str(installed), "PYTHONDONTWRITEBYTECODE": "", "COLUMNS": "200"}
         command = [sys.executable, "-m", "feitian_sim", *arguments]
         done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True)
         assert done.returncode == 0, done.stderr

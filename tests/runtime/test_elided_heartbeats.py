@@ -53,19 +53,19 @@ def test_elided_heartbeats_keep_as_many_connections_as_explicit_ones(scenarios: 
 
     def connections(elide: str) -> list[int]:
         nonlocal machines
-        settings = ["load=[]", "check=null", "duration=30m", f"pangu.heartbeat.elide={elide}"]
+        settings = ["load=[]", "check=null", "duration=5m", "kuafu.idle=50s", f"pangu.heartbeat.elide={elide}"]
         platform = build(load(scenarios / "check" / "pangu.yaml", settings), 0)
         machines, found = len(platform.datacenter.machines), []
-        for minute in (0, 6, 7, 14):
-            platform.sim.run_until(minute * 60 * SECOND)
+        for time_s in (0, 60, 70, 140):
+            platform.sim.run_until(time_s * SECOND)
             found.append(len(platform.kuafu.open_connections))
-            if minute == 6:
+            if time_s == 60:
                 platform.datacenter.machines[-1].crash("test")
-            if minute == 7:
+            if time_s == 70:
                 platform.datacenter.machines[-1].restart()
         return found
 
     elided = connections("true")
     assert elided == connections("false")
-    # One from each other machine to that of the master, though none has been used for six minutes.
+    # One from each other machine to that of the master, though none has been used for longer than kuafu.idle.
     assert elided[1] >= machines - 1

@@ -151,7 +151,7 @@ def test_a_package_comes_from_a_peer_in_the_own_zone():
     [([], True), (["pangu.spread.zone=3"], False), (["fuxi.masters=2", "nuwa.servers=4"], False)],
 )
 def test_a_zone_stays_out_only_within_the_budget(overrides: list[str], stays_out: bool):
-    generator = TrialGenerator(load(_CHECK, overrides))
+    generator = TrialGenerator(load(_CHECK, [*overrides, "check.randomize=false"]))
     drawn = {
         (line["kind"], "duration" not in line, line["target"]["zone"])
         for seed in range(60)

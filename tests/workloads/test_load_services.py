@@ -200,7 +200,7 @@ def test_two_of_five_cost_nothing_and_three_stop_writes_and_lose_nothing(killed:
         "faults: [{kind: process-kill, at: 5s, restart_after: 8s, "
         f"target: {{role: nuwa.server, mode: fixed, value: {killed}}}}}]\n"
     )
-    ran = platform(MIX + faults, "25s", racks=5, seed=seed).run()
+    ran = platform(MIX + faults, "20s", racks=5, seed=seed).run()
     assert ran.metrics["nuwa.acknowledged_lost_count"] == 0
     assert (ran.metrics["nuwa.write_pause_s"] >= 8) is stops
     if not stops:

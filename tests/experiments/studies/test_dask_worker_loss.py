@@ -22,8 +22,8 @@ if TYPE_CHECKING:
     from distributed import Client
 
 _STUDIES = {
-    "sweep": (QUEUE.replace("duration: 20s", "duration: 10m"), ["--set=cluster.machine.cores=1,2,4", "--runs=2"]),
-    "plan": (SMALL, [f"--set={QUICK_REPAIR}"]),
+    "sweep": (QUEUE.replace("duration: 20s", "duration: 2m"), ["--set=cluster.machine.cores=1,2,4", "--runs=2"]),
+    "plan": (SMALL, [f"--set={QUICK_REPAIR}", "--set=plan.keep=[redundancy, placement, repair]"]),
 }
 
 
@@ -31,7 +31,7 @@ _STUDIES = {
 def client() -> Iterator[Client]:
     from distributed import Client, LocalCluster
 
-    cluster = LocalCluster(n_workers=3, threads_per_worker=1, dashboard_address=None, silence_logs=50)
+    cluster = LocalCluster(n_workers=2, threads_per_worker=1, dashboard_address=None, silence_logs=50)
     with cluster, Client(cluster, set_as_default=False) as connected:
         yield connected
 

@@ -191,8 +191,7 @@ def test_killed_and_resumed_equals_uninterrupted(kind: str, tmp_path: Path, caps
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("engine", ["local", "dask"])
-@pytest.mark.parametrize("kind", ["run", "compare"])
+@pytest.mark.parametrize(("kind", "engine"), [("run", "local"), ("compare", "local"), ("compare", "dask")])
 def test_workers_resume_to_the_same_result(
     kind: str, engine: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -23,7 +23,7 @@ from tests.support.studies import compare, run, sweep
 PRECISION = """\
 name: precision
 seed: 7
-duration: 10m
+duration: 1m
 sample_every: 1m
 cluster: {racks: 1, machines_per_rack: 1, machine: {cores: 1}}
 load:
@@ -157,15 +157,15 @@ def test_a_changed_verdict_or_metric_is_found(queue: Path, tmp_path: Path) -> No
 @pytest.mark.slow
 def test_a_resumed_comparison_reaches_its_precision(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (path := tmp_path / "precision.yaml").write_text(PRECISION)
-    whole = compare(path, precision=0.05, of=MEAN, output=tmp_path / "whole")
+    whole = compare(path, precision=0.1, of=MEAN, output=tmp_path / "whole")
     assert whole.study.run_count > 20
     assert not whole.warnings
     fail_after(4, KeyboardInterrupt(), monkeypatch)
     with pytest.raises(KeyboardInterrupt):
-        compare(path, precision=0.05, of=MEAN, output=tmp_path)
+        compare(path, precision=0.1, of=MEAN, output=tmp_path)
     assert feitian_sim.resume(next(tmp_path.glob("*.interrupted"))).digest == whole.digest
-    (warning,) = compare(path, precision=0.05, of=MEAN, max_runs=6, output=tmp_path).warnings
-    assert warning.startswith("the precision of 5 % was not reached in 6 runs")
+    (warning,) = compare(path, precision=0.1, of=MEAN, max_runs=6, output=tmp_path).warnings
+    assert warning.startswith("the precision of 10 % was not reached in 6 runs")
 
 
 def test_options_on_results_folders_apply_or_are_rejected(

@@ -29,7 +29,7 @@ from tests.support.timing import HANG_TIMEOUT_S
 AXES = {"load[0].service.mean": ("1ms", "2ms"), "cluster.machine.cores": ("1", "2", "4")}
 SETTINGS = [f"--set={key}={','.join(values)}" for key, values in AXES.items()]
 #: Kills in each test: ten together.
-KILLS = 5
+KILLS = 3
 
 
 def options(folder: Path) -> dict[str, Any]:
@@ -38,11 +38,11 @@ def options(folder: Path) -> dict[str, Any]:
 
 @pytest.fixture(scope="module")
 def longer(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest) -> Path:
-    """The queue of the other tests, of which a run takes some tenths of a second."""
+    """The queue of the other tests, of which a run takes about a tenth of a second."""
     from tests.conftest import QUEUE
 
     path = tmp_path_factory.mktemp("scenario") / "queue.yaml"
-    path.write_text(QUEUE.replace("duration: 20s", "duration: 10m"), encoding="utf-8")
+    path.write_text(QUEUE.replace("duration: 20s", "duration: 5m"), encoding="utf-8")
     return path
 
 

@@ -13,8 +13,8 @@ def brute_force(paths: list[list[int]], capacity: list[float], weight: list[floa
         growing = [flow for flow, value in enumerate(rate) if value is None]
         levels: list[Fraction] = []
         for link, room in enumerate(exact_capacity):
-            demand = sum(Fraction(weight[flow]) * paths[flow].count(link) for flow in growing)
-            used = sum((value or 0) * paths[flow].count(link) for flow, value in enumerate(rate))
+            demand = sum(Fraction(weight[flow]) * paths[flow].count(link) for flow in growing if link in paths[flow])
+            used = sum((value or 0) * paths[flow].count(link) for flow, value in enumerate(rate) if link in paths[flow])
             levels.append((room - used) / demand if demand else Fraction(10**30))
         bound = {flow: min(levels[link] for link in paths[flow]) for flow in growing}
         for flow in growing:
