@@ -12,6 +12,7 @@ from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.swarm.swarm import PROFILES
+from feitian_sim.faults.swarm.trigger_sampler import TriggerKinds
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.lint.rules import targets_exist
@@ -43,12 +44,18 @@ _ODD_CLUSTERS = {
 }
 
 
-def _cell(budget: str, profile: str = "swarm") -> TrialGenerator:
-    return TrialGenerator(load_text(_CELL.replace("BUDGET", budget)), profile)
+def _cell(budget: str, profile: str = "swarm", overrides: tuple[str, ...] = ()) -> TrialGenerator:
+    return TrialGenerator(load_text(_CELL.replace("BUDGET", budget), overrides=overrides), profile)
 
 
 def _drawn(generator: TrialGenerator, seeds: int) -> tuple[str, ...]:
     return tuple(sorted({line["kind"] for seed in range(seeds) for line in generator.trial(seed).faults}))
+
+
+@pytest.fixture(scope="module")
+def trigger_kinds() -> TriggerKinds:
+    """The census takes two runs, and does not depend on the profile."""
+    return _cell("{servers_down: 1}").trigger_kinds
 
 
 @pytest.mark.slow
@@ -68,8 +75,10 @@ def test_the_shipped_checks_draw_every_kind():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("profile", [profile for profile in PROFILES if profile != "swarm"])
-def test_a_profile_draws_the_kinds_that_it_names(profile: str):
-    generator = _cell("{servers_down: 1}", profile)
+def test_a_profile_draws_the_kinds_that_it_names(profile: str, trigger_kinds: TriggerKinds):
+    # Drawn settings take most of the time, and the faults have streams of their own.
+    generator = _cell("{servers_down: 1}", profile, overrides=("check.randomize=false",))
+    generator.trigger_kinds = trigger_kinds
     assert _drawn(generator, 100) == generator.fault_kinds
 
 
