@@ -84,7 +84,7 @@ class MachineConfig(StrictModel):
         description="NIC speed, each way, in bandwidth units; default 10Gbit/s. Source: the usual NIC of "
         "storage machines since about 2015 (the cluster of VLDB 2014 had two of 1 Gbit/s).",
     )
-    gpus: int | None = Field(
+    gpus: Annotated[int | None, Acts.CAPACITY] = Field(
         default=None,
         ge=0,
         description="GPUs (count); default none. Source: the machines of VLDB 2014 had none.",

@@ -14,7 +14,7 @@ from feitian_sim.kernel.setting_marks import Acts, Basis
 class StorageConfig(StrictModel):
     """Storage of partitions: memtables, sorted files, and how they are merged."""
 
-    memtable: Annotated[Size, Threshold("2kB", "64kB")] = Field(
+    memtable: Annotated[Size, Threshold("2kB", "64kB"), Acts.CAPACITY] = Field(
         default=written("64MiB"),
         gt=0,
         description="Size of the writes after which a partition writes its memtable to a sorted file, in size units; "
