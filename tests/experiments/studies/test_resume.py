@@ -28,7 +28,7 @@ from tests.support.timing import HANG_TIMEOUT_S
 
 AXES = {"load[0].service.mean": ("1ms", "2ms"), "cluster.machine.cores": ("1", "2", "4")}
 SETTINGS = [f"--set={key}={','.join(values)}" for key, values in AXES.items()]
-#: Kills in each test: ten together.
+#: Kills in each test.
 KILLS = 3
 
 
