@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import math
 import time
 from collections.abc import Callable, Collection, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple
 
@@ -14,8 +13,7 @@ import pytest
 from feitian_sim.experiments.check.cost_limits import scenario_limits
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrinker, Shrunk
-from feitian_sim.experiments.check.trial import Trial, TrialGenerator
-from feitian_sim.kernel import Fact, Simulation
+from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.scenario import load
 from feitian_sim.scenario.invariants import known_ids
 
@@ -98,8 +96,8 @@ def planted(mutant: Mutant) -> Iterator[Counter]:
 
 
 _generators: dict[tuple[str, str, bool], TrialGenerator] = {}
-#: Until when a trial is known to hold without any bug, by scenario, profile, seed and invariants: many bugs share one.
-_holds_until_ns: dict[tuple[str, str, int, tuple[str, ...] | None], float] = {}
+#: Whether a trial fails without any bug, by scenario, profile, seed and invariants: many bugs are found by the same one.
+_fails_anyway: dict[tuple[str, str, int, tuple[str, ...] | None], bool] = {}
 
 
 def generator_of(mutant: Mutant) -> TrialGenerator:
@@ -117,42 +115,10 @@ def generator_of(mutant: Mutant) -> TrialGenerator:
     return _generators[key]
 
 
-class _Stopped(BaseException):
-    """Ends a run without its final checks. An ``Exception`` would count as a finding."""
-
-
-def _holds_without_bug(mutant: Mutant, trial: Trial, until_ns: float) -> bool:
-    """Whether the trial violates no invariant up to ``until_ns`` if the bug is not planted."""
-    key = (mutant.scenario, mutant.profile, trial.seed, trial.invariants)
-    if _holds_until_ns.get(key, -1) >= until_ns:
-        return True
-    is_stopped = False
-
-    def stop_if_due(now_ns: int, _: Fact) -> None:
-        nonlocal is_stopped
-        # Only once: the processes of a stopped run may emit facts when they are freed.
-        if now_ns > until_ns and not is_stopped:
-            is_stopped = True
-            raise _Stopped
-
-    def observe(sim: Simulation) -> None:
-        # A timer or a shorter duration would change the drawn order of simultaneous events.
-        sim.facts.observe(lambda _: stop_if_due)
-
-    with suppress(_Stopped):
-        finding = evaluate_trial(generator_of(mutant), trial, observe if until_ns < math.inf else None)
-        if finding.failed and not is_stopped:
-            return False
-    _holds_until_ns[key] = until_ns if is_stopped else math.inf
-    return True
-
-
-def hunted(
-    mutant: Mutant, first: int, maximum: int, without: Collection[str] = (), *, margin_ns: float = math.inf
-) -> Hunted:
+def hunted(mutant: Mutant, first: int, maximum: int, without: Collection[str] = ()) -> Hunted:
     """Look at seeds from ``first`` on, ``maximum`` of them, until one fails; ``without``: invariants that are switched off.
 
-    A seed that fails without the bug as well, at most ``margin_ns`` later than with it, counts for nothing.
+    A seed that fails without the bug as well counts for nothing.
     """
     generator, started_s = generator_of(mutant), time.process_time()
     watched = generator.check.invariants or known_ids()
@@ -167,9 +133,12 @@ def hunted(
         hits += counter.hits
         # An error of the platform's own code cannot be switched off, but passed over.
         caught = finding.failed and finding.invariant not in without
-        if caught and not _holds_without_bug(mutant, trial, finding.time_ns + margin_ns):
-            caught = False
-            innocent += 1
+        if caught:
+            key = (mutant.scenario, mutant.profile, seed, evaluating)
+            if key not in _fails_anyway:
+                _fails_anyway[key] = evaluate_trial(generator, trial).failed
+            if _fails_anyway[key]:
+                caught, innocent = False, innocent + 1
         if caught:
             break
     return Hunted(caught, seed - first + 1, finding, hits, time.process_time() - started_s, innocent)

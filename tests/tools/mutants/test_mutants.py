@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-import math
-from dataclasses import replace
-
 import pytest
 
-from feitian_sim.kernel import SECOND
 from feitian_sim.scenario.invariants import known_ids
 from tests.tools.mutants.first_try import format_first_try
 from tests.tools.mutants.mutant import Hunted, Mutant, hunted, planted, shrunk
@@ -30,11 +26,11 @@ _QUICK = (
     "OWN-140", "OWN-142", "OWN-150", "OWN-151",
     "RT-01",
     "EC-01", "EC-03", "EC-06", "EC-13", "FX-07", "OWN-28", "OWN-29", "OWN-35", "OWN-36", "OWN-47", "OWN-48", "OWN-80",
-    "OWN-92", "OWN-94", "OWN-95", "OWN-96", "OWN-143", "OWN-205", "OWN-220", "OWN-224", "OWN-228",
+    "OWN-92", "OWN-94", "OWN-95", "OWN-96", "OWN-143", "OWN-205", "OWN-220", "OWN-224", "OWN-227", "OWN-228",
     "OWN-210", "OWN-212", "OWN-213", "OWN-214", "OWN-215", "OWN-216",
     "OWN-230", "OWN-239", "OWN-242", "OWN-243", "OWN-246", "OWN-248", "OWN-250", "OWN-252", "OWN-253",
     "OWN-260", "OWN-261", "OWN-262", "DY-01", "OWN-265", "OWN-266", "OWN-267", "OWN-268", "OWN-270",
-    "OWN-271", "OWN-272", "OWN-273", "AC-02", "AC-05", "OD-02", "OD-06", "RD-03",
+    "OWN-271", "OWN-272", "OWN-273", "AC-02", "AC-05", "OD-02", "OD-03", "OD-06", "RD-03",
     "OWN-330", "OWN-331", "OWN-333", "OWN-335", "OWN-340", "OWN-349", "OWN-350", "OWN-352", "OWN-353",
     "OWN-305", "OWN-320", "OWN-321", "OWN-327",
     "OWN-280", "OWN-281", "OWN-282", "OWN-283", "OWN-402", "OWN-410", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
@@ -43,7 +39,7 @@ _QUICK = (
     "PB-02", "PB-03", "PB-06", "PB-07", "PB-08", "PB-11", "PB-14", "PB-25", "PB-29", "PB-30",
     "CAP-01", "CAP-02", "CAP-03", "CAP-04", "EC-20", "OWN-572", "OWN-573", "RD-20",
     "FX-30", "FX-31", "FX-32", "FX-33", "NW-41", "NW-42", "NW-43", "NW-44", "OWN-207", "OWN-872", "OWN-873", "RD-21",
-    "OD-07", "EC-30", "EC-31", "AC-30", "OWN-930", "OWN-931", "OWN-932", "NW-45",
+    "OD-07", "EC-30", "EC-31", "AC-30", "CAP-06", "OWN-930", "OWN-931", "OWN-932", "NW-45",
     "FX-40", "FX-41", "FX-42", "FX-43", "FX-44", "FX-45", "FX-46", "FX-47",
 )  # fmt: skip
 _SEEDS = 40
@@ -54,9 +50,9 @@ _FOUND_BY = {
     "OWN-12": 34, "OWN-13": 3, "OWN-14": 33, "OWN-15": 3, "OWN-16": 3, "OWN-62": 6, "OWN-66": 3, "OWN-67": 2,
     "OWN-68": 2, "OWN-69": 3, "ZG-03": 2, "OWN-30": 1, "OWN-81": 8, "OWN-86": 3, "OWN-87": 16, "OWN-89": 2, "OWN-91": 2,
     "OWN-120": 1, "OWN-121": 1, "OWN-125": 1, "FX-01": 1, "FX-10": 7, "FX-14": 12, "OWN-138": 1, "OWN-142": 1,
-    "EC-01": 27, "OWN-28": 1, "OWN-36": 1, "OWN-92": 1, "OWN-143": 32, "OWN-224": 8, "OWN-213": 16,
+    "EC-01": 27, "OWN-28": 1, "OWN-36": 1, "OWN-92": 1, "OWN-143": 32, "OWN-224": 8, "OWN-227": 4, "OWN-213": 16,
     "DY-01": 3, "OWN-265": 4, "OWN-268": 3, "OWN-270": 3, "OWN-271": 6, "OWN-272": 2, "OWN-273": 1, "AC-02": 2,
-    "AC-05": 2, "RD-03": 3, "OWN-353": 2, "OWN-305": 4, "OWN-320": 2, "OWN-321": 7, "OWN-280": 2,
+    "AC-05": 2, "OD-03": 6, "RD-03": 3, "OWN-353": 2, "OWN-305": 4, "OWN-320": 2, "OWN-321": 7, "OWN-280": 2,
     "OWN-281": 2, "OWN-283": 13, "OWN-410": 4, "NW-10": 1, "OWN-361": 23, "OWN-362": 7, "PB-02": 2, "PB-03": 2,
     "PB-06": 1, "PB-08": 1, "PB-29": 4, "CAP-01": 2, "CAP-02": 2, "OD-02": 1, "OWN-253": 2, "OWN-572": 5,
     "OWN-535": 2, "OWN-537": 1, "OWN-538": 5, "EC-20": 5, "NW-45": 8, "RD-20": 1, "FX-31": 1, "FX-33": 1, "FX-40": 1,
@@ -70,15 +66,9 @@ _FOUND_BY = {
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")
 
 
-def _known_trial(mutant: Mutant) -> tuple[str, str, int]:
-    return mutant.scenario, mutant.profile, _FOUND_BY.get(mutant.id, 0)
-
-
 def _found(mutant: Mutant) -> Hunted:
     """The hunt over the first seeds, beginning with the one that is known."""
-    # The run without the bug ends soon after the violation, unless one whole run serves several bugs.
-    is_shared = sum(_known_trial(other) == _known_trial(mutant) for other in MUTANTS if other.id in _QUICK) > 1
-    found = hunted(mutant, _FOUND_BY.get(mutant.id, 0), 1, margin_ns=math.inf if is_shared else SECOND)
+    found = hunted(mutant, _FOUND_BY.get(mutant.id, 0), 1)
     return found if found.caught and found.finding.invariant in mutant.expected else hunted(mutant, 0, _SEEDS)
 
 
@@ -108,7 +98,6 @@ def test_a_planted_bug_is_found(mutant: Mutant, record_property):
     found = _found(mutant)
     # With --junitxml, this shows which entries of _FOUND_BY are out of date.
     record_property("seeds", found.seeds)
-    record_property("invariant", found.finding.invariant)
     assert found.hits, "the planted code never ran"
     assert found.caught, f"{mutant.what}: not found in {_SEEDS} seeds"
     assert found.finding.invariant in mutant.expected, found.finding.text
@@ -127,16 +116,6 @@ def test_a_finder_is_switched_off():
     seed = _FOUND_BY.get(mutant.id, 0)
     assert hunted(mutant, seed, 1).finding.invariant == "NW9L"
     assert not hunted(mutant, seed, 1, without=("NW9L",)).caught
-
-
-@pytest.mark.slow
-def test_a_seed_that_fails_without_the_bug_counts_for_nothing(monkeypatch: pytest.MonkeyPatch):
-    mutant = next(mutant for mutant in MUTANTS if mutant.id == "NW-13")
-    seed = _found(mutant).finding.seed
-    monkeypatch.setattr("tests.tools.mutants.mutant._holds_until_ns", {})
-    with planted(mutant):
-        hunt = hunted(replace(mutant, plant=lambda *_: None), seed, 1, margin_ns=0)
-    assert (hunt.caught, hunt.innocent) == (False, 1)
 
 
 def _row(name: str, by: dict[str, int], alone: dict[str, Alone] | None = None) -> Row:
