@@ -92,7 +92,9 @@ def test_show_replaces_the_headlines_and_all_prints_everything(
     incident: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     _run(incident, "--no-figures", "--set", "show=[pangu.servers_dead_count, pangu.read_latency_s]")
-    shown = capsys.readouterr().out.partition("Metrics")[2].partition("Run ")[0].splitlines()[1:]
+    *shown, note = capsys.readouterr().out.partition("Metrics")[2].partition("Run ")[0].splitlines()[1:]
+    # The timeline still shows the repair time.
+    assert note.startswith("Note     repair times hold for this fill only")
     names = ["pangu.servers_dead_count", "pangu.read_latency_s.p99"]
     assert [line.split()[-1] for line in shown] == names
     _run(incident, "--no-figures", "--all")
