@@ -80,7 +80,7 @@ class Evaluation:
     checks: list[RequirementCheck] = field(default_factory=list)
     #: By stage: why it has no figures, or what qualifies them.
     notes: dict[Stage, str] = field(default_factory=dict)
-    #: By stage: the limiting resource and its key.
+    #: By stage: the limiting resource and its keys, separated by commas.
     limits: dict[Stage, tuple[str, str]] = field(default_factory=dict)
     #: The ``nines``, ``time_at_risk_s``, ``is_restored`` and ``p99_s`` of a :class:`~.document.Candidate`.
     figures: dict[str, Any] = field(default_factory=dict)
@@ -327,7 +327,8 @@ class Evaluator:
         if isinstance(document, str):
             return self._fail(evaluation, "durability", document)
         if limit := document["bottleneck"]:
-            evaluation.limits["durability"] = limit["resource"], limit["key"]
+            keys = [limit["key"], *(key for _, key in limit["alternatives"])]
+            evaluation.limits["durability"] = limit["resource"], ", ".join(keys)
         no_estimate = (
             f"the durability methods give no estimate: {document['remedy']}" if document["method"] is None else ""
         )
@@ -413,7 +414,8 @@ class Evaluator:
             each.result is not Result.MET and "latency" in each.expectation.metric for each in evaluation.checks
         )
         if limit := load_bottleneck(means) if is_slow else detection_bottleneck(means) or repair_bottleneck(means):
-            evaluation.limits["incident"] = limit.resource, limit.key
+            keys = [limit.key, *(remedy.key for remedy in limit.alternatives)]
+            evaluation.limits["incident"] = limit.resource, ", ".join(keys)
 
     def _sample_sizes(self, units: int) -> list[str]:
         """Return the requests and rows that one incident needs, unless stated. The defaults are for any run."""
