@@ -143,7 +143,7 @@ def _list_undetected(run: Tables, onsets_s: Sequence[float]) -> list[Interval]:
         detected_s.setdefault(onsets_s[bisect_right(onsets_s, time_s) - 1], time_s)
     for detection in find_detections(run, "fuxi.machine_lost", "machine", onsets_s[0]):
         detected_s.setdefault(detection.fault_s, detection.detected_s)
-    # What is found after a fault has ended, as by a new master, still starts a repair. But nobody waited for it.
+    # What is found after a fault has ended, as by a new master, still starts a repair. No client waited for it.
     ends_s = {fault.start_s: fault.end_s for fault in sorted(fault_windows(run, np.inf), key=attrgetter("end_s"))}
     return [
         (time_s if fault_s < ends_s.get(fault_s, np.inf) < time_s else fault_s, time_s)
