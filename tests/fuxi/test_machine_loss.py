@@ -40,3 +40,14 @@ def test_a_loss_that_only_the_next_master_detects_is_reported_once():
     (lost_s,) = tables.column("fuxi.machine_lost", "time_s")
     assert 50 < lost_s < 60
     assert tables.column("fuxi.machine_lost", "silent_s")[0] < 35
+
+
+def test_a_machine_that_returns_under_the_next_master_is_reported():
+    """The first master declares it lost at about 40 s. It is back before the second one has waited for 30 s."""
+    faults = (
+        "faults=[{kind: machine-crash, at: 10s, duration: 60s, target: {machine: r3/m2}},"
+        " {kind: process-kill, at: 50s, restart_after: 1s, target: {leader: fuxi.master}}]"
+    )
+    tables = build(load_text(LOST_IN_A_FAILOVER, overrides=[faults])).run().tables
+    (back_s,) = tables.column("fuxi.machine_back", "time_s")
+    assert 70 <= back_s < 75

@@ -98,7 +98,6 @@ class Machines:
     def _take_in(self, machine: MachineState, message: Hello, now_ns: int) -> None:
         """Add a machine to the scheduler, together with the processes that already run there."""
         context = self._context
-        was_lost = machine.standing == "lost"
         machine.standing = "up"
         machine.capacity = message.capacity
         for running in message.running:
@@ -107,8 +106,8 @@ class Machines:
                 context.check_unclaimed(app, machine)
         context.settle_claims(machine, now_ns)
         moves = context.scheduler.machine_up(machine.index, machine.capacity)
-        if was_lost:
-            context.emit(MachineBack(machine.name))
+        # An earlier master may have declared it lost. LossFilter drops the fact if none has.
+        context.emit(MachineBack(machine.name))
         context.apply(moves, now_ns)
 
     def _adopt(self, machine: MachineState, running: Running, count: int) -> None:
