@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, insort
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 
@@ -189,8 +190,20 @@ def _has_repairs(tables: Tables) -> bool:
     return tables.count(_REPAIR) > 0 or isinstance(repair_total(0.0, tables), AtLeast)
 
 
+def _count_dead_servers(tables: Tables) -> float:
+    """Count each server once for each registration after which it was declared dead."""
+    registered_s: dict[str, list[float]] = {}
+    for kind in ("pangu.server_returned", "pangu.joined"):
+        for server, time_s in zip(tables.column(kind, "server"), tables.column(kind, "time_s"), strict=True):
+            insort(registered_s.setdefault(server, []), time_s)
+    verdicts = zip(
+        tables.column("pangu.server_dead", "server"), tables.column("pangu.server_dead", "time_s"), strict=True
+    )
+    return float(len({(server, bisect_left(registered_s.get(server, []), time_s)) for server, time_s in verdicts}))
+
+
 def detection_s(tables: Tables) -> Measured:
-    """Seconds from each crash of a server's machine until the server is declared dead."""
+    """Seconds from each crash of a server's machine until the first master declares the server dead."""
     # At the same instant, a restart sorts first and a death last.
     kinds = {
         "hardware.machine_restarted": "machine",
@@ -210,7 +223,7 @@ def detection_s(tables: Tables) -> Measured:
         elif step == 1:
             down_since_s[name] = time_s
         elif name in down_since_s:
-            waits.append(float(time_s - down_since_s[name]))
+            waits.append(float(time_s - down_since_s.pop(name)))
     return tables.durations(np.array(waits) if waits else None, "pangu.server_dead")
 
 
@@ -556,8 +569,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.servers_dead_count",
         "",
-        "Number of pangu.server_dead facts.",
-        count("pangu.server_dead"),
+        "Number of pangu.server_dead facts, without those by which a new master repeats the verdict of an earlier one.",
+        _count_dead_servers,
         label="chunk servers declared dead",
         category="failure",
         better="lower",
