@@ -61,9 +61,17 @@ _MADE_OF: tuple[KeyPath, ...] = (("cluster", "machine"), ("cluster", "machines")
 _MAX_MACHINES = 200_000
 _MAX_DISKS = 2_000_000
 _MAX_CORES = 100_000
+#: Of memory, and of disk space: sums over the cluster must fit into 64 bits.
+_MAX_BYTES = 9 * 10**18
 _MAX_CHUNKS = 2_000_000_000
 _MAX_SAMPLES = 1_000_000
 _MAX_CLIENTS = 1_000_000
+#: What is counted, for the keys whose value is not that count.
+_COUNTED: dict[str | int, str] = {
+    "bytes": "chunks (bytes over pangu.chunk_size) are",
+    "memory": "bytes in all machines are",
+    "disk": "bytes on all disks are",
+}
 _LOAD_KEYS = (
     ("name", "another load is called"),
     ("machine", "there is no machine"),
@@ -119,13 +127,13 @@ def sampled_machines_exist(partial_scenario: PartialScenario) -> Iterator[Proble
 
 
 def cluster_is_not_absurd(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Check that the numbers of machines, disks, cores, chunks, samples and clients fit into memory."""
+    """Check that the numbers of machines, disks, cores, bytes, chunks, samples and clients can be simulated."""
     reported: set[str | int] = set()
     for path, found, maximum in _amounts(partial_scenario):
         # Report one problem per section: too many racks also mean too many machines and disks.
         if found > maximum and path[0] not in reported:
             reported.add(path[0])
-            what = "chunks (bytes over pangu.chunk_size) are" if path[0] == "pangu" else "of them is"
+            what = _COUNTED.get(path[-1], "of them is")
             yield partial_scenario.problem(path, f"{found} {what} more than the {maximum} that can be simulated")
 
 
@@ -137,6 +145,9 @@ def _amounts(partial_scenario: PartialScenario) -> Iterator[tuple[KeyPath, int, 
         yield ("cluster", "machines_per_rack"), cluster.server_count, _MAX_MACHINES
         yield ("cluster", "machine", "disks"), cluster.disk_count, _MAX_DISKS
         yield ("cluster", "machine", "cores"), max(kind.machine.cores for kind in cluster.kinds), _MAX_CORES
+        memory_bytes = sum(kind.count * kind.machine.memory for kind in cluster.kinds)
+        yield ("cluster", "machine", "memory"), memory_bytes, _MAX_BYTES
+        yield ("cluster", "machine", "disk"), cluster.capacity_bytes, _MAX_BYTES
         clients = cluster.client_config
         key = "machines" if clients.per_server is None else "per_server"
         yield ("cluster", "clients", key), clients.machines, _MAX_MACHINES
