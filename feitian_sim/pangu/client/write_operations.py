@@ -245,7 +245,9 @@ class WriteOperations:
 
     def _lease(self, path: str, full: int, retry: RetryState) -> Generator[Any, Any, Leased]:
         known = self._leases.get(path)
-        if known is not None and known.until_ns > retry.now_ns:
+        # The primary ends its lease early by the maximum drift, and by as much again if its clock is fast.
+        margin_ns = 2 * self._config.lease * self._config.log.drift_ppm // 1_000_000
+        if known is not None and known.until_ns - margin_ns > retry.now_ns:
             return known
         anywhere = LeaseLast(path, self._writer, full=full, client=self._name)
         preferred = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
