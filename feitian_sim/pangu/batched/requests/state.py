@@ -429,6 +429,8 @@ class Machine(Record):
     work_ns: int
     #: When the data that is queued on links between it and the master's machine will have arrived.
     master_free_ns: int
+    #: The real time from which its clients know the master's address; 0 until one of them asks for it.
+    resolved_ns: int
     #: Its cores: their number, the factor of their times, and when they will have coded what they have been given.
     cores: int
     slowdown: float
