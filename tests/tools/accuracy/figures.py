@@ -342,6 +342,8 @@ def _check_load_overlays(result: RunResult, overlays: Overlays, throughput: Line
                     yield "the throughput overlay lacks a load", load
                 continue
             series, unit = overlays["throughput"][load]
+            if not (answers := _read_frame(tables, "workloads.regular_answer")).empty:
+                own = own.assign(ok=own["ok"] | own["error"].isin(answers["error"][answers["load"] == load]))
             if unit == "1/s" and (own["ok"].all() or failures is None) and kind != "oss.operation":
                 yield from _check_request_rates("overlaid throughput", own, {("rate", "answered"): series})
             yield from _check_latency_overlays(tables, overlays, own)

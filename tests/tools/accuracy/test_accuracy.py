@@ -65,6 +65,9 @@ def test_a_fixed_scenario_has_no_findings(number):
         ("clients-on-narrow-uplinks", "batched-model"),
         ("plans-that-end-by-chance", "weighted-rows"),
         ("reads-behind-small-copies", "weighted-rows"),
+        ("first-requests", "batched-model"),
+        ("append-at-the-end-of-a-lease", "metrics"),
+        ("regular-answers", "figures"),
     ],
 )
 def test_a_finding_stays_fixed(name, oracle):
