@@ -59,15 +59,23 @@ class Registration:
         self._is_writing = False
         # Whether another write must follow the one in flight.
         self._is_outdated = False
+        self._is_preloaded = False
+
+    def preload(self) -> None:
+        """Start with an entry that was made before time 0. Replacing it would tell clients that the server has left."""
+        self._is_preloaded = True
 
     def register(self) -> None:
         """Register the server. An entry of the same name from an earlier session is replaced."""
         self._is_wanted = True
-        self._write()
+        if not self._is_preloaded:
+            self._write()
+        self._is_preloaded = False
 
     def withdraw(self) -> None:
         """Remove the registration."""
         self._is_wanted = False
+        self._is_preloaded = False
         self._write()
 
     def _write(self) -> None:

@@ -90,8 +90,12 @@ class Candidacy:
 
     def announce(self) -> None:
         """Register the leader's address in Nuwa, so that clients can find it."""
-        if self._sim.now:
-            self._registration.register()
+        self._registration.register()
+
+    def preload_leadership(self, path: str) -> None:
+        """Start as the leader, whose file ``path`` and registration exist since before time 0."""
+        self.candidate.preload_campaign(path, "")
+        self._registration.preload()
 
     def step_down(self) -> None:
         """Give up the leadership and rejoin the election at the back of the queue."""
@@ -191,7 +195,7 @@ class LeaderElection:
         if not self._candidacies:
             entry = f"{directory_of(self.service)}{_entry_of(endpoint.machine)}"
             cell.make_ephemeral(client.session, entry, endpoint.address.encode())
-            candidacy.candidate.preload_campaign(path, "")
+            candidacy.preload_leadership(path)
             self.vacancy.taken(candidacy)
             self.first_address = endpoint.address
         else:
