@@ -50,6 +50,7 @@ class Leadership:
         "next_beat_ns",
         "own_noop",
         "reads",
+        "recent_batch_sizes",
     )
 
     def __init__(self, context: ReplicaContext, campaign: Campaign, now_ns: int) -> None:
@@ -66,6 +67,10 @@ class Leadership:
         self.next_beat_ns = now_ns + context.config.heartbeat
         #: Time at which the others must learn which slots are chosen; None if they know.
         self.announce_due_ns: int | None = None
+        # A member that keeps up can lack two windows: one is in flight, and the next tells it that the first is chosen.
+        rounds = 2 * context.config.window
+        #: The slots of each of those latest chosen rounds.
+        self.recent_batch_sizes = deque([1] * rounds, maxlen=rounds)
         # Time of the last message to the others.
         self._last_sent_ns = now_ns
         self._rounds = Rounds(context)
@@ -203,7 +208,10 @@ class Leadership:
 
     def take_chosen(self) -> Round | None:
         """Remove and return the oldest batch in flight if a quorum has accepted it, else None."""
-        return self._rounds.take_chosen()
+        round_ = self._rounds.take_chosen()
+        if round_ is not None:
+            self.recent_batch_sizes.append(len(round_.values))
+        return round_
 
     def establish(self) -> None:
         """Start serving as leader, once this leader's no-op is chosen and all earlier slots are applied."""

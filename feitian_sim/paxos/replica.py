@@ -132,6 +132,11 @@ class Replica:
         return self._role.leadership is not None and self._role.leadership.has_full_batch
 
     @property
+    def max_follower_lag(self) -> int:
+        """The chosen slots that a follower may lack although it keeps up; 0 unless this replica leads."""
+        return 0 if self._role.leadership is None else sum(self._role.leadership.recent_batch_sizes)
+
+    @property
     def is_leader(self) -> bool:
         """Whether this replica is the leader and has applied all entries chosen before its term."""
         return self._role.leadership is not None and self._role.leadership.established

@@ -17,10 +17,6 @@ if TYPE_CHECKING:
     from feitian_sim.replog import Group
     from feitian_sim.runtime.cell_context import CellContext
 
-#: A member is caught up within this many of the leader's windows: one is in flight to it, and it learns that those slots
-#: are chosen with the next.
-_WINDOWS_IN_FLIGHT = 2
-
 
 class Condition(NamedTuple):
     """One condition of health. Unless it ``is_met``, ``subject`` has the ``problem``: "standby db-2", "is not in sync".
@@ -65,7 +61,7 @@ def inspect_log(role: str, group: Group) -> Iterator[Condition]:
             yield Condition(subject, "cannot write to its disk", member.has_working_disk)
         if member is not None:
             backlog = max(0, leader.applied - member.applied)
-            keeps_up = member.is_up_to_date and backlog <= _WINDOWS_IN_FLIGHT * leader.config.window
+            keeps_up = member.is_up_to_date and backlog <= leader.replica.max_follower_lag
             yield Condition(subject, "is behind its leader", keeps_up, (machine, leader.machine.name), backlog)
 
 
