@@ -64,6 +64,8 @@ _BLOCK = 1 << 18
 _MAX_YEARS = 250
 #: The share of their time that the streams of jobs may lose to ticks without a warning: a third of the tolerance.
 _MAX_LATE_RATIO = 0.05
+#: The share of a repair's time by which its transfers may run ahead of the jobs without a warning: the tolerance.
+_MAX_LEAD_RATIO = 0.15
 
 
 @dataclass(frozen=True, slots=True)
@@ -268,6 +270,14 @@ class BatchedRuns:
             yield (
                 f"{streams.late_ns / streams.total_ns:.0%} of the jobs' transfer time is an error of the batched model, "
                 "whose ticks are longer than many of their reads: use larger files, or the explicit models"
+            )
+        copying_ns = cell.scheduler.active_ns
+        lead_ns = self._config.typical_dispatch_ns
+        if streams.total_ns and 0 < _MAX_LEAD_RATIO * copying_ns < lead_ns:
+            yield (
+                f"repairs or moves ran for only {copying_ns / SECOND:.3g} s, which can be off by "
+                f"{lead_ns / SECOND:.3g} s: in the batched model, a copy competes with jobs before its dispatch cost, "
+                "not after it. Use the explicit models"
             )
         if cell.files.has_written and self._config.code is not None and not self._config.codes_on_write:
             yield (

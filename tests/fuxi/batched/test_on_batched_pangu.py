@@ -167,3 +167,12 @@ def test_advancing_a_worker_in_one_step_changes_no_result(seed, monkeypatch):
     full = build(loaded)
     assert full.run().digest == digest
     assert short.sim.event_count < full.sim.event_count - 200
+
+
+@pytest.mark.parametrize(("dataset", "count"), [("512MiB", 1), ("4GiB", 0)])
+def test_a_repair_of_few_dispatch_costs_beside_jobs_warns(dataset, count):
+    """A disk holds 3 or 24 replicas, and three slots copy one in 3.2 s each. The limit is 1.9 s / 15 % = 12.7 s."""
+    faults = [{"kind": "disk-fail", "at": "2s", "target": {"disk": "r7/m0/d0"}}]
+    tasks = {"scan": {"input": {"bytes": "256MiB"}, "time": "1s"}}
+    warnings = build(describe(tasks, f"pangu.dataset.bytes={dataset}", faults=faults)).run().warnings
+    assert sum("before its dispatch cost" in warning for warning in warnings) == count

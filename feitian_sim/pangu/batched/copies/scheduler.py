@@ -70,6 +70,7 @@ class Scheduler:
         self._links.on_change.append(self._note_capacity)
         # The time of the last update of the running copies' speeds.
         self._updated_ns = -1
+        self._earlier_active_ns = 0
         #: Whether each server takes new pieces, as far as the operator is concerned.
         self.accepting = view.accepting.copy()
         #: By lane of moves: gives it another batch, or sets its ``wants_more`` to False.
@@ -103,6 +104,11 @@ class Scheduler:
         # Groups that wait for their retry after a failed copy.
         self._failed_count = 0
         self._wake: Timer | None = None
+
+    @property
+    def active_ns(self) -> int:
+        """The time for which any copy has run."""
+        return self._earlier_active_ns + int(self._progress.active_ns)
 
     @property
     def clock_ns(self) -> int:
@@ -168,6 +174,7 @@ class Scheduler:
         if not self.open_count:
             if self._progress.ticket_count > 1:
                 self.copies.earlier_busy_ns[:] = self.copies.links["busy_ns"]
+                self._earlier_active_ns = self.active_ns
                 self._progress.active_ns = 0
             self._progress.ticket_count = 1
             self._targets.received[:] = 0
