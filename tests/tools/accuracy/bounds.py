@@ -203,6 +203,9 @@ def _limits_s(run: Run, kind: str) -> tuple[dict[str, float], float, float]:
     limits_s = {" ".join(resource): sum(used_s.values()) for resource, used_s in run.meter.used_s.items()}
     limits_s["cluster slots"] = count * copy_s / per_cluster
     limits_s["server slots"] = max(by_server.values()) * copy_s / per_server
+    if pangu.repair.starts_per_server and kind != "balance":
+        starts = pangu.repair.starts_per_server * sum(machine.up for machine in machines)
+        limits_s["starts"] = count / starts * pangu.heartbeat.every / 1e9
     if policy.backfills:
         limits_s["disk slots"] = _count_rounds(run, count, disks) * copy_s
     return limits_s, copy_s, count * size_bytes

@@ -40,6 +40,8 @@ class ByDesign(NamedTuple):
 
 FEW_HEARTBEATS = ByDesign("few heartbeats in windows", "the windows with writes cover only", r"^p\d+ writes")
 NO_QUORUM = ByDesign("masters without a majority", "a majority of Pangu's masters was down", "")
+SHORT_REPAIRS = ByDesign("short repairs", "competes with jobs before its dispatch cost", r"^duration pangu\.")
+UNCACHED_JOBS = ByDesign("jobs evict nothing", "the reads of jobs bypass pangu.page_cache", "^p50 reads")
 SMALL_LOSSES = ByDesign("small losses", "the rows of the table are weighted", "outcome")
 
 
@@ -188,7 +190,12 @@ SHORTCUTS = (
         "batched platform",
         "explicit models",
         _batched_platform,
-        (NO_QUORUM, ByDesign("master failover", "the failover of the FuxiMaster", "completion")),
+        (
+            NO_QUORUM,
+            SHORT_REPAIRS,
+            UNCACHED_JOBS,
+            ByDesign("master failover", "the failover of the FuxiMaster", "completion"),
+        ),
         {quantity: TOLERANCES[quantity] for quantity in ("duration", "p50", "p99")},
         applies=runs_batched,
         covers_overload=True,

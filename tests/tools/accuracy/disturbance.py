@@ -237,7 +237,8 @@ class _Inspector:
 
     def _list_guests(self, machine: Machine) -> list[Any]:
         ecs = self.platform.context.find(EcsCell)
-        return list(ecs.hosts[machine.name].guests.values()) if ecs is not None else []
+        host = None if ecs is None else ecs.hosts.get(machine.name)
+        return [] if host is None else list(host.guests.values())
 
     def _probe_speed(self, fact: FaultStarted, cause: str, machine: Machine, owners: list[Owner]) -> None:
         """Let each process compute, on its vCPUs if it is in a VM. None may end before the slowdown allows."""

@@ -68,6 +68,7 @@ def test_a_fixed_scenario_has_no_findings(number):
         ("first-requests", "batched-model"),
         ("append-at-the-end-of-a-lease", "metrics"),
         ("regular-answers", "figures"),
+        ("first-leader-registers-again", "metrics"),
     ],
 )
 def test_a_finding_stays_fixed(name, oracle):
