@@ -114,7 +114,7 @@ class AceCell:
             cores=cores,
             report_ns=self.config.report,
             resolver=self._nuwa.agent(machine).resolver,
-            control=self._election.directory_on(machine),
+            control=self._election.directory_on,
             names=self._names,
             serves=self._serves,
         )

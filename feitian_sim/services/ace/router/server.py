@@ -48,7 +48,7 @@ class Router:
         cores: Mapping[str, int],
         report_ns: int,
         resolver: Resolver,
-        control: LeaderDirectory,
+        control: Callable[[Machine], LeaderDirectory],
         names: NamedServers,
         serves: Callable[[str], object],
     ) -> None:
@@ -73,7 +73,7 @@ class Router:
 
     def _start(self) -> None:
         process = self.process
-        self._finder = LeaderFinder(process.endpoint, self._control, lambda _: self._report())
+        self._finder = LeaderFinder(process.endpoint, self._control(process.machine), lambda _: self._report())
         self._is_reporting = self._has_updates = False
         self._last_totals: dict[tuple[str, str], int] = {}
         self.pools = {
