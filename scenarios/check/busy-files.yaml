@@ -21,4 +21,5 @@ load:
 faults:
   - {kind: network-partition, at: 1500ms, duration: 900ms, split: one, target: {follower: nuwa.server}}
   - {kind: process-kill, at: 1s, restart_after: 1400ms, target: {follower: pangu.master, mode: one}}
-check: {seeds: 15, keep_faults: true}
+# With a window of 1 and batches of one write, Nuwa commits 100 writes a second between these zones: fewer than arrive.
+check: {seeds: 15, keep_faults: true, knobs: {nuwa.log.window: [2, 4, 16]}}
