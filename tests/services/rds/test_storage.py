@@ -205,3 +205,31 @@ def test_rows_below_the_first_key_of_the_root_survive_splits():
     ]
     assert found == [{"v": key} for key in range(1, 21)]
     assert list(harness.rows("b")) == [(key,) for key in range(1, 21)]
+
+
+@pytest.mark.parametrize("slow_call", ["write", "read"])
+def test_no_former_page_replaces_a_copied_one(slow_call, monkeypatch):
+    """The first write of a checkpoint, or the read of a page, takes a second. Meanwhile all pages are copied."""
+    primary = StorageHarness(300)
+    primary.commit({("a", (key,)): {"v": 1} for key in range(0, 300, 30)})
+    images = primary.do(primary.storage.pool.images(0, primary.storage.end_page))
+    standby = StorageHarness(300)
+    standby.commit({("a", (key,)): {"v": 2} for key in range(0, 150, 30)})
+    sim = standby.sim
+    storage = standby.storage
+    call = getattr(Disk, slow_call)
+
+    def call_slowly(disk: Disk, *arguments: Any) -> Any:
+        monkeypatch.setattr(Disk, slow_call, call)
+        result = yield from call(disk, *arguments)
+        yield sim.timeout(SECOND)
+        return result
+
+    monkeypatch.setattr(Disk, slow_call, call_slowly)
+    sim.process(storage.checkpoint() if slow_call == "write" else storage.when_ready(lambda: storage.find("a", (270,))))
+    sim.run(until=sim.now + SECOND // 2)
+    standby.do(storage.start_copy())
+    standby.do(storage.pool.install(0, images))
+    standby.do(storage.end_copy(1, [(1, 1)], primary.storage.end_page, 1))
+    sim.run(until=sim.now + SECOND)
+    assert standby.rows() == primary.rows()

@@ -162,6 +162,8 @@ class BufferPool:
 
     def install(self, first: int, images: tuple[bytes, ...]) -> Steps:
         """Overwrite pages with copies from another database server or from a backup."""
+        # A read that ended later would bring a former page back.
+        yield from list(self._reading.values())
         self.warm = WarmItems()
         for number in range(first, first + len(images)):
             self._pages.pop(number, None)

@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from feitian_sim.kernel import Owner, Simulation, Steps
+from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.warm_cache import WarmItems
 from feitian_sim.services.rds.config import StorageConfig
 from feitian_sim.services.rds.engine.buffer_pool import BufferPool
@@ -89,7 +90,8 @@ class Storage:
         self._written_by: dict[RowName, int] = {}
         self._history_lsn = 0
         self._headers = 0
-        self._is_checkpointing = False
+        # While a checkpoint runs: the callbacks that wait for its end.
+        self._after_checkpoint: list[Callable[[None], object]] | None = None
         self._checkpoint_is_due = False
         #: Pages that were needed since the last sample: those in memory, and the others.
         self.hits = self.misses = 0
@@ -120,14 +122,17 @@ class Storage:
         return len(replayed)
 
     def checkpoint(self) -> Steps:
-        """Write all dirty pages, so that recovery starts at the current record."""
-        if self._is_checkpointing:
+        """Write all dirty pages, so that recovery starts at the current record. Does nothing during a copy."""
+        if self._after_checkpoint is not None or self.is_partial:
             return
-        self._is_checkpointing = True
+        waiting: list[Callable[[None], object]] = []
+        self._after_checkpoint = waiting
         lsn = self.applied_lsn
         yield from self.pool.write_dirty()
         yield from self._write_header(self.log.place_of(lsn))
-        self._is_checkpointing = False
+        self._after_checkpoint = None
+        for callback in waiting:
+            callback(None)
 
     def _write_header(self, place: LogPlace) -> Steps:
         self._headers += 1
@@ -139,7 +144,7 @@ class Storage:
         self.log.release(place)
 
     def _checkpoint_soon(self) -> None:
-        if not self._is_checkpointing:
+        if self._after_checkpoint is None:
             self._run(self.checkpoint())
 
     def _checkpoint_later(self) -> None:
@@ -269,6 +274,11 @@ class Storage:
         """Mark the storage as unusable until :meth:`end_copy`, before its pages are replaced by copies."""
         yield from self.log.durable(self.log.last_lsn)
         self.is_partial = True
+        if self._after_checkpoint is not None:
+            # It would write the former pages over their copies.
+            ended = CallEvent(self._sim)
+            self._after_checkpoint.append(ended.arrived)
+            yield ended
         yield from self._write_header(LogPlace(self.log.last_lsn, *self.log.end))
 
     def end_copy(self, lsn: int, epochs: Sequence[tuple[int, int]], end_page: int, consistent_lsn: int) -> Steps:
