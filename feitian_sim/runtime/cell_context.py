@@ -182,8 +182,10 @@ class CellContext:
         for installed in self.on_installed:
             installed(daemon)
 
-    def election(self, service: str, directory: str, session_ns: int) -> LeaderElection:
-        """Create the leader election of ``nuwa://cell/service``, with a session timeout of ``session_ns``."""
-        election = LeaderElection(self.sim, self.cell(NuwaCell), service, directory, session_ns)
+    def election(self, service: str, directory: str, session_ns: int, *, starts_ready: bool = True) -> LeaderElection:
+        """Create the leader election of ``nuwa://cell/service``; see :class:`LeaderElection`."""
+        election = LeaderElection(
+            self.sim, self.cell(NuwaCell), service, directory, session_ns, starts_ready=starts_ready
+        )
         self.datacenter.on_change(lambda _: election.review(self.datacenter.network))
         return election

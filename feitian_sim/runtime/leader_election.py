@@ -92,9 +92,8 @@ class Candidacy:
         """Register the leader's address in Nuwa, so that clients can find it."""
         self._registration.register()
 
-    def preload_leadership(self, path: str) -> None:
-        """Start as the leader, whose file ``path`` and registration exist since before time 0."""
-        self.candidate.preload_campaign(path, "")
+    def preload_registration(self) -> None:
+        """Start with a registration that was made before time 0."""
         self._registration.preload()
 
     def step_down(self) -> None:
@@ -122,22 +121,28 @@ class LeaderDirectory:
 
 
 class LeaderElection:
-    """Elects the leader of ``service`` in the Nuwa ``directory``, with session timeout ``session_ns``."""
+    """Elects the leader of ``service`` in the Nuwa ``directory``, with session timeout ``session_ns``.
 
-    def __init__(self, sim: Simulation, cell: NuwaCell, service: str, directory: str, session_ns: int) -> None:
+    With ``starts_ready``, the first leader is registered before time 0. Otherwise it registers when it can serve.
+    """
+
+    def __init__(
+        self, sim: Simulation, cell: NuwaCell, service: str, directory: str, session_ns: int, *, starts_ready: bool = True
+    ) -> None:
         self._sim = sim
         self._cell = cell
         self.service = service
         self.directory = directory
         self.session_ns = session_ns
+        self._starts_ready = starts_ready
         self._candidacies: list[Candidacy] = []
         # The last candidacy of each machine.
         self._latest: dict[str, Candidacy] = {}
         cell.named[service] = self
         #: The time without a leader.
         self.vacancy = Vacancy(sim, service, ServiceLeaderless)
-        #: Address of the process that was elected before time 0; empty if there was none.
-        self.first_address = ""
+        #: Address of the process that was registered before time 0, if any.
+        self._first_addresses: tuple[str, ...] = ()
         above = ""
         for name in directory.strip("/").split("/"):
             above += f"/{name}"
@@ -184,7 +189,7 @@ class LeaderElection:
         resolver = self._cell.agent(machine).resolver
         if not self._cell.started:
             # Only before the start: later, no server would know this pre-set watch, so it would never fire.
-            resolver.know(self.service, (self.first_address,))
+            resolver.know(self.service, self._first_addresses)
         return LeaderDirectory(resolver, self.service)
 
     def _enter_before_start(self, candidacy: Candidacy, endpoint: Endpoint) -> None:
@@ -193,11 +198,13 @@ class LeaderElection:
         cell.preload_session(client)
         path = cell.make_ephemeral(client.session, f"{self.directory}candidate-", b"", sequential=True)
         if not self._candidacies:
-            entry = f"{directory_of(self.service)}{_entry_of(endpoint.machine)}"
-            cell.make_ephemeral(client.session, entry, endpoint.address.encode())
-            candidacy.preload_leadership(path)
+            if self._starts_ready:
+                entry = f"{directory_of(self.service)}{_entry_of(endpoint.machine)}"
+                cell.make_ephemeral(client.session, entry, endpoint.address.encode())
+                candidacy.preload_registration()
+                self._first_addresses = (endpoint.address,)
+            candidacy.candidate.preload_campaign(path, "")
             self.vacancy.taken(candidacy)
-            self.first_address = endpoint.address
         else:
             candidacy.candidate.preload_campaign(path, self._candidacies[-1].candidate.path)
         self._candidacies.append(candidacy)

@@ -66,7 +66,8 @@ class AceCell:
         self._nuwa = nuwa = context.cell(NuwaCell)
         self.config = config
         self._applications = {application.name: application for application in config.applications}
-        self._election = context.election(CONTROL, "/ace/control/", config.session)
+        # The control server first waits for ECS.
+        self._election = context.election(CONTROL, "/ace/control/", config.session, starts_ready=False)
         nuwa.make(RECORDS)
         for application in config.applications:
             nuwa.make(directory_of(pool_of(application.name)))
