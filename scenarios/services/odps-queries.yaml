@@ -21,6 +21,7 @@ fuxi: {}
 odps:
   split: 8kB                 # so that small tables have several instances
   exchange_split: 60B
+  max_instances: 8           # that split would give the program 681 reducers for 30 kB
   tables:
     - {name: sales, file: sales.csv, partitioned_by: [day]}
     - {name: shops, file: shops.csv}
