@@ -92,6 +92,7 @@ pangu:
     heartbeat: 30ms
     election_timeout: 120ms
     election_spread: 60ms
+    election_delay: 0s
     self_elect: false
     pre_vote: true
     leader_needs_disk: false
@@ -105,12 +106,14 @@ pangu:
     catch_up_bytes: 4MiB
     snapshot_every: 10000
     quorums: majority
+    detects_exit: false
     elide: true
-    nvram: false
+    nvram: true
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+    load_cpu: 2us
   election:
     session: 4s
     retry: 1s
@@ -134,13 +137,15 @@ pangu:
     timeout: 15m
     detector: fixed-timeout
     scan: 1s
+    detects_exit: false
     elide: true
   report_every: 1h
   repair:
     order: priority
     rate: 400Mbit/s
-    dispatch_cost: 1900ms
+    dispatch_spread: 0.5
     delay: 0s
+    delays_last_copy: false
     source: least-busy
     target: policy
     spread: even
@@ -161,6 +166,7 @@ pangu:
     slow_after: 1s
     unflushed: 16MiB
     write_through: false
+    write_cpu: 0s
   request:
     read_cost: 0s
     write_cost: 0s
@@ -177,6 +183,7 @@ pangu:
     avoid: 1m
     location_cache_ttl: 1m
     replica_selection: nearest
+    via_primary: false
     tie: false
   snapshot_bytes_per_chunk: 64B
 shennong:
@@ -184,6 +191,7 @@ shennong:
   session: 6s
   inspect: 15s
   period: 15s
+  aggregate_at: agent
   batched: true
   read_cpu: 2us
   evaluate_cpu: 100ns
@@ -280,6 +288,7 @@ dayu:
     heartbeat: 30ms
     election_timeout: 120ms
     election_spread: 60ms
+    election_delay: 0s
     self_elect: true
     pre_vote: true
     leader_needs_disk: false
@@ -293,12 +302,15 @@ dayu:
     catch_up_bytes: 4MiB
     snapshot_every: 10000
     quorums: majority
+    detects_exit: false
     elide: true
     nvram: false
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+    load_cpu: 2us
+components: {}
 load:
 - name: downloads
   start: 0s
@@ -335,5 +347,6 @@ sweep:
   dayu.strategy.batch:
   - 10%
   - 50%
+variant_names: {}
 baseline: false
 calibrated: []

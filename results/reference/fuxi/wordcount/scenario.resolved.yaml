@@ -91,6 +91,7 @@ pangu:
     heartbeat: 30ms
     election_timeout: 120ms
     election_spread: 60ms
+    election_delay: 0s
     self_elect: false
     pre_vote: true
     leader_needs_disk: false
@@ -104,12 +105,14 @@ pangu:
     catch_up_bytes: 4MiB
     snapshot_every: 10000
     quorums: majority
+    detects_exit: false
     elide: true
-    nvram: false
+    nvram: true
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+    load_cpu: 2us
   election:
     session: 4s
     retry: 1s
@@ -133,13 +136,15 @@ pangu:
     timeout: 15m
     detector: fixed-timeout
     scan: 1s
+    detects_exit: false
     elide: true
   report_every: 1h
   repair:
     order: priority
     rate: 400Mbit/s
-    dispatch_cost: 1900ms
+    dispatch_spread: 0.5
     delay: 0s
+    delays_last_copy: false
     source: least-busy
     target: policy
     spread: even
@@ -160,6 +165,7 @@ pangu:
     slow_after: 1s
     unflushed: 16MiB
     write_through: false
+    write_cpu: 0s
   request:
     read_cost: 0s
     write_cost: 0s
@@ -176,6 +182,7 @@ pangu:
     avoid: 1m
     location_cache_ttl: 1m
     replica_selection: nearest
+    via_primary: false
     tie: false
   snapshot_bytes_per_chunk: 64B
 fuxi:
@@ -235,6 +242,7 @@ fuxi:
     groups: []
     fairness: fifo
     backfill: easy
+    backfill_every: 0s
     reserve_after: 5s
     master_share: 0.1
     machine_choice: spread
@@ -248,6 +256,7 @@ fuxi:
   jobs:
     snapshot_every: 5s
     attempts: 4
+    backoff: 0s
     decision_cost: 25us
     batch: 30s
     worker_idle: 0s
@@ -299,6 +308,7 @@ fuxi:
     health: 40
     share: 0.1
     reenable_after: 1h
+components: {}
 load:
 - name: count
   start: 20s
@@ -336,6 +346,8 @@ load:
           ratio: 0.05
           path: ''
         gang: false
+        checkpoint_cost: 0s
+        restore_cost: 0s
         threads: false
         package: wordcount
         normal_runtime: 0s
@@ -357,6 +369,8 @@ load:
           ratio: 0.2
           path: ''
         gang: false
+        checkpoint_cost: 0s
+        restore_cost: 0s
         threads: false
         package: wordcount
         normal_runtime: 0s
@@ -374,5 +388,6 @@ show: []
 expected_failures: []
 expected_warnings: []
 sweep: {}
+variant_names: {}
 baseline: false
 calibrated: []

@@ -87,6 +87,7 @@ zhongkui:
 nuwa:
   servers: 5
   session: 10s
+  extends_sessions: false
   elide: true
   value_limit: 1MiB
   request_deadline: 2s
@@ -94,10 +95,12 @@ nuwa:
   backoff_max: 1s
   read_cpu: 10us
   write_cpu: 10us
+  apply_cpu: 0s
   log:
     heartbeat: 30ms
     election_timeout: 120ms
     election_spread: 60ms
+    election_delay: 0s
     self_elect: true
     pre_vote: true
     leader_needs_disk: false
@@ -111,13 +114,16 @@ nuwa:
     catch_up_bytes: 4MiB
     snapshot_every: 10000
     quorums: majority
+    detects_exit: false
     elide: true
     nvram: false
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+    load_cpu: 2us
   commands: []
+components: {}
 load:
 - name: writers
   start: 0s
@@ -201,5 +207,6 @@ show: []
 expected_failures: []
 expected_warnings: []
 sweep: {}
+variant_names: {}
 baseline: false
 calibrated: []

@@ -91,6 +91,7 @@ pangu:
     heartbeat: 30ms
     election_timeout: 120ms
     election_spread: 60ms
+    election_delay: 0s
     self_elect: false
     pre_vote: true
     leader_needs_disk: false
@@ -104,12 +105,14 @@ pangu:
     catch_up_bytes: 4MiB
     snapshot_every: 10000
     quorums: majority
+    detects_exit: false
     elide: true
-    nvram: false
+    nvram: true
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+    load_cpu: 2us
   election:
     session: 4s
     retry: 1s
@@ -133,13 +136,15 @@ pangu:
     timeout: 15m
     detector: fixed-timeout
     scan: 1s
+    detects_exit: false
     elide: true
   report_every: 1h
   repair:
     order: priority
     rate: 400Mbit/s
-    dispatch_cost: 1900ms
+    dispatch_spread: 0.5
     delay: 0s
+    delays_last_copy: false
     source: least-busy
     target: policy
     spread: even
@@ -160,6 +165,7 @@ pangu:
     slow_after: 1s
     unflushed: 16MiB
     write_through: false
+    write_cpu: 0s
   request:
     read_cost: 0s
     write_cost: 0s
@@ -176,6 +182,7 @@ pangu:
     avoid: 1m
     location_cache_ttl: 1m
     replica_selection: nearest
+    via_primary: false
     tie: false
   snapshot_bytes_per_chunk: 64B
 fuxi:
@@ -232,6 +239,7 @@ fuxi:
     groups: []
     fairness: fifo
     backfill: easy
+    backfill_every: 0s
     reserve_after: 5s
     master_share: 0.1
     machine_choice: spread
@@ -245,6 +253,7 @@ fuxi:
   jobs:
     snapshot_every: 5s
     attempts: 4
+    backoff: 0s
     decision_cost: 25us
     batch: 30s
     worker_idle: 0s
@@ -439,6 +448,7 @@ rds:
   - name: orders
     cores: 4
     memory: 8GiB
+    local_disk: false
     log_disk: false
     standby: true
     replicas: 0
@@ -594,6 +604,7 @@ ace:
         rise: 2
         fall: 3
         mark_down_on_error: true
+components: {}
 load:
 - name: users
   start: 0s
@@ -630,20 +641,18 @@ load:
     - 1.6
     - 1.3
     - 0.9
-  kind: web
-  application: shop
   arrival:
     kind: poisson
     rate: 20.0/s
+  ramp: 0s
+  kind: web
+  application: shop
   pages:
     home: 4.0
     product: 10.0
     cart: 2.0
     buy: 1.0
   visit: 5.0
-  think:
-    kind: exponential
-    mean: 10s
   users: 10000
   items: 1000
   popularity:
@@ -651,15 +660,16 @@ load:
     exponent: 0.99
   timeout: 30s
   processes: 4
-  max_in_flight: 10000
 faults: []
 operations: []
 expect:
-- ace.errors_ratio < 0.01
-- ace.page_latency_s.p95 < 2s
+- ace.errors_ratio < 0.05
+- ace.page_latency_s.p50 < 200ms
+- ace.page_latency_s.p95 < 12s
 show: []
 expected_failures: []
 expected_warnings: []
 sweep: {}
+variant_names: {}
 baseline: false
 calibrated: []

@@ -91,6 +91,7 @@ pangu:
     heartbeat: 30ms
     election_timeout: 120ms
     election_spread: 60ms
+    election_delay: 0s
     self_elect: false
     pre_vote: true
     leader_needs_disk: false
@@ -104,12 +105,14 @@ pangu:
     catch_up_bytes: 4MiB
     snapshot_every: 10000
     quorums: majority
+    detects_exit: false
     elide: true
-    nvram: false
+    nvram: true
     propose_cpu: 10us
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+    load_cpu: 2us
   election:
     session: 4s
     retry: 1s
@@ -133,13 +136,15 @@ pangu:
     timeout: 15m
     detector: fixed-timeout
     scan: 1s
+    detects_exit: false
     elide: true
   report_every: 1h
   repair:
     order: priority
     rate: 400Mbit/s
-    dispatch_cost: 1900ms
+    dispatch_spread: 0.5
     delay: 0s
+    delays_last_copy: false
     source: least-busy
     target: policy
     spread: even
@@ -157,6 +162,7 @@ pangu:
     slow_after: 1s
     unflushed: 16MiB
     write_through: false
+    write_cpu: 0s
   request:
     read_cost: 0s
     write_cost: 0s
@@ -173,6 +179,7 @@ pangu:
     avoid: 1m
     location_cache_ttl: 1m
     replica_selection: nearest
+    via_primary: false
     tie: false
   snapshot_bytes_per_chunk: 64B
 fuxi:
@@ -229,6 +236,7 @@ fuxi:
     groups: []
     fairness: fifo
     backfill: easy
+    backfill_every: 0s
     reserve_after: 5s
     master_share: 0.1
     machine_choice: spread
@@ -242,6 +250,7 @@ fuxi:
   jobs:
     snapshot_every: 5s
     attempts: 4
+    backoff: 0s
     decision_cost: 25us
     batch: 30s
     worker_idle: 0s
@@ -350,6 +359,7 @@ rds:
   - name: orders
     cores: 8
     memory: 32GiB
+    local_disk: false
     log_disk: false
     standby: true
     replicas: 1
@@ -387,6 +397,7 @@ rds:
     backoff_max: 1s
     jitter: proportional
     retry_reserve: 10
+components: {}
 load:
 - name: terminals
   start: 0s
@@ -403,6 +414,7 @@ load:
     order_status: 4.0
     delivery: 4.0
     stock_level: 4.0
+    insert_record: 0.0
   terminal_waits: false
   processes: 4
 faults:
@@ -423,8 +435,8 @@ expect:
 show: []
 expected_failures: []
 expected_warnings:
-- which no machine has free; 1 of 24 machines cannot be used
 - is still rising
 sweep: {}
+variant_names: {}
 baseline: false
 calibrated: []
