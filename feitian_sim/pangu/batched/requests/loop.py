@@ -33,9 +33,9 @@ from feitian_sim.pangu.batched.requests.master_log import (
     advance_log,
     append_record,
     await_log,
+    compute_lookup_wait_ns,
     continue_log_leg,
     pop_committed,
-    resolve_master,
 )
 from feitian_sim.pangu.batched.requests.state import (
     ALLOCATE,
@@ -165,8 +165,7 @@ def _call_master(table: Table, traffic: Traffic, request: Request) -> bool:
         peer = max(0, listed_server(table, traffic, request.chunk // data_count(table), piece=0))
     # The messages between two machines stay in order, so the call does not overtake their data.
     alone_ns = call_ns(traffic, peer, traffic.log.leader, request.draw + 2 + phase, has_data=False)
-    if peer == request.client:
-        request.extra_ns += resolve_master(traffic, traffic.machines[peer], alone_ns, request.extra_ns)
+    request.extra_ns += compute_lookup_wait_ns(traffic, request, alone_ns)
     request.extra_ns += max(alone_ns, traffic.machines[peer].master_free_ns - traffic.progress.now_ns)
     request.extra_ns += queue_call(traffic, peer, traffic.log.leader)
     return await_log(traffic, request, appends=phase in (ALLOCATE, SEAL))

@@ -10,7 +10,7 @@ from feitian_sim.hardware.disk.disk import CACHE_SYNC_NS
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.batched.requests.disks import queue_sync, release
 from feitian_sim.pangu.batched.requests.links import call_ns
-from feitian_sim.pangu.batched.requests.state import LOG_REPLYING, LOG_SYNCING, Leg, Machine, Request, Traffic
+from feitian_sim.pangu.batched.requests.state import LOG_REPLYING, LOG_SYNCING, Leg, Request, Traffic
 from feitian_sim.pangu.batched.requests.timers import derive_draw, free_leg, new_leg, schedule
 
 #: The round trips of a lookup: open a session in Nuwa, forward it to the leader, replicate it, and read the address.
@@ -18,18 +18,12 @@ _LOOKUP_CALLS = 4
 
 
 @inlined
-def resolve_master(traffic: Traffic, client: Machine, round_trip_ns: int, after_ns: int) -> int:
-    """Return how long a call that is made ``after_ns`` from now waits for its machine to learn the master's address.
-
-    Nuwa syncs the session on a disk like the master's. In a window, a request stands for many that do not wait.
-    """
-    now_ns = traffic.progress.now_ns + traffic.progress.skipped_ns + after_ns
-    if not client.resolved_ns:
-        model_index = traffic.disks[traffic.members[0].disk].model
-        model = traffic.models[model_index]
-        sync_ns = CACHE_SYNC_NS if model.safe_cache_bytes else int(traffic.positioning_ns[model_index, 0]) + model.sync_ns
-        client.resolved_ns = now_ns + _LOOKUP_CALLS * round_trip_ns + sync_ns
-    return max(0, client.resolved_ns - now_ns) if traffic.progress.weight <= 1 else 0
+def compute_lookup_wait_ns(traffic: Traffic, request: Request, round_trip_ns: int) -> int:
+    """Return how long a call waits for the master's address. In a window, it stands for many calls that do not wait."""
+    if traffic.progress.weight > 1:
+        return 0
+    now_ns = traffic.progress.now_ns + traffic.progress.skipped_ns + request.extra_ns
+    return max(0, traffic.settings.lookup_synced_ns + _LOOKUP_CALLS * round_trip_ns - now_ns)
 
 
 @inlined

@@ -55,6 +55,8 @@ class Settings(Record):
     via_primary: bool
     core_link: int
     client_machines: int
+    #: The real time at which the first load's clients would know the master's address, if messages took no time.
+    lookup_synced_ns: int
     #: The rows of ``Traffic.hops`` that each leg has.
     max_hops: int
     #: Propagation on a NIC's link and on one between switches; the time of a message in both proxies.
@@ -429,8 +431,6 @@ class Machine(Record):
     work_ns: int
     #: When the data that is queued on links between it and the master's machine will have arrived.
     master_free_ns: int
-    #: The real time from which its clients know the master's address; 0 until one of them asks for it.
-    resolved_ns: int
     #: Its cores: their number, the factor of their times, and when they will have coded what they have been given.
     cores: int
     slowdown: float

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.disk.disk import CACHE_SYNC_NS
 from feitian_sim.hardware.disk.timing import tabulate_shifts
 from feitian_sim.hardware.network.topology import NIC
 from feitian_sim.kuafu import KuafuConfig
@@ -55,6 +56,10 @@ def allocate_traffic(
     zones = copies.zone_links.tolist()
     links = len(network.links.capacity)
     masters = [machine.index for machine in cell.masters]
+    # Clients open a session in Nuwa when their load starts. Its disks are taken to be like the master's.
+    log_disk = cell.disks[cell.table.first_disk[masters[0]]].config
+    sync_ns = CACHE_SYNC_NS if log_disk.nonvolatile_cache else log_disk.positioning_ns(1) + log_disk.sync_latency
+    settings.lookup_synced_ns = min(load.start for load in loads) + sync_ns
     empty = np.zeros(0, dtype=np.int64)
     commit_ns = config.log.propose_cpu + config.log.accept_cpu
     message_ns = max(kuafu.cpu_per_message, kuafu.send_cpu)

@@ -1,4 +1,4 @@
-# The batched model left out the lookup of the master, which delays the first requests of each client machine.
+# The batched model left out the lookup of the master, which delays the requests at the start of a load.
 name: loads
 duration: 90s
 cluster:
