@@ -127,6 +127,7 @@ def test_the_prediction_precedes_the_recording_which_then_becomes_a_validation(t
     (folder / "recording.csv").write_text(recording)
     (tmp_path / "validation").mkdir()
     monkeypatch.setattr(campaign, "SCENARIOS", tmp_path)
+    monkeypatch.setattr("tests.tools.testbed.results.BLIND_PREDICTIONS", tmp_path)
     assert campaign.main([*arguments, "--publish"]) == 0
     assert "time to the start of repair: 1 of 1 hold" in capsys.readouterr().out
     assert (folder / "overlay.png").stat().st_size
