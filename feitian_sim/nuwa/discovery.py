@@ -62,7 +62,7 @@ class Registration:
         self._is_preloaded = False
 
     def preload(self) -> None:
-        """Start with an entry that was made before time 0. Replacing it would tell clients that the server has left."""
+        """Start with an entry that was made before time 0. Replacing it would notify clients that the server has left."""
         self._is_preloaded = True
 
     def register(self) -> None:

@@ -67,7 +67,7 @@ class Leadership:
         self.next_beat_ns = now_ns + context.config.heartbeat
         #: Time at which the others must learn which slots are chosen; None if they know.
         self.announce_due_ns: int | None = None
-        # A member that keeps up can lack two windows: one is in flight, and the next tells it that the first is chosen.
+        # A member that keeps up can lack two windows: one is in flight, and the next reports that the first is chosen.
         rounds = 2 * context.config.window
         #: The slots of each of those latest chosen rounds.
         self.recent_batch_sizes = deque([1] * rounds, maxlen=rounds)
