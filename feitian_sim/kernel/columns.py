@@ -13,9 +13,11 @@ import numpy as np
 import numpy.typing as npt
 
 Column = npt.NDArray[Any]
-#: Long columns are stored and processed in blocks of this many rows. Shorter ones stay in memory once they are read.
+#: Long columns are stored and processed in blocks of this many rows.
 BLOCK_ROWS = 16_384
-#: A long column that is read this often is read in a loop, and stays in memory, too.
+#: A column of up to this many rows (2 MiB of numbers) stays in memory once it is read.
+_MAX_HELD_ROWS = 1 << 18
+#: A longer column that is read this often is read in a loop, and stays in memory, too.
 _MAX_READS = 256
 
 
@@ -53,7 +55,7 @@ class Columns(Mapping[str, Column]):
             raise KeyError(name)
         column = self._read(name)
         self._reads[name] += 1
-        if len(column) <= BLOCK_ROWS or self._reads[name] >= _MAX_READS:
+        if len(column) <= _MAX_HELD_ROWS or self._reads[name] >= _MAX_READS:
             self._held[name] = column
         return column
 

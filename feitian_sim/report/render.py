@@ -7,10 +7,13 @@ from pathlib import Path
 
 from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results.confinement import check_tree, write_file
-from feitian_sim.report.gallery import gallery
+from feitian_sim.report.gallery import by_relevance, gallery
 from feitian_sim.report.html import PAGE_FILE, page
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN, DRAWN
+
+#: A run writes this many of its figures also as PNG. It can have twenty, and each format draws a figure again.
+_MAIN_FIGURE_COUNT = 3
 
 
 def render(
@@ -23,13 +26,20 @@ def render(
     return gallery(data, width_in or COLUMN_IN, baseline).save(data.folder / "figures", formats)
 
 
-def report(folder: str | Path, formats: Sequence[str] = DRAWN, baseline: bool = True) -> list[Path]:
-    """Write the figures and ``report.html`` of a results folder, drawing each figure once; returns the paths."""
-    if paths := _render_study(Path(folder), formats):
+def report(folder: str | Path, formats: Sequence[str] | None = None, baseline: bool = True) -> list[Path]:
+    """Write the figures and ``report.html`` of a results folder, drawing each figure once; returns the paths.
+
+    Without ``formats``, all figures are written as SVG. Those of a study, and the three main ones of a single run, are
+    also written as PNG.
+    """
+    if paths := _render_study(Path(folder), DRAWN if formats is None else formats):
         return paths
     data = RunData(folder)
     shown = gallery(data, baseline=baseline)
-    paths = shown.save(data.folder / "figures", formats)
+    main_drawings = by_relevance(shown.drawings, data)[:_MAIN_FIGURE_COUNT]
+    for drawing in shown.drawings:
+        default_formats = DRAWN if drawing in main_drawings else ("svg",)
+        paths += drawing.save(data.folder / "figures", default_formats if formats is None else formats)
     return [*paths, write_file(data.folder, PAGE_FILE, page(data, shown))]
 
 

@@ -49,7 +49,7 @@ DASH_DOT: Dash = (0, (5, 1.3, 1, 1.3))
 DASH_DOT_DOT: Dash = (0, (5, 1.2, 1, 1.2, 1, 1.2))
 LONG: Dash = (0, (8, 2))
 
-#: Formats in which a figure can be written, and those that a run writes: a PDF takes as long as the others together.
+#: Formats in which a figure can be written, and the default ones: a PDF takes as long as the others together.
 FORMATS = ("svg", "pdf", "png")
 DRAWN = ("svg", "png")
 _OPTIONS: MappingProxyType[str, dict[str, Any]] = MappingProxyType(

@@ -342,7 +342,7 @@ class GroupTable:
     @property
     def is_at_risk(self) -> bool:
         """Whether any replica or erasure-coded fragment is destroyed or currently unreadable."""
-        return bool(self.degraded_count or self._holding_down())
+        return bool(self.degraded_count) or any(map(self.held_by, self._down))
 
     def under_replicated_chunks(self) -> int:
         """Count the data chunks whose replica set or stripe has a destroyed or unreadable member."""
