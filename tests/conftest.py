@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import gc
 import os
 from collections.abc import Callable, Generator
@@ -16,6 +17,7 @@ from feitian_sim.kernel.datasets import datasets
 from feitian_sim.kernel.memory_limits import MemoryLimit
 from tests.support.outside_data import skip_without
 from tests.support.timing import FakeClock
+from tests.tools import durations
 
 # A busy machine is no defect of the code: no test fails because of the time that it took.
 settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -23,12 +25,26 @@ settings.load_profile("untimed")
 
 # A worker holds a million objects, and at the default thresholds it spends a tenth of its time in scanning them.
 gc.set_threshold(100_000, 20, 20)
+# For the same reason, skip the collections at its exit.
+atexit.register(gc.freeze)
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--record-durations", action="store_true", help="write the CPU times to tests/durations.csv")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if config.getoption("--record-durations"):
+        config.pluginmanager.register(durations.Recorder())
+
+
+# Before pytest selects tests by their marks.
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Begin with the longest: one that comes last is waited for by all other workers."""
+    """Assign the tiers. Start with the longest tests: all other workers wait for one that comes last."""
+    durations.assign_tiers(items, durations.read_durations())
     items.sort(key=lambda item: "notebook_runs" not in item.name)
 
 
@@ -38,7 +54,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
     with pytest.MonkeyPatch.context() as patch:
         # Otherwise a slow computer adds lines of progress to a command's output.
         patch.setattr("feitian_sim.cli.progress.monotonic", FakeClock())
-        if item.get_closest_marker("slow"):
+        if item.stash[durations.FUNCTION].mark == "slow":
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")
         patch.setattr("feitian_sim.kernel.compiled._import_backend", _reject_compilation)
