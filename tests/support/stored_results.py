@@ -4,12 +4,28 @@ from __future__ import annotations
 
 import pickle
 from collections.abc import Callable
+from functools import cache
+from hashlib import sha256
 from pathlib import Path
 from typing import TypeVar
 
 from feitian_sim.experiments.runs.same_code import source_hash
+from tests.support.paths import REPOSITORY
 
 _T = TypeVar("_T")
+_CODE_PATTERNS = ("feitian_sim/**/*", "scenarios/**/*", "tests/tools/**/*", "tests/support/**/*", "constraints.txt")
+
+
+@cache
+def hash_code(checkout: Path = REPOSITORY) -> str:
+    """Return a short hash of all that decides a campaign: the package, its presets, the scenarios and the oracles."""
+    digest = sha256()
+    for pattern in _CODE_PATTERNS:
+        for file in sorted(checkout.glob(pattern)):
+            if "__pycache__" not in file.parts and not file.name.startswith("test_") and file.is_file():
+                digest.update(f"{file.relative_to(checkout).as_posix()}\n".encode())
+                digest.update(file.read_bytes())
+    return digest.hexdigest()[:12]
 
 
 def stored(file: Path, inputs: object, compute: Callable[[], _T], is_final: Callable[[_T], bool]) -> _T:

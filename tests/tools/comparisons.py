@@ -2,34 +2,29 @@
 
 A third of the comparisons have equivalent variants, which differ only in their random draws. A third have a planted
 twofold difference, and the rest vary any setting. Every difference in a compared metric counts, whether a sentence names
-it or only the table marks it. The metrics of finished runs are kept, so the same command continues, and evaluates a
-changed rule without simulating. After a change to a model, use another seed or folder.
+it or only the table marks it.
 """
 
 from __future__ import annotations
 
-import argparse
 import json
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from hashlib import blake2b
+from functools import cache, partial
 from itertools import permutations
-from pathlib import Path
 from random import Random
 from statistics import fmean
-from time import process_time
 from typing import Any
 
 from feitian_sim.experiments.compare.compare import Compare, extend_default_runs
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.results.summary import units_of
 from feitian_sim.kernel import less_collection
-from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.platform.wiring import build
-from tests.support.paths import REPOSITORY
+from tests.tools.campaign import Record, create_parser, has_crash, print_cases, run_campaign, sum_cpu_minutes
 
 Node = dict[str, Any]
 Runs = Mapping[int, Mapping[str, float]]
@@ -172,25 +167,11 @@ def draw_case(seed: int, number: int) -> Case:
     return Case(kind=kind, metric=metric, seed=case_seed, variants=variants)
 
 
-def simulate(scenario: Node, seed: int, count: int, folder: Path) -> Runs:
-    """Return the metrics of ``count`` runs, from ``folder`` if they were simulated before."""
-    text = json.dumps(scenario | {"seed": seed, "runs": count})
-    path = folder / f"{blake2b(text.encode(), digest_size=8).hexdigest()}.json"
-    if not path.exists():
-        loaded = load_text(text)
-        with less_collection():
-            runs = [build(loaded, run).run().metrics for run in range(count)]
-        rows = [
-            {name: [value, value.maximum] if isinstance(value, AtLeast) else value for name, value in run.items()}
-            for run in runs
-        ]
-        folder.mkdir(parents=True, exist_ok=True)
-        path.with_suffix(".part").write_text(json.dumps(rows), encoding="utf-8")
-        path.with_suffix(".part").replace(path)
-    return {
-        run: {name: AtLeast(*value) if isinstance(value, list) else value for name, value in row.items()}
-        for run, row in enumerate(json.loads(path.read_text(encoding="utf-8")))
-    }
+def simulate(scenario: Node, seed: int, count: int) -> Runs:
+    """Return the metrics of ``count`` runs."""
+    loaded = load_text(json.dumps(scenario | {"seed": seed, "runs": count}))
+    with less_collection():
+        return {run: build(loaded, run).run().metrics for run in range(count)}
 
 
 @dataclass(frozen=True)
@@ -203,13 +184,13 @@ class Outcome:
     answer: list[str]
 
 
-def check_case(case: Case, folder: Path) -> Outcome:
+def check_case(case: Case) -> Outcome:
     """Compare the variants with the default number of runs, and check each difference with another seed."""
     count = 0
     needed = Compare.default_runs
     while count < needed:
         count = needed
-        runs = {label: simulate(keys, case.seed, count, folder) for label, keys in case.variants.items()}
+        runs = {label: simulate(keys, case.seed, count) for label, keys in case.variants.items()}
         comparison = Comparison(tuple(runs), "a", runs, units_of(declared()))
         needed = extend_default_runs(comparison, count)
     assert runs["a"] != runs["b"] or case.kind == "free", "the variants have identical runs"
@@ -220,9 +201,12 @@ def check_case(case: Case, folder: Path) -> Outcome:
         if comparison.beats(goal, winner, loser)
     ]
 
+    @cache
+    def simulate_again(label: str) -> Runs:
+        return simulate(case.variants[label], case.seed + 1, FRESH_RUNS)
+
     def measure_again(metric: str, label: str) -> float:
-        fresh = simulate(case.variants[label], case.seed + 1, FRESH_RUNS, folder)
-        return fmean(values[metric] for values in fresh.values() if metric in values)
+        return fmean(values[metric] for values in simulate_again(label).values() if metric in values)
 
     wrong = []
     for goal, winner, loser in stated:
@@ -237,35 +221,38 @@ def check_case(case: Case, folder: Path) -> Outcome:
     return Outcome(stated=len(stated), wrong=wrong, is_named=is_named, answer=document["answer"])
 
 
+def _run_case(seed: int, number: int) -> Record:
+    case = draw_case(seed, number)
+    outcome = check_case(case)
+    cause = ""
+    if outcome.wrong:
+        cause = "a stated difference is wrong"
+    elif case.kind == "planted" and not outcome.is_named:
+        cause = "the planted difference is not named"
+    lines = [f"{case.kind}, {case.metric}", *outcome.answer, *(f"WRONG {text}" for text in outcome.wrong)]
+    return {
+        "cause": cause,
+        "detail": "\n  ".join(lines),
+        "kind": case.kind,
+        "stated": outcome.stated,
+        "wrong": len(outcome.wrong),
+        "is_named": outcome.is_named,
+    }
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
     """Check the comparisons. Of 30, one may state a wrong difference, and one may miss a planted one."""
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.comparisons", description=__doc__.splitlines()[0])
-    parser.add_argument("-n", "--count", type=int, default=30, help="number of comparisons")
-    parser.add_argument("--seed", type=int, default=1, help="seed of the campaign")
-    parser.add_argument(
-        "-o", "--output", type=Path, default=REPOSITORY / "results" / "comparisons", help="folder of runs"
+    options = create_parser("comparisons", __doc__, default_count=30).parse_args(arguments)
+    records = run_campaign(options, partial(_run_case, options.seed))
+    print_cases(records, verbose=options.verbose)
+    wrong = sum(record.get("wrong", 0) for record in records)
+    stated = sum(record.get("stated", 0) for record in records)
+    named = [record["is_named"] for record in records if record.get("kind") == "planted"]
+    print(
+        f"{wrong} of {stated} stated differences are wrong; {sum(named)} of {len(named)} planted ones are named; "
+        f"{sum_cpu_minutes(records):.1f} CPU minutes"
     )
-    parser.add_argument("-v", "--verbose", action="store_true", help="print the answers")
-    options = parser.parse_args(arguments)
-    outcomes = []
-    named = []
-    for number in range(options.count):
-        started_s = process_time()
-        case = draw_case(options.seed, number)
-        outcome = check_case(case, options.output)
-        outcomes.append(outcome)
-        lines = [f"{number}: {case.kind}, {case.metric}: {outcome.stated} stated; {process_time() - started_s:.0f} CPU s"]
-        lines += [f"WRONG {text}" for text in outcome.wrong]
-        if case.kind == "planted":
-            named.append(outcome.is_named)
-            lines.append("named" if outcome.is_named else "MISSED")
-        if options.verbose:
-            lines += outcome.answer
-        print("\n  ".join(lines), flush=True)
-    wrong = sum(len(outcome.wrong) for outcome in outcomes)
-    stated = sum(outcome.stated for outcome in outcomes)
-    print(f"{wrong} of {stated} stated differences are wrong; {sum(named)} of {len(named)} planted ones are named")
-    return int(30 * wrong > options.count or 10 * sum(named) < 9 * len(named))
+    return int(30 * wrong > len(records) or 10 * sum(named) < 9 * len(named) or has_crash(records))
 
 
 if __name__ == "__main__":

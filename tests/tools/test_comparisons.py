@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from feitian_sim.experiments.compare.evidence import Evidence
@@ -11,12 +9,12 @@ from tests.tools import comparisons
 
 
 @pytest.mark.slow
-def test_the_oracle_tells_a_planted_difference_from_chance(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_oracle_tells_a_planted_difference_from_chance(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(comparisons, "FRESH_RUNS", 2)
     equivalent = comparisons.draw_case(seed=1, number=9)
-    planted = comparisons.check_case(comparisons.draw_case(seed=1, number=10), tmp_path)
+    planted = comparisons.check_case(comparisons.draw_case(seed=1, number=10))
     assert planted.is_named
     assert not planted.wrong
-    assert not comparisons.check_case(equivalent, tmp_path).stated
+    assert not comparisons.check_case(equivalent).stated
     monkeypatch.setattr(Evidence, "shows_lead", lambda evidence, _: evidence.lead > 0)
-    assert comparisons.check_case(equivalent, tmp_path).wrong
+    assert comparisons.check_case(equivalent).wrong

@@ -3,7 +3,7 @@
 The resolved scenario in the results must give the same digest, too.
 
 ``python -m tests.tools.verify_shipped [--log FILE] [PREFIX...]``. Each outcome is appended to the log, and a later call
-skips the variants that the log lists as verified. Results are written to temporary folders and removed.
+skips the variants that the log lists as verified by the same code. Results go to temporary folders.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from feitian_sim.experiments.replay.repetition import reload_scenario
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.trust import Trust, trusting
+from tests.support.stored_results import hash_code
 from tests.tools.digests import path_of, shipped, short_variant
 
 _VERIFIED = "verified"
@@ -56,7 +57,7 @@ def main(arguments: list[str] | None = None) -> int:
     if not names:
         parser.error(f"no scenario id starts with {' or '.join(options.prefixes)}: see `feitian list scenarios`")
     logged = options.log.read_text(encoding="utf-8").splitlines() if options.log and options.log.exists() else []
-    done = {line.split()[1] for line in logged if line.startswith(_VERIFIED)}
+    done = {line.split()[1] for line in logged if line.startswith(_VERIFIED) and line.endswith(hash_code())}
     pending, failed = [name for name in names if name not in done], 0
     with ProcessPoolExecutor(options.jobs) as pool:
         for name, (ok, cpu_s, output) in zip(pending, pool.map(_verify, pending), strict=True):
@@ -65,7 +66,7 @@ def main(arguments: list[str] | None = None) -> int:
             failed += not ok
             if options.log:
                 with options.log.open("a", encoding="utf-8") as log:
-                    log.write(f"{line}\n")
+                    log.write(f"{line} {hash_code()}\n")
     print(f"{len(names) - failed} of {len(names)} verified")
     return int(failed > 0)
 

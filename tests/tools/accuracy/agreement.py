@@ -12,7 +12,7 @@ import numpy as np
 from tests.support.paths import REPOSITORY
 from tests.tools.accuracy.differential import SHORTCUTS
 from tests.tools.accuracy.trial import Comparison
-from tests.tools.fuzz.campaign import Record
+from tests.tools.campaign import Record
 
 PAGE = REPOSITORY / "docs/explanation/accuracy.md"
 

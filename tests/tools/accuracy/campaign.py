@@ -1,13 +1,11 @@
 """Applies the oracles of accuracy to random scenarios, and writes each finding as a scenario: ``make accuracy``.
 
-The folder keeps a log of each seed's scenarios, and the same command continues where it stopped. The exit code is 1 if
-there are findings.
+The exit code is 1 if there are findings.
 """
 
 from __future__ import annotations
 
 import argparse
-import os
 import signal
 import traceback
 from collections import Counter
@@ -43,7 +41,8 @@ from tests.tools.accuracy.sql_work import check_sql_work
 from tests.tools.accuracy.summary import check_summary
 from tests.tools.accuracy.trial import Finding, Trial
 from tests.tools.accuracy.warmup import check_warmup
-from tests.tools.fuzz.campaign import Record, run_campaign, write_finding
+from tests.tools.campaign import CRASH, Record, create_parser, run_campaign, sum_cpu_minutes
+from tests.tools.fuzz.campaign import write_finding
 from tests.tools.fuzz.cases import Case
 from tests.tools.fuzz.oracles import Verdict
 from tests.tools.fuzz.shrinking import shrink
@@ -144,8 +143,11 @@ def _record(options: argparse.Namespace, number: int, findings: dict[str, str]) 
     if findings:
         details = "\n".join(f"{cause}: {detail}" for cause, detail in findings.items())
         write_finding(file, Case(scenario), Verdict("finding", cause, details))
-    record = {"number": number, "family": scenario["name"], "cause": cause, "findings": findings, "file": str(file)}
-    return record | {"comparisons": {}, "cpu_s": 0}
+    return {"family": scenario["name"], "cause": cause, "findings": findings, "file": str(file), "comparisons": {}}
+
+
+def _record_crash(options: argparse.Namespace, number: int, detail: str) -> Record:
+    return _record(options, number, {CRASH: detail})
 
 
 def _is_crash(detail: str) -> bool:
@@ -165,9 +167,9 @@ def _run_scenario(options: argparse.Namespace, number: int) -> Record:
     except ScenarioError as error:
         return _record(options, number, {"the scenario is rejected": str(error)})
     except _OutOfTime:
-        return _record(options, number, {"the scenario is too slow": f"over {_MAX_CPU_S} CPU s"}) | {"cpu_s": _MAX_CPU_S}
+        return _record(options, number, {"the scenario is too slow": f"over {_MAX_CPU_S} CPU s"})
     cpu_s = process_time() - start_s
-    record = _record(options, number, findings) | {"comparisons": trial.comparisons, "cpu_s": cpu_s, "sampling": sampling}
+    record = _record(options, number, findings) | {"comparisons": trial.comparisons, "sampling": sampling}
     if (cause := record["cause"]) and options.shrink_seconds:
         verdict, reproduce = Verdict("finding", cause, findings[cause]), partial(_reproduce, cause, cpu_s)
         shrunk = shrink(Case(scenario), verdict, options.shrink_seconds, reproduce)
@@ -175,10 +177,13 @@ def _run_scenario(options: argparse.Namespace, number: int) -> Record:
     return record
 
 
-def _report(records: list[Record]) -> None:
-    failed = sorted((record for record in records if record["findings"]), key=lambda record: record["number"])
-    minutes = sum(record["cpu_s"] for record in records) / 60
-    print(f"{len(failed)} of {len(records)} scenarios have findings; {minutes:.1f} CPU minutes without shrinking")
+def _report(records: list[Record], *, verbose: bool) -> None:
+    for record in records:
+        if record["findings"] or verbose:
+            _print_findings(f"{record['file']} ({record['family']})", record["findings"])
+        if verbose:
+            for shortcut, comparison in agreement.comparisons_of([record]):
+                print(f"    {shortcut}, {comparison.status}: {comparison}")
     statuses = Counter(comparison.status for _, comparison in agreement.comparisons_of(records))
     print(f"{statuses.total()} comparisons:", ", ".join(f"{count} {status}" for status, count in statuses.most_common()))
     withheld = sorted(record["number"] for record in records if record.get("sampling") == "withheld")
@@ -187,8 +192,8 @@ def _report(records: list[Record]) -> None:
     print(
         f"with default sample sizes, {len(withheld)} of {len(records)} withhold a metric{numbers}; {refined} more refine"
     )
-    for record in failed:
-        _print_findings(f"{record['file']} ({record['family']})", record["findings"])
+    failed = sum(bool(record["findings"]) for record in records)
+    print(f"{failed} of {len(records)} scenarios have findings; {sum_cpu_minutes(records):.1f} CPU minutes")
 
 
 def _print_findings(title: str, findings: dict[str, str]) -> None:
@@ -218,31 +223,22 @@ def _replay(parser: argparse.ArgumentParser, options: argparse.Namespace) -> int
 
 def main(arguments: list[str] | None = None) -> int:
     """Run a campaign, or apply the oracles to given files; returns the exit code."""
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.accuracy", description=__doc__)
+    parser = create_parser("accuracy", __doc__, default_count=150)
     add, families = parser.add_argument, sorted({draw(0, number)["name"] for number in range(40)})
-    add("-n", "--scenarios", type=int, default=150, help="number of scenarios; default 150, about 20 CPU minutes")
-    add("--seed", type=int, default=1, help="another seed gives other scenarios; default 1")
-    add("-j", "--jobs", type=int, default=1, help="number of processes; default 1")
-    add("-o", "--output", type=Path, default=Path("results/accuracy"), help="default results/accuracy")
     add("--oracle", nargs="+", choices=ORACLES, default=list(ORACLES), metavar="NAME", help="only: %(choices)s")
     add("--family", nargs="+", choices=families, default=[], metavar="NAME", help="skip all but: %(choices)s")
     add("--shrink-seconds", type=float, default=30, help="CPU seconds to shrink each finding; default 30")
     add("--replay", type=Path, nargs="+", metavar="PATH", help="apply the oracles to scenario files or folders")
-    add("-v", "--verbose", action="store_true", help="with --replay: print the comparisons of the shortcuts")
     add("--document", action="store_true", help="write this campaign's table of agreement into the documentation")
     options = parser.parse_args(arguments)
-    if min(options.scenarios, options.jobs) < 1:
-        parser.error("--scenarios and --jobs must be at least 1")
-    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     if options.replay:
         return _replay(parser, options)
-    # A selection has a log of its own, so that a full campaign does not resume from it.
     selection = [*options.family, *(options.oracle if options.oracle != list(ORACLES) else ())]
-    log = options.output / f"{'-'.join(['seed', str(options.seed), *selection])}.jsonl"
-    killed = partial(_record, options, findings={"the scenario killed its process": ""})
-    records = run_campaign(log, partial(_run_scenario, options), killed, options.jobs, options.scenarios)
-    records = [record for record in records if record["family"] and record["number"] < options.scenarios]
-    _report(records)
+    records = run_campaign(
+        options, partial(_run_scenario, options), selection=selection, record_crash=partial(_record_crash, options)
+    )
+    records = [record for record in records if record["family"]]
+    _report(records, verbose=options.verbose)
     if options.document:
         agreement.write_table(records, options.seed)
     return int(any(record["findings"] for record in records))

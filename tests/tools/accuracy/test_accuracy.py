@@ -28,6 +28,7 @@ from tests.tools.accuracy.bounds import find_overload
 from tests.tools.accuracy.campaign import ORACLES, evaluate
 from tests.tools.accuracy.scenarios import SERVICES, draw
 from tests.tools.accuracy.trial import Trial, evaluate_pairs
+from tests.tools.campaign import locate_log
 from tests.tools.fuzz.campaign import read_finding
 
 FINDINGS = Path(__file__).with_name("findings")
@@ -183,7 +184,7 @@ def test_a_campaign_writes_and_shrinks_a_finding(monkeypatch, tmp_path, capsys):
     scenario = trial_of(REPLACEMENT.replace("15GB", "1GB").replace("10m", "3m") + "description: not needed").data
     monkeypatch.setattr(ActiveMaster, "_schedule_report", lambda *_: None)
     monkeypatch.setattr(campaign, "draw", lambda *_: scenario)
-    monkeypatch.setattr(campaign, "run_campaign", lambda _log, run, *_: [run(0)])
+    monkeypatch.setattr(campaign, "run_campaign", lambda _options, run, **_: [run(0) | {"number": 0, "cpu_s": 0}])
     cpu_limit = campaign._cpu_limit
     monkeypatch.setattr(campaign, "_cpu_limit", lambda _: cpu_limit(HANG_TIMEOUT_S))
     # Each attempt to shrink takes a second.
@@ -198,7 +199,7 @@ def test_a_campaign_writes_and_shrinks_a_finding(monkeypatch, tmp_path, capsys):
 def test_a_campaign_resumes_from_its_log_and_generates_the_table(tmp_path, capsys):
     comparisons = {"batched model": [["p50", "reads", 1.0, 1.1, 1, "agrees"], ["p50", "reads", 1, 9, 1, "overloaded"]]}
     record = {"number": 0, "family": "requests", "cause": "", "findings": {}, "comparisons": comparisons, "cpu_s": 60}
-    (tmp_path / "seed-1.jsonl").write_text(json.dumps(record) + "\n")
+    locate_log(tmp_path, seed=1).write_text(json.dumps(record) + "\n")
     assert campaign.main(["-n", "1", "-o", str(tmp_path)]) == 0
     assert "2 comparisons: 1 agrees, 1 overloaded" in capsys.readouterr().out
     page = tmp_path / "page.md"

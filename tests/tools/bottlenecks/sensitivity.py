@@ -9,13 +9,11 @@ from __future__ import annotations
 import argparse
 import json
 import sys
-import traceback
 from copy import deepcopy
 from functools import partial
 from itertools import takewhile, zip_longest
 from pathlib import Path
 from random import Random
-from time import process_time
 from unittest.mock import patch
 
 from feitian_sim.experiments.sensitivity.findings import Findings
@@ -28,7 +26,7 @@ from feitian_sim.scenario.source.overrides import key_path
 from tests.tools.bottlenecks.families import FAMILIES, draw_planted
 from tests.tools.bottlenecks.planting import Planted
 from tests.tools.bottlenecks.settings import Node
-from tests.tools.fuzz.campaign import Record, run_campaign
+from tests.tools.campaign import Record, create_parser, has_crash, print_cases, run_campaign, sum_cpu_minutes
 
 _MIN_FOUND_RATIO = 0.9
 _TOP = 3
@@ -70,49 +68,29 @@ def _order_families(seed: int) -> list[str]:
     return [name for turn in zip_longest(*by_system.values()) for name in turn if name]
 
 
-def _record_crash(number: int, detail: str = "the case killed its process") -> Record:
-    return {"number": number, "cause": "crash", "detail": detail, "cpu_s": 0}
-
-
 def _run_case(options: argparse.Namespace, number: int) -> Record:
-    start_s = process_time()
-    try:
-        planted = draw_planted(options.seed, number, options.family or _order_families(options.seed))
-        findings = _screen(planted, options.output / f"sensitivity-{options.seed}-{planted.family.name}-{number}")
-    except Exception:
-        return _record_crash(number, traceback.format_exc(-3))
+    planted = draw_planted(options.seed, number, options.family or _order_families(options.seed))
+    findings = _screen(planted, options.output / f"seed-{options.seed}-{planted.family.name}-{number}")
     top = [effect for effect in findings.variants[0].effects if effect.matters][:_TOP]
     is_found = any(effect.key == planted.knob.key and effect.origin == f"preset {_PRESET}" for effect in top)
     keys = ", ".join(effect.key for effect in top)
     return {
-        "number": number,
         "cause": "" if is_found else "the planted key is not found",
         "detail": f"{planted.family.name}: {planted.knob.key} is {planted.narrow}; {findings.runs} runs find {keys}",
-        "cpu_s": process_time() - start_s,
     }
 
 
 def main(arguments: list[str] | None = None) -> int:
     """Run a campaign; returns the exit code."""
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.bottlenecks.sensitivity", description=__doc__)
-    add = parser.add_argument
-    add("-n", "--cases", type=int, default=10, help="number of planted bottlenecks; default 10")
-    add("--seed", type=int, default=1, help="another seed gives other cases; default 1")
-    add("-j", "--jobs", type=int, default=1, help="number of processes; default 1")
-    add("-o", "--output", type=Path, default=Path("results/bottlenecks"), help="default results/bottlenecks")
-    add("--family", nargs="+", choices=FAMILIES, default=[], metavar="NAME", help="only: %(choices)s")
+    parser = create_parser("bottlenecks.sensitivity", __doc__, default_count=10)
+    parser.add_argument("--family", nargs="+", choices=FAMILIES, default=[], metavar="NAME", help="only: %(choices)s")
     options = parser.parse_args(arguments)
-    if min(options.cases, options.jobs) < 1:
-        parser.error("--cases and --jobs must be at least 1")
-    log = options.output / f"{'-'.join(['sensitivity', str(options.seed), *options.family])}.jsonl"
-    records = run_campaign(log, partial(_run_case, options), _record_crash, options.jobs, options.cases)
-    records = [record for record in records if record["number"] < options.cases]
-    for record in sorted(records, key=lambda record: record["number"]):
-        print(f"{record['number']} ({record['cause'] or 'passed'}) {record['detail']}")
+    records = run_campaign(options, partial(_run_case, options), selection=options.family)
+    print_cases(records, verbose=options.verbose)
     passed = sum(not record["cause"] for record in records)
-    minutes = sum(record["cpu_s"] for record in records) / 60
+    minutes = sum_cpu_minutes(records)
     print(f"{passed} of {len(records)} planted keys are among the first {_TOP}; {minutes:.1f} CPU minutes")
-    return int(passed < _MIN_FOUND_RATIO * len(records) or any(record["cause"] == "crash" for record in records))
+    return int(passed < _MIN_FOUND_RATIO * len(records) or has_crash(records))
 
 
 if __name__ == "__main__":

@@ -1,44 +1,33 @@
 """Runs many random scenarios, and writes one shrunk scenario for each cause of failure: ``make fuzz``.
 
-The folder keeps a log of each seed's cases. The same command continues where it stopped; the limits apply to the whole
-log. The exit code is 1 if there are findings.
+The exit code is 1 if there are findings.
 """
 
 from __future__ import annotations
 
-import argparse
 import io
-import json
 import os
 import re
 import resource
 import shlex
 from collections import Counter
-from collections.abc import Callable
-from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from dataclasses import asdict
 from functools import partial
-from itertools import count
-from multiprocessing import get_context
 from pathlib import Path
 from time import process_time
-from typing import Any
 
 from ruamel.yaml import YAML
 
+from tests.tools.campaign import Record, create_parser, print_cases, run_campaign, start_worker, sum_cpu_minutes
 from tests.tools.fuzz.cases import DATA, Case, case_of, reachable, settled
 from tests.tools.fuzz.oracles import Verdict, evaluate
 from tests.tools.fuzz.shrinking import shrink
-
-Record = dict[str, Any]
 
 #: A worker's address space, so that a huge allocation is a MemoryError.
 _MEMORY_BYTES = 4 << 30
 #: A worker is killed after this much CPU time for one case; signal handlers cannot interrupt compiled code.
 _KILL_CPU_S = 150
-#: A worker is replaced after this many cases, before what they leave behind fills its address space.
-_CASES_PER_WORKER = 100
 
 
 def write_finding(file: Path, case: Case, verdict: Verdict) -> None:
@@ -80,11 +69,11 @@ def _fuzz(seed: int, number: int, folder: Path, shrink_cpu_s: float) -> Record:
     case = case_of(seed, number)
     case = settled(case)
     verdict = evaluate(case)
-    record = {"number": number, **asdict(verdict), "reached": case.reached(), "case_cpu_s": process_time() - start_s}
+    record = {**asdict(verdict), "reached": case.reached(), "case_cpu_s": process_time() - start_s}
     if verdict.status == "finding" and not (file := _file_of(folder, verdict.cause)).exists():
         write_finding(file, case, verdict)
         write_finding(file, *shrink(case, verdict, shrink_cpu_s))
-    return record | {"cpu_s": process_time() - start_s}
+    return record
 
 
 def _replay(file: Path) -> Verdict:
@@ -92,59 +81,10 @@ def _replay(file: Path) -> Verdict:
     return evaluate(read_finding(file))
 
 
-def _worker() -> ProcessPoolExecutor:
-    """A pool of one process, so that its death affects one case."""
-    return ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=_CASES_PER_WORKER)
-
-
-def _killed(seed: int, number: int, folder: Path) -> Record:
-    verdict = Verdict(
-        "finding", f"case {number} of seed {seed} killed its process", "a crash, or a loop in compiled code"
-    )
+def _record_crash(seed: int, number: int, detail: str, folder: Path) -> Record:
+    verdict = Verdict("finding", f"case {number} of seed {seed} crashed", detail)
     write_finding(_file_of(folder, verdict.cause), settled(case_of(seed, number)), verdict)
-    return {"number": number, **asdict(verdict), "reached": [], "case_cpu_s": 0, "cpu_s": 0}
-
-
-def run_campaign(
-    log: Path,
-    run: Callable[[int], Record],
-    killed: Callable[[int], Record],
-    jobs: int,
-    scenarios: int | None,
-    minutes: float | None = None,
-) -> list[Record]:
-    """Call ``run(number)`` in workers for each number that is not in ``log``, and return all of the log's records.
-
-    A record has the keys ``number``, ``cause`` and ``cpu_s``. ``killed(number)`` makes that of a case whose worker died.
-    """
-    log.parent.mkdir(parents=True, exist_ok=True)
-    records = [json.loads(line) for line in log.read_text(encoding="utf-8").splitlines()] if log.exists() else []
-    done = {record["number"] for record in records}
-    numbers = (number for number in (range(scenarios) if scenarios else count()) if number not in done)
-    idle = [_worker() for _ in range(jobs)]
-    running: dict[Future[Record], tuple[ProcessPoolExecutor, int]] = {}
-    while True:
-        has_time = minutes is None or sum(record["cpu_s"] for record in records) < 60 * minutes
-        while idle and has_time and (number := next(numbers, None)) is not None:
-            worker = idle.pop()
-            running[worker.submit(run, number)] = worker, number
-        if not running:
-            break
-        for future in wait(running, return_when=FIRST_COMPLETED).done:
-            worker, number = running.pop(future)
-            try:
-                record = future.result()
-            except BrokenProcessPool:
-                worker, record = _worker(), killed(number)
-            idle.append(worker)
-            if record["cause"] and all(record["cause"] != earlier["cause"] for earlier in records):
-                print(f"case {number}: {record['cause']}", flush=True)
-            records.append(record)
-            with log.open("a", encoding="utf-8") as stream:
-                stream.write(json.dumps(record) + "\n")
-    for worker in idle:
-        worker.shutdown()
-    return records
+    return {**asdict(verdict), "reached": [], "case_cpu_s": 0}
 
 
 def _report(records: list[Record], folder: Path) -> None:
@@ -154,7 +94,7 @@ def _report(records: list[Record], folder: Path) -> None:
         f"{sum(record['capped'] for record in records)} ended at the event cap), {statuses['rejected']} rejected, "
         f"{statuses['abandoned']} abandoned as too slow, {statuses['finding']} with findings; "
         f"{sum(record['case_cpu_s'] for record in records) / total:.2f} CPU-s each, "
-        f"{sum(record['cpu_s'] for record in records) / 60:.1f} CPU minutes with shrinking"
+        f"{sum_cpu_minutes(records):.1f} CPU minutes with shrinking"
     )
     reached = {name for record in records if record["status"] != "rejected" for name in record["reached"]}
     for group in dict.fromkeys(name.partition(":")[0] for name in reachable()):
@@ -169,12 +109,12 @@ def _report(records: list[Record], folder: Path) -> None:
 
 def _replay_all(path: Path) -> int:
     files = [path] if path.is_file() else sorted(path.glob("*.yaml"))
-    worker, failing = _worker(), 0
+    worker, failing = start_worker(), 0
     for file in files:
         try:
             verdict = worker.submit(_replay, file).result()
         except BrokenProcessPool:
-            worker, verdict = _worker(), Verdict("finding", "it killed its process")
+            worker, verdict = start_worker(), Verdict("finding", "it killed its process")
         failing += verdict.status == "finding"
         print(f"{verdict.status:10}{file.name}  {verdict.cause or verdict.detail.partition(chr(10))[0]}", flush=True)
     worker.shutdown()
@@ -184,25 +124,17 @@ def _replay_all(path: Path) -> int:
 
 def main(arguments: list[str] | None = None) -> int:
     """Run a campaign or replay its findings; returns the exit code."""
-    parser = argparse.ArgumentParser(prog="python -m tests.tools.fuzz", description=__doc__)
-    parser.add_argument("--minutes", type=float, help="CPU minutes of all jobs together; default 5 without -n")
-    parser.add_argument("-n", "--scenarios", type=int, help="number of scenarios")
-    parser.add_argument("--seed", type=int, default=1, help="another seed gives other scenarios; default 1")
-    parser.add_argument("-j", "--jobs", type=int, default=1, help="number of processes; default 1")
-    parser.add_argument("-o", "--output", type=Path, default=Path("results/fuzz"), help="default results/fuzz")
+    parser = create_parser("fuzz", __doc__, default_count=250)
     parser.add_argument("--shrink-seconds", type=float, default=8, help="CPU seconds to shrink each cause; default 8")
     parser.add_argument("--replay", type=Path, metavar="PATH", help="run a finding, or a folder of them, again")
     options = parser.parse_args(arguments)
-    # Threads of numeric libraries reserve address space and spin.
-    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     if options.replay is not None:
         if not options.replay.exists():
             parser.error(f"--replay: {options.replay} does not exist")
         return _replay_all(options.replay)
-    if options.minutes is None and options.scenarios is None:
-        options.minutes = 5
     run = partial(_fuzz, options.seed, folder=options.output, shrink_cpu_s=options.shrink_seconds)
-    log, killed = options.output / f"seed-{options.seed}.jsonl", partial(_killed, options.seed, folder=options.output)
-    records = run_campaign(log, run, killed, options.jobs, options.scenarios, options.minutes)
+    records = run_campaign(options, run, record_crash=partial(_record_crash, options.seed, folder=options.output))
+    if options.verbose:
+        print_cases(records, verbose=True)
     _report(records, options.output)
     return int(any(record["cause"] for record in records))

@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from concurrent.futures import ProcessPoolExecutor
 from statistics import median, quantiles
 
+from tests.tools.campaign import parse_count
 from tests.tools.mutants.first_try import format_first_try
 from tests.tools.mutants.oracles import format_finder, format_idle, unjustified
 from tests.tools.mutants.row import BEGINNINGS, MAX_QUICK, MAXIMUM, Plan, Row, row_of, stored_row_of
@@ -54,20 +55,14 @@ def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tests.tools.mutants")
     parser.add_argument("ids", nargs="*")
     parser.add_argument("--quick", action="store_true", help="one beginning, few seeds")
-    parser.add_argument("--beginnings", type=_positive, help=f"independent hunts of each bug (default: {BEGINNINGS})")
-    parser.add_argument("--seeds", type=_positive, help=f"most seeds from each beginning (default: {MAXIMUM})")
+    parser.add_argument("--beginnings", type=parse_count, help=f"independent hunts of each bug (default: {BEGINNINGS})")
+    parser.add_argument("--seeds", type=parse_count, help=f"most seeds from each beginning (default: {MAXIMUM})")
     parser.add_argument("--no-shrink", dest="shrink", action="store_false", help="only hunt: no shrinking, no replay")
     parser.add_argument("--ablate", action="store_true", help="hunt again without the invariant that found it")
     parser.add_argument("--no-replay", dest="replay", action="store_false", help="do not run what was shrunk")
     parser.add_argument("--resume", action="store_true", help="reuse the rows that passed with the same code and plan")
     parser.add_argument("--jobs", type=int, default=2)
     return parser.parse_args()
-
-
-def _positive(text: str) -> int:
-    if not text.isdigit() or not int(text):
-        raise argparse.ArgumentTypeError(f"{text} is not a whole number of 1 or more")
-    return int(text)
 
 
 def _print_head() -> None:

@@ -19,7 +19,6 @@ from feitian_sim.experiments.planning.evaluation import Evaluator
 from feitian_sim.experiments.planning.formulas import NINES
 from feitian_sim.experiments.planning.option import find_purchase
 from feitian_sim.experiments.planning.planner import RECOMMENDED, Plan, _Planner
-from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.studies.result import Context, Execution
 from feitian_sim.scenario import load
 from tests.support.plan_steps import execute
@@ -64,7 +63,7 @@ def check_plan(seed: int, folder: Path) -> tuple[str, list[str]]:
     """Plan a random scenario; return a line about it, and what the oracle finds wrong."""
     folder.mkdir(parents=True, exist_ok=True)
     path = folder / "plan.yaml"
-    oracle = folder / f"oracle-{source_hash()[:8]}"
+    oracle = folder / "oracle"
     write_plan(seed, path, oracle)
     result = plan(path, output=folder)
     chosen = result.details.chosen
