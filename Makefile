@@ -11,7 +11,7 @@ PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run notebooks test test-slow test-all coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks testbed plans comparisons histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help run notebooks test test-slow test-all durations coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks testbed plans comparisons histories porcupine data-check validate determinism wheel-smoke release-check clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
@@ -43,8 +43,12 @@ test: $(DEVELOPING)  ## the fast tier, for every change: lint, types, layers, un
 suite: $(DEVELOPING)
 	$(PYTEST) -m 'not slow' --durations=10 --durations-min=0.5
 
-test-slow: $(DEVELOPING)  ## the slow tier: costly tests, compiled loops, notebooks, browser, planted bugs, quick examples
-	$(PYTEST) -m slow
+test-slow: $(DEVELOPING)  ## the slow tier: costly tests, compiled loops, notebooks, browser; PACKAGE=pangu selects one
+	$(PYTEST) -m slow tests/$(PACKAGE)
+
+durations: $(DEVELOPING)  ## run both tiers and record their CPU times, which assign the tiers; PACKAGE=pangu selects one
+	$(PYTEST) --record-durations tests/$(PACKAGE)
+	@$(BIN)/python -m tests.tools.durations
 
 test-all: test  ## both tiers and the documentation: everything that CI runs
 	@$(MAKE) --no-print-directory --jobs=2 --keep-going docs test-slow
@@ -118,15 +122,23 @@ validate: $(DEVELOPING)  ## run every validation scenario, resumably; ARGS='mm1 
 determinism: $(DEVELOPING)  ## the same digest under other hash seeds, Pythons, processors and libraries: a table
 	$(BIN)/python -m tests.tools.determinism.table
 
-wheel-smoke: $(DEVELOPING)  ## build the wheel, install it into a new environment, and use it in an empty folder
+# The lowest versions have wheels only for the oldest supported Python.
+wheel-smoke: $(DEVELOPING)  ## use the wheel in an empty folder, with the pinned and the lowest dependencies; needs Python 3.11
 	set -e; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; \
 	$(BIN)/python -m hatchling build --target wheel --directory "$$work/dist"; \
-	$(PYTHON) -m venv "$$work/env"; \
-	"$$work/env/bin/python" -m pip install --quiet --disable-pip-version-check --constraint constraints.txt "$$work"/dist/*.whl; \
-	mkdir "$$work/empty"; cd "$$work/empty"; unset PYTHONPATH; PATH="$$work/env/bin:$$PATH"; \
-	feitian doctor; feitian init --example quickstart; feitian run quickstart.yaml; feitian validate mm1
+	cp constraints.txt "$$work/pinned.txt"; \
+	$(BIN)/python -m tests.tools.lowest_versions > "$$work/lowest.txt"; \
+	for versions in pinned lowest; do ( \
+		$(PYTHON) -m venv "$$work/$$versions"; \
+		mkdir "$$work/$$versions/empty"; cd "$$work/$$versions/empty"; \
+		unset PYTHONPATH NUMBA_CACHE_DIR; PATH="$$work/$$versions/bin:$$PATH"; \
+		python -m pip install --quiet --disable-pip-version-check --no-compile --only-binary :all: --constraint "$$work/$$versions.txt" "$$work"/dist/*.whl; \
+		feitian doctor; feitian validate mm1; \
+		feitian init --example tour; feitian run tour.yaml; \
+		FEITIAN_COMPILE=always feitian run "$(CURDIR)/tests/data/compiled-loop.yaml" --no-figures; \
+	); done
 
-release-check: $(DEVELOPING)  ## every long check, resumably, with a table; takes hours; ARGS='STEP...' or --table
+release-check: $(DEVELOPING)  ## every long check, resumably, with a table; takes three CPU hours; ARGS='STEP...' or --table
 	$(BIN)/python -m tests.tools.release_check $(ARGS)
 
 clean:  ## remove what was built and run (the reference results stay)

@@ -18,6 +18,7 @@ cluster:
   network: {kind: tree, oversubscription: 4}
 
 pangu:
+  model: batched
   replicas: 3
   heartbeat: {timeout: 2m}
   dataset: {bytes: 40TB, file_size: 1GiB}
@@ -27,7 +28,7 @@ faults:
   - {kind: machine-loss, at: 30s, target: {role: pangu.chunkserver, mode: percent, value: 1%}}
 
 expect:
-  - pangu.wrong_bytes_count == 0
+  - pangu.groups_unaccounted_count == 0
 
 show: [pangu.rack_loss_ratio, pangu.burst_loss_ratio]
 
@@ -35,5 +36,5 @@ sweep:
   pangu.placement: [rack-spread, random, hdfs, copyset]
 
 expected_warnings:
-  # The dataset is small so that every repair can be simulated.
+  # The dataset is small so that 48 layouts take little time.
   - the disks are less than

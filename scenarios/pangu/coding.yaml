@@ -2,23 +2,23 @@
 name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to readers?
 description: >-
-  The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j 2`. 1 PB fills the
-  4.8 PB of 200 servers to 62.5 % with replicas-3, 31.3 % with rs-6-3, 29.2 % with rs-10-4 and 27.8 % with lrc-12-2-2. A rack
+  The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j 2`. 300 TB fill the
+  1.44 PB of 60 servers to 62.5 % with replicas-3, 31.3 % with rs-6-3, 29.2 % with rs-10-4 and 27.8 % with lrc-12-2-2. A rack
   is lost for good, and the run lasts until every scheme has repaired. Reads of the missing pieces are decoded meanwhile.
   What a burst of four machines would destroy is counted from the layout (pangu.survey).
 seed: 42
 runs: 3
-# The slowest repair is that of rs-10-4: 70 TB are 1.04 million pieces. Each holds 10 of the 2,280 source slots for
-# 640 MiB / (50 MB/s) + 1.9 s = 15.3 s. That is at least 19.5 h, and 22.4 h in a run, as not every slot can be used.
+# The slowest repair is that of rs-10-4: 21 TB are 313,000 pieces. Each holds 10 of the 684 source slots for
+# 640 MiB / (50 MB/s) + 1.9 s = 15.3 s. That is at least 19.5 h, and more in a run, as not every slot can be used.
 duration: 26h
 sample_every: 10m
 
 cluster:
   racks: 20
-  machines_per_rack: 10
+  machines_per_rack: 3
   machine: {cores: 24, memory: 96GiB, disks: 12, disk: hdd-2tb, nic: 10Gbit/s}
   network: {kind: tree, oversubscription: 2}
-  clients: {machines: 100}
+  clients: {machines: 30}
 
 pangu:
   model: batched
@@ -26,13 +26,13 @@ pangu:
   redundancy: rs-6-3
   chunk_size: 64MiB
   heartbeat: {timeout: 2m}
-  dataset: {bytes: 1PB, file_size: 1GiB}
+  dataset: {bytes: 300TB, file_size: 1GiB}
   survey: {bursts: [4, 3, 5, 10]}
 
 load:
-  # A read takes a disk for 12.7 ms + 1 MiB / (150 MB/s) = 19.7 ms, so 40,000 a second keep 2,400 disks 33 % busy.
+  # A read takes a disk for 12.7 ms + 1 MiB / (150 MB/s) = 19.7 ms, so 12,000 a second keep 720 disks 33 % busy.
   # Decoding the twentieth of them that is on the lost rack raises this to about 50 % under rs-10-4.
-  - {kind: read, name: serving, read_size: 1MiB, arrival: {kind: poisson, rate: 40000/s}, max_in_flight: 1000000}
+  - {kind: read, name: serving, read_size: 1MiB, arrival: {kind: poisson, rate: 12000/s}, max_in_flight: 1000000}
 
 faults:
   - {kind: machine-loss, at: 30m, target: {rack: r3, mode: all}}

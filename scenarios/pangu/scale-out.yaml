@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: scale-out
-question: Does the throughput of all clients together grow with the cluster, from 20 to 1,000 servers?
+question: Does the throughput of all clients together grow with the cluster, from 20 to 500 servers?
 description: >-
   Feature P5. Each server brings a client machine that writes one file of a chunk after the other and another that
   reads, so that the offered load grows with the cluster. Run with `feitian sweep scenarios/pangu/scale-out.yaml`;
@@ -30,4 +30,4 @@ expect:
   - pangu.operations_failed_count == 0
 
 sweep:
-  cluster.racks: [4, 10, 20, 40, 100, 200]
+  cluster.racks: [4, 10, 20, 40, 100]

@@ -86,6 +86,7 @@ def test_a_folder_without_scenarios_is_rejected(tmp_path: Path, capsys: pytest.C
     assert "has no file *.yaml" in capsys.readouterr().err
 
 
+@pytest.mark.fast
 def test_what_was_never_evaluated_names_its_remedy(capsys: pytest.CaptureFixture[str]):
     invoke(["check", str(_NUWA), "-n", "1", "--profile", "none", "--double", "0", "--no-shrink", "-q"])
     lines = capsys.readouterr().out.splitlines()

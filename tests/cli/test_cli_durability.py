@@ -81,6 +81,7 @@ def test_a_year_without_a_loss_gives_no_figure_by_plain_simulation(answer):
     assert "serves: --method" in reported
 
 
+@pytest.mark.fast
 def test_a_horizon_too_short_for_a_repair_is_rejected(answer):
     _, reported = answer("--horizon", "1h", code=ExitCode.REJECTED)
     assert "too short" in reported

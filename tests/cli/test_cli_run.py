@@ -160,6 +160,7 @@ def test_verify_and_show_and_lint(queue: Path, capsys: pytest.CaptureFixture[str
     assert "shown.yaml:2:" in capsys.readouterr().out
 
 
+@pytest.mark.fast
 def test_answers_of_queries_are_printed_and_kept(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "sales.csv").write_text("item,amount\npen,2\ncup,5\npen,4\n")
     (tmp_path / "q.yaml").write_text(

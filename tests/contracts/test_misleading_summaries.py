@@ -63,6 +63,7 @@ def test_an_rpc_failure_that_hits_no_call_gets_one_warning(keys: str, count: int
         ("block-history", "files: 1, stop: 1s", "pangu.operation", ("pangu={}",)),
     ],
 )
+@pytest.mark.fast
 def test_without_faults_no_request_of_a_history_fails(kind: str, keys: str, fact: str, systems: tuple[str, ...]):
     result = _run(*systems, f"load=[{{kind: {kind}, {keys}}}]")
     ended = result.tables.columns(fact)

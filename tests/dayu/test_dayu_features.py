@@ -76,6 +76,7 @@ def test_d4_the_platform_is_deployed_on_bare_machines() -> None:
     assert len(run.versions("pangu.chunkserver")) == 15
 
 
+@pytest.mark.fast
 def test_d4_machines_join_and_leave_and_nuwa_keeps_its_servers() -> None:
     more = """operations:
   - {kind: machine-add, at: 5s, target: {rack: r4}}

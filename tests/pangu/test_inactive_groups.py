@@ -79,6 +79,7 @@ def test_requests_continue_when_a_server_returns(model: str):
 
 
 @pytest.mark.parametrize("model", MODELS)
+@pytest.mark.fast
 def test_requests_continue_as_repair_restores_the_minimum(model: str):
     """About 60 blocked chunks take 0.5 s each in at most 6 slots: 5 s or more after 3 s of detection."""
     settings = ["pangu.repair.delay=0s", "pangu.repair.rate=2MB/s", "pangu.dataset.bytes=200MB", "duration=60s"]

@@ -150,3 +150,11 @@ def test_report_writes_figures_and_page(quiet_run: Path) -> None:
 def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
     with pytest.raises(EnvironmentFailure, match="not a complete results folder"):
         report(tmp_path)
+
+
+def test_only_the_three_main_figures_of_a_run_are_also_written_as_png(tmp_path: Path) -> None:
+    *figures, html = report(write_results(tmp_path))
+    shown = re.findall(r'<figure id="figure-([\w-]+)"', html.read_text(encoding="utf-8"))
+    assert len(shown) > 3
+    assert {path.stem for path in figures if path.suffix == ".svg"} == set(shown)
+    assert {path.stem for path in figures if path.suffix == ".png"} == set(shown[:3])

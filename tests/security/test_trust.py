@@ -338,6 +338,7 @@ def test_a_file_outside_is_read_only_with_trust(
         assert set(verification["changed_files"]) <= {"manifest.json", resolved.name}
 
 
+@pytest.mark.fast
 def test_a_plan_cannot_point_at_a_scenario_outside(traced: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     study = feitian_sim.compare(traced, {"cluster.machine.cores": [1, 2]}, runs=2, output=tmp_path).directory
     (study / SOURCE).unlink()

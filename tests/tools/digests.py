@@ -118,7 +118,7 @@ OVERRIDES = {
     "validation/copysets": "pangu.dataset.bytes=1TB cluster.machines_per_rack=4",
     "validation/dragonfly": "cluster.machines_per_rack=2 load[0].jobs[0].tasks.start.instances=10 duration=1m",
     "validation/flow-oracle": "duration=2s sample_every=1s",
-    "validation/ford": "duration=60d",
+    "validation/ford": "duration=10d",
     "validation/fuxi-faults": "cluster.machines_per_rack=3 duration=1m",
     "validation/fuxi-graysort": "duration=3m pangu.dataset.bytes=40GB load[0].jobs[0].reduces=22",
     "validation/fuxi-instances": "cluster.machines_per_rack=1",

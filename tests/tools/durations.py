@@ -23,7 +23,7 @@ DURATIONS_FILE = TESTS / "durations.csv"
 _REFERENCE_TIMEOUT_S = 1.4e-6
 FAST_FUNCTION_S = 0.15
 #: The recorded time that each tier may take.
-BUDGETS_S = {"fast": 120, "slow": 3000}
+BUDGETS_S = {"fast": 120, "slow": 3400}
 #: Cheaper functions are not recorded. They are the majority, and take about 30 s together.
 _MIN_RECORDED_S = 0.05
 
@@ -126,7 +126,8 @@ class Recorder:
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self, item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
-        vars(report).update(function=tuple(item.stash[FUNCTION]), cpu_s=self._speed * (read_cpu_s() - self._start_s))
+        function = item.stash[FUNCTION]
+        vars(report).update(function=tuple(function), cpu_s=self._speed * (read_cpu_s() - self._start_s))
         return report
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:

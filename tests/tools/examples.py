@@ -28,6 +28,7 @@ from feitian_sim.kernel import MissingDataError, ScenarioError
 from feitian_sim.scenario import Loaded, load
 from tests.support.studies import study
 from tests.tools.digests import SCENARIOS, path_of, shipped
+from tests.tools.on_request import ON_REQUEST, format_cost, format_skipped
 
 _TEMPLATES = Path(init.__file__).with_name("templates")
 OUTPUT = SCENARIOS.parent / "results" / "examples"
@@ -137,6 +138,10 @@ def main(arguments: list[str] | None = None) -> int:
     selected = {name: path for name, path in examples().items() if name.startswith(tuple(options.prefixes) or "")}
     if not selected:
         parser.error(f"no example id starts with {' or '.join(options.prefixes)}: see `feitian list scenarios`")
+    for name in ON_REQUEST:
+        if name in selected and name not in options.prefixes:
+            del selected[name]
+            print(format_skipped(name))
     statuses = []
     with ProcessPoolExecutor(options.jobs) as pool:
         names = {
@@ -147,7 +152,7 @@ def main(arguments: list[str] | None = None) -> int:
             for future in as_completed(names):
                 outcome = future.result()
                 statuses.append(outcome.status)
-                heading = f"{outcome.status:<8} {names[future]}  ({outcome.cpu_s:.1f} s)"
+                heading = f"{outcome.status:<8} {names[future]}  ({format_cost(names[future], outcome.cpu_s)})"
                 print(heading, *outcome.reasons, sep="\n         ", flush=True)
         finally:
             pool.shutdown(cancel_futures=True)

@@ -14,6 +14,7 @@ import re
 import shutil
 import subprocess
 import sys
+from collections.abc import Collection
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from importlib.metadata import version
@@ -34,6 +35,7 @@ from tests.tools import (
     validations,
 )
 from tests.tools.digests import SCENARIOS, path_of
+from tests.tools.on_request import ON_REQUEST
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
 README = SCENARIOS.parent / "README.md"
@@ -97,10 +99,10 @@ def read_table(table: Path) -> list[dict[str, str]]:
         return list(csv.DictReader(file))
 
 
-def replace_rows(table: Path, rows: list[Validated], stamp: str, *, keep_others: bool) -> None:
-    """Write the rows of some validations to ``table``, in place of their earlier rows."""
-    names = {row.name for row in rows}
-    lines = [tuple(line.values()) for line in read_table(table) if line["scenario"] not in names] if keep_others else []
+def replace_rows(table: Path, rows: list[Validated], stamp: str, *, kept: Collection[str]) -> None:
+    """Write the rows of some validations to ``table``, in place of their earlier rows. Of the others, ``kept`` stay."""
+    others = set(kept) - {row.name for row in rows}
+    lines = [tuple(line.values()) for line in read_table(table) if line["scenario"] in others] if others else []
     for row in rows:
         *numbers, accepted = (
             "" if value is None else f"{value:.6g}"
@@ -164,10 +166,11 @@ def main(arguments: list[str] | None = None) -> int:
             has_failed |= bool(problems)
         if "pangu/placement" in names:
             _refresh_placement()
-        if paths := [path for part, path in singles.items() if part in parts or "validation" in parts]:
+        regular = [part for part in singles if "validation" in parts and part not in ON_REQUEST]
+        if paths := [path for part, path in singles.items() if part in (*parts, *regular)]:
             tables = pool.map(partial(_validation_rows, options.quick), paths)
             rows = [row for table in tables for row in table]
-            replace_rows(VALIDATION_TABLE, rows, _version(), keep_others="validation" not in parts)
+            replace_rows(VALIDATION_TABLE, rows, _version(), kept={path.stem for path in validations.PATHS})
             _refresh_agreement()
             failed = [f"{row.name}: {row.quantity}: simulated {row.simulated}" for row in rows if row.verdict == FAILED]
             print(f"{'FAILED' if failed else 'refreshed':<10} validation", *failed, sep="\n           ", flush=True)

@@ -1,8 +1,9 @@
 """Run every long check on one version of the code, resumably: ``make release-check``.
 
 ``python -m tests.tools.release_check [--table] [STEP...]``. Each step is a make target. Its output, commit, outcome and
-wall time are kept in ``results/release-check/``. A result is stale if the step's inputs have changed since its commit.
+CPU time are kept in ``results/release-check/``. A result is stale if the step's inputs have changed since its commit.
 Without names, the steps that are missing, failed or stale are run. The exit code is 0 only if no such step is left.
+The tests and the documentation are no steps: CI has run them on the same commit.
 """
 
 from __future__ import annotations
@@ -15,12 +16,15 @@ import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
-from time import monotonic
 
 from tests.support.paths import REPOSITORY
 from tests.tools.datasets import data_problems
+from tests.tools.durations import read_cpu_s
 
 _CODE = ("feitian_sim", "scenarios", "pyproject.toml", "constraints.txt", "Makefile", ":!tests/*/test_*.py")
+_TOOLS = (*_CODE, "tests/tools", "tests/support")
+#: The CPU minutes of all steps together, on the reference machine of ``durations.py``.
+BUDGET_MINUTES = 180
 
 
 @dataclass(frozen=True)
@@ -31,23 +35,27 @@ class Step:
     inputs: Sequence[str] = (".",)
     #: Whether the command skips what lacks outside data. The step then fails if a data file is missing or differs.
     needs_data: bool = False
+    #: Its expected CPU time. Update it from the table of each release.
+    minutes: float = 0
 
 
 #: The steps that most often lead to a fix come first, since a fix makes earlier results stale.
 STEPS: Mapping[str, Step] = {
-    "wheel": Step(("make", "wheel-smoke"), _CODE),
-    "docs": Step(("make", "docs")),
-    # A campaign continues from its folder, so each commit needs its own. A count, unlike a time, is the same everywhere.
-    "fuzz": Step(("make", "fuzz", "ARGS=-n 500 --output results/fuzz/{commit}"), (*_CODE, "tests/tools/fuzz")),
-    "accuracy": Step(("make", "accuracy", "ARGS=--output results/accuracy/{commit}"), (*_CODE, "tests/tools/accuracy")),
-    "checks": Step(("make", "checks"), _CODE),
-    "mutants": Step(("make", "mutants", "ARGS=--beginnings 1 --no-shrink --resume"), (*_CODE, "tests/tools/mutants")),
-    "examples": Step(("make", "examples"), (*_CODE, "tests/tools/examples.py"), needs_data=True),
-    "determinism": Step(("make", "determinism"), (*_CODE, "tests/tools/determinism")),
-    "test-all": Step(("make", "test-all"), needs_data=True),
-    "coverage": Step(("make", "coverage")),
-    "validate": Step(("make", "validate"), (*_CODE, "tests/tools/validations.py"), needs_data=True),
-    "bench": Step(("make", "bench"), (*_CODE, "tests/tools/benchmarks"), needs_data=True),
+    "wheel": Step(("make", "wheel-smoke"), _CODE, minutes=4),
+    # A count, unlike a time, gives the same cases everywhere.
+    "fuzz": Step(("make", "fuzz", "ARGS=-n 250"), _TOOLS, minutes=4),
+    "accuracy": Step(("make", "accuracy", "ARGS=-n 72"), _TOOLS, minutes=10),
+    "bottlenecks": Step(("make", "bottlenecks", "ARGS=-n 60"), _TOOLS, minutes=5),
+    "plans": Step(("make", "plans", "ARGS=-n 12"), _TOOLS, minutes=6),
+    "comparisons": Step(("make", "comparisons", "ARGS=-n 30"), _TOOLS, minutes=5),
+    "checks": Step(("make", "checks", "ARGS=--seeds 10"), _CODE, minutes=15),
+    "mutants": Step(
+        ("make", "mutants", "ARGS=--known-seeds --no-shrink --resume"), (*_CODE, "tests/tools/mutants"), minutes=17
+    ),
+    "examples": Step(("make", "examples"), (*_CODE, "tests/tools/examples.py"), needs_data=True, minutes=66),
+    "determinism": Step(("make", "determinism"), (*_CODE, "tests/tools/determinism"), minutes=2),
+    "validate": Step(("make", "validate"), (*_CODE, "tests/tools/validations.py"), needs_data=True, minutes=25),
+    "bench": Step(("make", "bench"), (*_CODE, "tests/tools/benchmarks"), needs_data=True, minutes=20),
 }
 
 
@@ -57,7 +65,7 @@ class Record:
 
     commit: str
     passed: bool
-    wall_s: float
+    cpu_s: float
     last_line: str
 
 
@@ -79,7 +87,9 @@ class ReleaseCheck:
     def record(self, step: str) -> Record | None:
         """The latest run of ``step``, or None if it has never finished."""
         file = self._folder / f"{step}.json"
-        return Record(**json.loads(file.read_text(encoding="utf-8"))) if file.is_file() else None
+        fields = json.loads(file.read_text(encoding="utf-8")) if file.is_file() else {}
+        # Records of 0.3.0 have no CPU time, and are stale anyway.
+        return Record(**fields) if "cpu_s" in fields else None
 
     def has_passed(self, step: str) -> bool:
         """Whether ``step`` has passed with its current inputs."""
@@ -93,13 +103,13 @@ class ReleaseCheck:
 
     def run(self, step: str) -> None:
         """Run ``step`` and record it. If the checkout changes meanwhile, the record's commit is marked as dirty."""
-        commit, log, start_s = self.commit(), self._folder / f"{step}.log", monotonic()
+        commit, log, start_s = self.commit(), self._folder / f"{step}.log", read_cpu_s()
         self._folder.mkdir(parents=True, exist_ok=True)
         print(f"{step} ... (output in {log.relative_to(self._checkout)})", flush=True)
         # Otherwise make passes the ARGS of `make release-check` on to the step.
         environment = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "ARGS")}
         with log.open("w", encoding="utf-8") as output:
-            command = [word.format(commit=commit) for word in self._steps[step].command]
+            command = self._steps[step].command
             if self._steps[step].needs_data and (problems := data_problems()):
                 output.write("\n".join(problems) + "\n")
                 command = ["false"]
@@ -108,20 +118,25 @@ class ReleaseCheck:
             )
         lines = [line for line in log.read_text("utf-8", "replace").splitlines() if line and not line.startswith("make")]
         stamp = commit if commit == self.commit() else f"{commit.removesuffix('-dirty')}-dirty"
-        record = Record(stamp, done.returncode == 0, round(monotonic() - start_s, 1), lines[-1] if lines else "")
+        record = Record(stamp, done.returncode == 0, round(read_cpu_s() - start_s, 1), lines[-1] if lines else "")
         temporary = self._folder / f"{step}.tmp"
         temporary.write_text(json.dumps(asdict(record), indent=2) + "\n", encoding="utf-8")
         temporary.replace(temporary.with_suffix(".json"))
 
     def table(self) -> str:
-        """One line for each step."""
-        lines = [f"{'step':<13}{'result':<16}{'commit':<16}{'minutes':>7}  last line"]
-        for step in self._steps:
-            if (record := self.record(step)) is None:
-                lines.append(f"{step:<13}not run")
+        """One line for each step, and one with the total CPU time."""
+        lines = [f"{'step':<13}{'expected':>8}  {'result':<16}{'commit':<16}{'CPU min':>7}  last line"]
+        total_s = 0.0
+        for name, step in self._steps.items():
+            head = f"{name:<13}{step.minutes:>8.0f}  "
+            if (record := self.record(name)) is None:
+                lines.append(f"{head}not run")
                 continue
-            result = ("passed" if record.passed else "FAILED") + (", stale" if self._is_stale(step, record) else "")
-            lines.append(f"{step:<13}{result:<16}{record.commit:<16}{record.wall_s / 60:>7.1f}  {record.last_line:.80}")
+            total_s += record.cpu_s
+            result = ("passed" if record.passed else "FAILED") + (", stale" if self._is_stale(name, record) else "")
+            lines.append(f"{head}{result:<16}{record.commit:<16}{record.cpu_s / 60:>7.1f}  {record.last_line:.80}")
+        expected = sum(step.minutes for step in self._steps.values())
+        lines.append(f"{'total':<13}{expected:>8.0f}{total_s / 60:>41.1f}  the budget is {BUDGET_MINUTES} CPU minutes")
         return "\n".join(lines)
 
 

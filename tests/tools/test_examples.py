@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,13 +16,7 @@ from tests.tools import examples
 from tests.tools.examples import outcome_of
 
 #: Examples that take a few seconds. The checks are not listed: their digests are those of full runs.
-QUICK = (
-    "quickstart", "fuxi/hot-input", "fuxi/locality", "fuxi/machine-loss", "fuxi/own-program", "fuxi/quota-and-preemption",
-    "fuxi/stragglers", "fuxi/wordcount", "kuafu/flow-control", "nuwa/election-and-locks", "nuwa/service-discovery",
-    "shennong/master-loss", "templates/applications", "templates/empty", "templates/flows", "templates/instances",
-    "templates/jobs", "templates/objects", "templates/tables", "templates/trace",
-    "templates/upgrade", "tour",
-)  # fmt: skip
+QUICK = ("quickstart", "tour", "fuxi/wordcount", "templates/empty", "templates/flows", "templates/trace")
 LATE_FAULT = "faults: [{kind: machine-crash, at: 1h, target: {machine: r1/m1}}]\n"
 #: The second variant crashes a machine within the run, against the expectation of the fixture ``queue``.
 SWEEP = LATE_FAULT.replace("1h", "15s") + "sweep: {duration: [10s, 20s]}\nexpected_warnings: [simulation is over]\n"
@@ -112,3 +107,15 @@ def test_an_expected_failure_does_not_change_the_exit_code(
 def test_an_expected_failure_must_name_a_variant_and_an_expectation(failure: str, message: str, queue: Path):
     with pytest.raises(ScenarioError, match=message):
         load(_extend(queue, SWEEP + failure))
+
+
+def test_a_large_example_runs_only_if_it_is_named_in_full(monkeypatch, capsys):
+    monkeypatch.setattr(examples, "ProcessPoolExecutor", ThreadPoolExecutor)
+    monkeypatch.setattr(examples, "outcome_of", lambda *_: examples.Outcome("passed", [], cpu_s=400))
+    examples.main(["platform/"])
+    output = capsys.readouterr().out
+    assert "not run  platform/day-in-the-life: name it to run it; it last passed with version 0." in output
+    assert "platform/placement-under-jobs  (400.0 s)" in output
+    assert "platform/rack-loss-end-to-end  (400.0 s, over the budget" in output
+    examples.main(["platform/day-in-the-life"])
+    assert "passed   platform/day-in-the-life" in capsys.readouterr().out

@@ -66,8 +66,8 @@ def test_the_figure_shows_misses_and_counts_what_log_axes_cannot_show():
 def test_replacing_the_rows_of_one_validation_keeps_the_others(tmp_path):
     table = tmp_path / "validation.csv"
     a, b = (Validated(name, "q", 1, 1, "", 0, "analytic", "s", True, None) for name in "ab")
-    replace_rows(table, [a, a, b], "old", keep_others=False)
-    replace_rows(table, [a], "new", keep_others=True)
+    replace_rows(table, [a, a, b], "old", kept=())
+    replace_rows(table, [a], "new", kept=("a", "b"))
     rows = csv.DictReader(table.read_text(encoding="utf-8").splitlines())
     assert [(row["scenario"], row["version"]) for row in rows] == [("a", "new"), ("b", "old")]
 

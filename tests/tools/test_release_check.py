@@ -44,7 +44,7 @@ def _check(checkout: Path, *arguments: str, second: str = "true") -> tuple[int, 
 
 def test_a_failed_step_does_not_stop_the_others_and_is_repeated_alone(checkout: Path, capsys: pytest.CaptureFixture[str]):
     assert _check(checkout, second="echo 3 errors; false") == (1, ["first", "second", "third"])
-    assert re.search(r"second +FAILED +[0-9a-f]{8} +0\.0  3 errors", capsys.readouterr().out)
+    assert re.search(r"second +0 +FAILED +[0-9a-f]{8} +0\.0  3 errors", capsys.readouterr().out)
     assert _check(checkout) == (0, ["second"])
     assert _check(checkout) == (0, [])
 
@@ -64,9 +64,9 @@ def test_a_result_is_stale_when_its_inputs_have_changed(checkout: Path, capsys: 
 
 def test_a_step_that_needs_outside_data_fails_without_it(checkout: Path, monkeypatch: pytest.MonkeyPatch, capsys):
     monkeypatch.delenv("FEITIAN_DATA", raising=False)
-    assert all(release_check.STEPS[step].needs_data for step in ("examples", "test-all", "validate", "bench"))
+    assert all(release_check.STEPS[step].needs_data for step in ("examples", "validate", "bench"))
     assert release_check.main([], checkout, {"tests": release_check.Step(("true",), needs_data=True)}) == 1
-    assert re.search(r"tests +FAILED .* is missing", capsys.readouterr().out)
+    assert re.search(r"tests +0 +FAILED .* is missing", capsys.readouterr().out)
 
 
 def test_uncommitted_changes_never_pass(checkout: Path):
@@ -86,6 +86,13 @@ def test_a_step_does_not_inherit_the_arguments_of_make(checkout: Path, monkeypat
 def test_every_step_is_a_make_target():
     targets = re.findall(r"^([a-z-]+):", (SCENARIOS.parent / "Makefile").read_text(encoding="utf-8"), re.MULTILINE)
     assert {step.command[1] for step in release_check.STEPS.values()} <= set(targets)
+
+
+def test_all_campaigns_fit_into_the_budget():
+    assert {"fuzz", "accuracy", "bottlenecks", "plans", "comparisons"} <= set(release_check.STEPS)
+    minutes = [step.minutes for step in release_check.STEPS.values()]
+    assert all(minutes)
+    assert sum(minutes) <= release_check.BUDGET_MINUTES
 
 
 def test_a_stored_result_is_reused_only_for_the_same_code_and_inputs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):

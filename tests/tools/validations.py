@@ -18,6 +18,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
 from tests.support.stored_results import stored
 from tests.tools.digests import SCENARIOS
+from tests.tools.on_request import ON_REQUEST, format_cost, format_skipped
 
 PATHS = sorted(SCENARIOS.glob("validation/*.yaml"))
 _OUTPUT = SCENARIOS.parent / "results" / "validations"
@@ -53,10 +54,13 @@ def main(arguments: list[str] | None = None) -> int:
     options = parser.parse_args(arguments)
     if unknown := [name for name in options.names if name not in known]:
         parser.error(f"unknown validation {unknown[0]!r}: choose from {', '.join(known)}")
+    if not options.names:
+        options.names = [name for name in known if f"validation/{name}" not in ON_REQUEST]
+        print(*(format_skipped(f"validation/{name}") for name in known if name not in options.names), sep="\n")
     all_rows: list[Validated] = []
     is_any_rejected = False
     with ProcessPoolExecutor(options.jobs) as pool:
-        names = {pool.submit(_timed_rows, known[name], options.output): name for name in options.names or known}
+        names = {pool.submit(_timed_rows, known[name], options.output): name for name in options.names}
         try:
             for future in as_completed(names):
                 try:
@@ -72,7 +76,8 @@ def main(arguments: list[str] | None = None) -> int:
                     for row in rows
                     if row.verdict == FAILED
                 ]
-                print(f"{names[future]}: {_counts(rows)}  ({cpu_s:.1f} s)", *details, sep="\n    ", flush=True)
+                cost = format_cost(f"validation/{names[future]}", cpu_s)
+                print(f"{names[future]}: {_counts(rows)}  ({cost})", *details, sep="\n    ", flush=True)
         finally:
             pool.shutdown(cancel_futures=True)
     print(f"{len(names)} validations: {_counts(all_rows)}")

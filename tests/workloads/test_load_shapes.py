@@ -47,6 +47,7 @@ def test_every_load_with_an_arrival_has_a_shape() -> None:
     [READ, {"kind": "rpc"}, {"kind": "nuwa", "ratios": {"get": 1}}, {"kind": "attack"}],
     ids=lambda load: load["kind"],
 )
+@pytest.mark.fast
 def test_constant_arrivals_follow_the_shape(load: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
     times_s, arrive = [], LoadDriver._arrive
     monkeypatch.setattr(LoadDriver, "_arrive", lambda self, n: (times_s.append(self._sim.now / SECOND), arrive(self, n)))

@@ -264,6 +264,7 @@ def test_place_continues_after_a_policy_that_fails_and_names_it(cell: Path, caps
     assert "full.py:Full: " in capsys.readouterr().err
 
 
+@pytest.mark.fast
 def test_a_value_that_is_set_replaces_the_files_axis(cell: Path, capsys: pytest.CaptureFixture[str]):
     cell.write_text(f"{CELL}sweep: {{pangu.placement: [rack-spread, copyset]}}\n", encoding="utf-8")
     assert invoke(["place", str(cell), "-o", str(cell.parent), "--set=pangu.placement=random", "--json"]) == ExitCode.DONE

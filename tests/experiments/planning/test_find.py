@@ -65,6 +65,7 @@ def test_the_highest_rate_is_that_of_erlang_c(tmp_path: Path) -> None:
     assert feitian_sim.find(path, "load[0].arrival.rate", "50/s", "350/s", step="50/s", output=tmp_path).value == "250/s"
 
 
+@pytest.mark.fast
 def test_without_an_answer_the_nearest_candidate_is_named(tmp_path: Path) -> None:
     found = feitian_sim.find(queue(tmp_path), CORES, 1, 2, runs=2, output=tmp_path)
     assert found.value is None

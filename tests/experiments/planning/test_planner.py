@@ -174,6 +174,7 @@ def test_resume_repeats_no_finished_run(small: Path, monkeypatch: pytest.MonkeyP
     assert len(executed) == len(set(executed)) + 1 == decision.evaluations + 1
 
 
+@pytest.mark.fast
 def test_nothing_in_the_range_exits_with_1_and_the_nearest_candidate(
     small: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -213,6 +213,7 @@ def _command(*arguments: object) -> ExitCode:
     return invoke(["diff", "-q", *map(str, arguments)])
 
 
+@pytest.mark.fast
 def test_the_command_says_the_same_or_where(
     made: Made, changed: Callable[..., Path], capsys: pytest.CaptureFixture[str]
 ) -> None:

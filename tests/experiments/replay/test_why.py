@@ -62,6 +62,7 @@ def test_a_failed_write_leads_back_to_the_power_of_the_rack_and_its_line(writes:
     assert found.lines()[-1].time_s == 10.0
 
 
+@pytest.mark.fast
 def test_a_write_that_never_ended_leads_back_to_what_it_waited_for(tmp_path: Path) -> None:
     (tmp_path / "writes.yaml").write_text(SCENARIO.replace("duration: 30s", "duration: 11s"))
     results = run(tmp_path / "writes.yaml", output=tmp_path).directory

@@ -127,6 +127,7 @@ def test_an_answer_to_a_gate_that_is_gone_is_not_used_for_the_next(source: Sourc
     assert "your answer was not used" in reply.json["error"]
 
 
+@pytest.mark.fast
 def test_a_version_without_a_rollback_says_so(source: Source):
     text = TEXT.replace("'1.1'}]", "'1.1', can_roll_back: false}]", 1).replace(
         "strategy: {", "strategy: {on_alarm: pause, "

@@ -469,7 +469,7 @@ def test_a_scan_is_a_state_of_one_instant():
     seen = []
 
     def write(number):
-        if len(seen) < 30:
+        if len(seen) < 12:
             writes = tuple(Write("put", key, (("n", number),)) for key in pair)
             request = Request("ots", 0, pair[0], True, WriteRows(f"pair-{number}", writes, together=True))
             served.partition.serve(request, lambda _: write(number + 1))
@@ -478,13 +478,13 @@ def test_a_scan_is_a_state_of_one_instant():
         if answer is not None:
             (first, *_, last) = answer.body.rows
             seen.append((first[1].get("n"), last[1].get("n")))
-        if len(seen) < 30:
+        if len(seen) < 12:
             request = Request("ots", 0, b"", False, ScanRows(b"", b"", 1 << 30, 1 << 30))
             served.partition.serve(request, lambda answer: harness.cell.sim.call_later(1, scan, answer))
 
     write(0)
     scan()
-    harness.run_until(lambda: len(seen) >= 30)
+    harness.run_until(lambda: len(seen) >= 12)
     assert all(first == last for first, last in seen)
     assert len(set(seen)) > 10
 

@@ -108,6 +108,7 @@ def test_a_load_without_its_dataset_is_rejected():
         oltp(harness, clients=1, database="other")
 
 
+@pytest.mark.fast
 def test_what_the_clients_of_a_bank_read_has_always_the_same_sum():
     harness = RdsHarness(dataset={"kind": "bank"}, replicas=1, replication={"session": "3s"})
     config = {"kind": "rds-bank", "database": "db", "start": "3s", "operations": 150, "think": "50ms"}

@@ -48,7 +48,8 @@ def trial_of(text: str) -> Trial:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", range(24))
+# The cheapest of each family among the first 24. The release check runs all of these.
+@pytest.mark.parametrize("number", [3, 5, 6, 9, 11, 12, 19, 20, 22])
 def test_a_fixed_scenario_has_no_findings(number):
     skipped = ("cost", "disturbance", "healthy-start", "recovery")
     assert evaluate(Trial(draw(1, number)), [oracle for oracle in ORACLES if oracle not in skipped]) == {}

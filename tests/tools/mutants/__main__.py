@@ -33,7 +33,14 @@ def main() -> int:
         if mutant_id not in EQUIVALENT and mutant_id in (given.ids or known)
     ]
     beginnings, maximum = (1, MAX_QUICK) if given.quick else (BEGINNINGS, MAXIMUM)
-    plan = Plan(given.beginnings or beginnings, given.seeds or maximum, given.shrink, given.replay, given.ablate)
+    plan = Plan(
+        beginnings=1 if given.known_seeds else given.beginnings or beginnings,
+        maximum=given.seeds or maximum,
+        shrink=given.shrink,
+        replay=given.replay,
+        ablate=given.ablate,
+        known_seeds=given.known_seeds,
+    )
     _print_head()
     rows: list[Row] = []
     with ProcessPoolExecutor(given.jobs) as pool:
@@ -57,6 +64,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--quick", action="store_true", help="one beginning, few seeds")
     parser.add_argument("--beginnings", type=parse_count, help=f"independent hunts of each bug (default: {BEGINNINGS})")
     parser.add_argument("--seeds", type=parse_count, help=f"most seeds from each beginning (default: {MAXIMUM})")
+    parser.add_argument("--known-seeds", action="store_true", help="one hunt, first with the seed that found it before")
     parser.add_argument("--no-shrink", dest="shrink", action="store_false", help="only hunt: no shrinking, no replay")
     parser.add_argument("--ablate", action="store_true", help="hunt again without the invariant that found it")
     parser.add_argument("--no-replay", dest="replay", action="store_false", help="do not run what was shrunk")

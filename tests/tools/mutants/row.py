@@ -11,6 +11,7 @@ from pathlib import Path
 
 from tests.support.paths import REPOSITORY
 from tests.support.stored_results import stored
+from tests.tools.mutants.known_seeds import hunt_from_known_seed
 from tests.tools.mutants.mutant import Hunted, Mutant, hunted, shrunk
 from tests.tools.mutants.replay import replays
 from tests.tools.mutants.table import MUTANTS
@@ -35,6 +36,7 @@ class Plan:
     shrink: bool = True
     replay: bool = True
     ablate: bool = False
+    known_seeds: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +89,10 @@ class Row:
 def row_of(number: int, plan: Plan) -> Row:
     """Hunt one bug."""
     mutant: Mutant = MUTANTS[number]
-    hunts = [hunted(mutant, start * _APART, plan.maximum) for start in range(plan.beginnings)]
+    if plan.known_seeds:
+        hunts = [hunt_from_known_seed(mutant, plan.maximum)]
+    else:
+        hunts = [hunted(mutant, start * _APART, plan.maximum) for start in range(plan.beginnings)]
     found = [hunt for hunt in hunts if hunt.caught]
     by = dict(Counter(hunt.finding.invariant for hunt in found))
     faults, operations, runs, started_s, again = -1, -1, 0, time.process_time(), "-"
