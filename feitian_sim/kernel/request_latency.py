@@ -48,30 +48,32 @@ def dropped_arrivals(tables: Tables) -> Mapping[str, Column]:
     return {**batches, "time_s": middle_s, "weight": batches["count"], "spread_s": spread_s}
 
 
+def select_within(columns: Mapping[str, Column], periods_s: Column | None) -> Mapping[str, Column]:
+    """Return the rows whose ``time_s`` is in one of the ascending periods, [n, 2], ends included; all for None."""
+    if not columns or periods_s is None:
+        return columns
+    times_s = peek(columns, "time_s")
+    return select(columns, times_s >= np.append(periods_s[:, 0], np.inf)[np.searchsorted(periods_s[:, 1], times_s)])
+
+
 def request_latencies(
     tables: Tables,
     kind: str,
     *what: str,
     ended: Mapping[str, Column] | None = None,
     is_failure: Callable[[str], bool] = bool,
-    within_s: tuple[float, float] = (0.0, np.inf),
+    periods_s: Column | None = None,
     **values: object,
 ) -> Durations | None:
     """Return the latencies of the requests that end with facts of ``kind``, including unanswered ones; None if none.
 
     ``ended``: these facts or weighted rows, with ``ok`` or ``error``; by default all after the warm-up. ``values`` and
-    ``within_s`` select among them by column and by end. ``is_failure(code)``: whether an error is the service's fault;
-    requests with other errors are left out. ``what``: the names of the unfinished requests, which count only if
-    ``within_s`` has no end. A load's dropped arrivals count in proportion to the selected share of its requests.
+    ``periods_s`` (:func:`select_within`) select among them by column and by end. ``is_failure(code)``: whether an error
+    is the service's fault; requests with other errors are left out. ``what``: the names of the unfinished requests, which
+    count only if the last period has no end. A load's dropped arrivals count in proportion to the selected share of its
+    requests.
     """
-    ended = tables.settled(kind) if ended is None else ended
-
-    def within(columns: Mapping[str, Column], from_s: float) -> Mapping[str, Column]:
-        if not columns or (from_s, within_s[1]) == (0.0, np.inf):
-            return columns
-        return select(columns, (peek(columns, "time_s") >= from_s) & (peek(columns, "time_s") <= within_s[1]))
-
-    ended = within(ended, within_s[0])
+    ended = select_within(tables.settled(kind) if ended is None else ended, periods_s)
     done = failed = chosen = rows(ended, **values)
     if "ok" in chosen:
         done, failed = rows(chosen, ok=True), rows(chosen, ok=False)
@@ -80,12 +82,13 @@ def request_latencies(
         done, failed = rows(chosen, error=""), select(chosen, among(peek(chosen, "error"), codes))
     took_s = done["time_s"] - done["start_s"] if row_count(chosen) else None
     found = None if took_s is None else Durations(took_s)
-    if within_s[1] == np.inf:
+    if periods_s is None or periods_s[-1, 1] == np.inf:
         found = tables.durations(took_s, kind, *what)
     if found is None or took_s is None:
         return found
     found = found.repeated(weights(done)).with_failures(failed["time_s"] - failed["start_s"], weights(failed))
-    dropped = within(dropped_in_flight(tables), max(within_s[0], tables.warmup_s))
+    dropped = select_within(dropped_in_flight(tables), periods_s)
+    dropped = select_within(dropped, np.array([[tables.warmup_s, np.inf]]))
     for load in dict.fromkeys(peek(dropped, "load")) if dropped and has_requests(kind, ended) else ():
         selected, whole = (request_count(select(part, loads_of(part) == load)) for part in (chosen, ended))
         if selected and (count := round(request_count(rows(dropped, load=load)) * selected / whole)):

@@ -272,14 +272,17 @@ class ShortChunks(Fact):
 
 @fact("pangu.at_risk", canonical=False)
 class AtRisk(Fact):
-    """Whether any sealed chunk or stripe is below full redundancy from ``since_ns`` on, by ground truth.
+    """The number of sealed chunks and stripes below full redundancy from ``since_ns`` on, by ground truth.
 
     A replica is missing if it is destroyed or corrupt, or if its chunk server is down, paused or cut off from the
     masters. The fact may be emitted before or after ``since_ns``. A run starts with full redundancy.
+    ``critical_groups``: those that one more loss can destroy, or that cannot be read in full. The batched model merges
+    the steps between two changes of the cluster, and keeps the peaks, the zeros and the integral of ``critical_groups``.
     """
 
     since_ns: int
-    at_risk: bool
+    groups: int
+    critical_groups: int
 
 
 @fact("pangu.unserved", canonical=False)

@@ -53,19 +53,6 @@ class DegradedRead(Fact):
     start_ns: int
 
 
-@fact("pangu.exposure", canonical=False)
-class Exposure(Fact):
-    """The number of degraded stripes and replicated chunks from ``since_ns`` on.
-
-    Degraded means below full redundancy, as in ``pangu.at_risk``. ``critical`` counts those that one more loss can
-    destroy, or that cannot be read in full.
-    """
-
-    since_ns: int
-    degraded: int
-    critical: int
-
-
 @fact("pangu.space", canonical=False)
 class Space(Fact):
     """Emitted at the end of a run: the logical, erasure-coded and raw bytes of all files' sealed chunks."""

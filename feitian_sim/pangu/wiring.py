@@ -142,7 +142,6 @@ class PanguCell:
             self.master_machines(),
             lambda: self.truth.state(),
             config.replicas,
-            bool(config.redundancy),
             Minimum(config.min_replicas, self._active_pieces) if self._active_pieces else ANY_READABLE,
         )
         self.truth: GroundTruth = GroundTruth(
@@ -154,7 +153,7 @@ class PanguCell:
             disk_use=self.disk_use,
             risk=self.risk,
             replicas=config.replicas,
-            reports_exposure=bool(config.redundancy),
+            reports_space=bool(config.redundancy),
         )
         names = [machine.name for machine in datacenter.machines]
         self.open_work = OpenWork(sim, self.truth, self.risk, self.masters, names, config.replicas)

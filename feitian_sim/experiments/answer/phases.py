@@ -17,7 +17,7 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Floats, Tables
 from feitian_sim.kernel.tables import Column
-from feitian_sim.pangu.metrics.core import DETECTIONS
+from feitian_sim.pangu.metrics.recovery import DETECTIONS
 
 #: A run with more faults than this has no phases.
 _STORY_FAULTS = 4

@@ -260,7 +260,7 @@ def _pangu(incident: Incident) -> Iterator[Span]:
         left, most = int(incident.run.column("pangu.misplaced", "chunks")[-1]), int(misplaced.max())
         cause = f"{left:,} still break the spread rule" if left else f"up to {most:,} broke the spread rule"
         yield overall_span(_MISPLACED, since_s, until_s, cause)
-    since_s, until_s, at_risk = _while_positive(incident, "pangu.at_risk", "since_s", "at_risk")
+    since_s, until_s, at_risk = _while_positive(incident, "pangu.at_risk", "since_s", "groups")
     repairs = incident.after("pangu.repair")
     lost = int(incident.run.last("pangu.survival", "lost") or 0)
     # Lost chunks stay below full redundancy for good, but no repair waits for them.
@@ -277,7 +277,7 @@ def _pangu(incident: Incident) -> Iterator[Span]:
         cause = f"{counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
         if missing := _under_replicated_at_end(incident):
             cause += f", {counted(missing, 'chunk')} degraded when the fault ended"
-        end_s = None if incident.run.last("pangu.at_risk", "at_risk") and not has_only_losses else last_time(repairs)
+        end_s = None if incident.run.last("pangu.at_risk", "groups") and not has_only_losses else last_time(repairs)
         yield "re-replication", float(repairs["started_s"][started].min()), end_s, cause
     for reason, what in MOVE_NAMES.items():
         summary = summarize_moves(reason, incident.run)

@@ -22,7 +22,7 @@ from feitian_sim.experiments.answer.timeline import MOVE_NAMES, Link
 from feitian_sim.kernel.columns import blocks
 from feitian_sim.kernel.intervals import Interval
 from feitian_sim.kernel.metric import Column, Floats, Tables
-from feitian_sim.pangu.metrics.core import DETECTIONS
+from feitian_sim.pangu.metrics.recovery import DETECTIONS
 from feitian_sim.runtime.load_requests import LoadRequests
 
 #: With more phases than this, those of the same name are pooled.

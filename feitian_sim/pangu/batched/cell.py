@@ -25,6 +25,7 @@ from feitian_sim.pangu.batched.facts import DataLost, Placed, Unavailable
 from feitian_sim.pangu.batched.files import BatchedFiles
 from feitian_sim.pangu.batched.job_traffic import JobTraffic
 from feitian_sim.pangu.batched.record import Rows
+from feitian_sim.pangu.batched.risk import RiskSeries
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.damage import ContentsOfDisk, LatentDamage
 from feitian_sim.pangu.batched.table.group_table import GroupTable
@@ -33,7 +34,6 @@ from feitian_sim.pangu.batched.table.state import DEAD, GONE, IDLE, PLACE_BITS, 
 from feitian_sim.pangu.batched.table.writes import Ingest
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import (
-    AtRisk,
     BelowMinimum,
     CorruptionFound,
     ReplicasLost,
@@ -168,7 +168,7 @@ class BatchedCell:
         self._reported = TableCounts.allocate(1)[0]
         self._unreadable_chunks = 0
         self._was_blocked = False
-        self._at_risk = False
+        self._risk = RiskSeries(self._sim, self.table, self.scheduler)
         #: Whether a disk was lost while some group could not lose another piece.
         self.was_near_loss = False
         #: Whether the masters have ever been without a majority, which the model ignores.
@@ -191,7 +191,7 @@ class BatchedCell:
         for server in self._out:
             self._set_state(server, DEAD)
         self._update_filled()
-        self.scheduler.after_run += [self._update_filled, self._emit_risk]
+        self.scheduler.after_run.append(self._update_filled)
         self._sim.facts.subscribe(DiskReplaced, lambda _, reported: self._later(self._note_room, numbers[reported.disk]))
         self._datacenter.on_change(self._note_machine)
         daemons = [
@@ -268,7 +268,7 @@ class BatchedCell:
             self.scheduler.add(np.concatenate(self._incomplete))
             self._incomplete = []
         self._emit_losses()
-        self._emit_risk()
+        self._risk.emit()
         self.scheduler.resume()
 
     # Disk usage as reported to the hardware
@@ -360,7 +360,7 @@ class BatchedCell:
         self._blocked = None
         self._plan_review(self._sim.now)
         self._emit_losses()
-        self._emit_risk()
+        self._risk.emit()
         if self.scheduler.open_count or self._has_gained:
             self.balancing.wake()
         for callback in self.after_change:
@@ -592,12 +592,6 @@ class BatchedCell:
         if self._unreadable_chunks and not self._was_blocked and self.table.has_blocked():
             self._was_blocked = True
             self._sim.emit(BelowMinimum(self._sim.now))
-
-    def _emit_risk(self) -> None:
-        if self._sim.facts.wants(AtRisk) and self.table.is_at_risk != self._at_risk:
-            self._at_risk = not self._at_risk
-            # The scheduler runs ahead of the simulation, so the last repair may end later than now.
-            self._sim.emit(AtRisk(max(self._sim.now, self.scheduler.lanes[REPAIR].last_ns), self._at_risk))
 
     @property
     def missing_balance(self) -> int:

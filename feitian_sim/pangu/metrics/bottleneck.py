@@ -8,7 +8,7 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Metric, Tables, ratio
 from feitian_sim.pangu.facts import AtRisk, RepairConditions, RepairLimited, ServerDead
-from feitian_sim.pangu.metrics.core import DETECTIONS
+from feitian_sim.pangu.metrics.recovery import DETECTIONS, find_risk_periods_s, list_detections_s
 from feitian_sim.pangu.move_facts import Balance
 from feitian_sim.pangu.repair_limits import DELAY, LIMITS, NO_TARGET, SERVERS, Limit, compute_shares
 
@@ -45,16 +45,14 @@ def _measure_repair_share(number: int, tables: Tables) -> float | None:
 
 def _measure_risk_share(limit: Limit, tables: Tables) -> float | None:
     """Return the share of the time at risk that passed before the first detection of each period, due to ``limit``."""
-    changes_s = tables.column(AtRisk.kind, "since_s")
-    if not len(changes_s):
+    starts_s, ends_s = find_risk_periods_s(tables).T
+    if not len(starts_s):
         return None
-    is_start = tables.column(AtRisk.kind, "at_risk").astype(bool)
-    starts_s = changes_s[is_start]
-    spans_s = np.diff(changes_s, append=tables.duration_s)[is_start]
+    spans_s = np.minimum(ends_s, tables.duration_s) - starts_s
     waits_s = {}
     for kind in DETECTIONS:
         is_pending = kind == ServerDead.kind and tables.durations(None, kind) is not None
-        times_s = np.r_[np.sort(tables.column(kind, "time_s")), tables.duration_s if is_pending else np.inf, np.inf]
+        times_s = np.r_[list_detections_s(tables, (kind,)), tables.duration_s if is_pending else np.inf, np.inf]
         waits_s[kind] = times_s[np.searchsorted(times_s, starts_s)] - starts_s
     first_s = np.minimum.reduce([spans_s, *waits_s.values()])
     # A new master finds the replicas of a silent server missing.

@@ -32,8 +32,15 @@ from feitian_sim.kernel.request_latency import (
     request_latencies,
     sum_within,
 )
-from feitian_sim.pangu.facts import REPAIR, SERVICES
+from feitian_sim.pangu.facts import SERVICES
 from feitian_sim.pangu.metrics.moves import find_blocked_drains
+from feitian_sim.pangu.metrics.recovery import (
+    critical_group_s,
+    find_repair_periods_s,
+    repair_bytes_per_s,
+    restored_s,
+    time_at_risk_s,
+)
 from feitian_sim.runtime.health import Degraded
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.runtime.warm_cache import measure_hit_ratio, warn_of_rising_hits
@@ -53,8 +60,6 @@ _REPAIR_HEADLINES: dict[str, tuple[str, ...]] = {
     "append": ("p50", "p99", "p999"),
     "block-read": ("p50", "p99", "p999"),
 }
-#: The facts by which a master detects a loss.
-DETECTIONS = ("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found", "pangu.missing_replicas_found")
 
 
 # Operations of clients
@@ -148,37 +153,19 @@ def longest_pause_s(tables: Tables) -> Measured:
     return None if operations_open(tables) is None or tables.count(_BIN) else 0.0
 
 
-def find_repair_period_s(tables: Tables) -> tuple[float, float] | None:
-    """Return the period from the first detection of a loss to the last repair; endless if repairs are unfinished."""
-    still = tables.durations(None, _REPAIR)
-    queued_s = tables.column(_REPAIR, "queued_s")
-    if still is not None:
-        return float(np.min(np.concatenate([queued_s, tables.duration_s - still.open]))), np.inf
-    if not len(queued_s):
-        return None
-    return float(np.min(queued_s)), float(np.max(tables.column(_REPAIR, "time_s")))
-
-
 def repair_latency_s(op: str, tables: Tables) -> Measured:
     """Return the latencies in seconds of the ``op`` operations that ended during repair.
 
     While chunks are still being repaired, the open operations count too.
     """
-    within_s = find_repair_period_s(tables)
-    if within_s is None:
+    periods_s = find_repair_periods_s(tables)
+    if not len(periods_s):
         return None
-    ended = with_bins(tables, within_s).settled(_OPERATION)
-    return request_latencies(tables, _OPERATION, op, ended=ended, within_s=within_s, op=op)
+    ended = with_bins(tables, periods_s.ravel()).settled(_OPERATION)
+    return request_latencies(tables, _OPERATION, op, ended=ended, periods_s=periods_s, op=op)
 
 
 # Losses and repairs
-
-
-def time_at_risk_s(tables: Tables) -> float:
-    """Return the seconds during which any chunk was under-replicated; a lower bound if one still is."""
-    spans_s = np.diff(tables.column(_AT_RISK, "since_s"), append=tables.duration_s)
-    total_s = float(np.sum(spans_s * tables.column(_AT_RISK, "at_risk")))
-    return AtLeast(total_s) if tables.last(_AT_RISK, "at_risk") else total_s
 
 
 def repair_total(amount: float, tables: Tables) -> float:
@@ -232,52 +219,6 @@ def recovery_s(tables: Tables) -> Measured:
     repairs = tables.columns(_REPAIR)
     found = tables.durations(repairs["time_s"] - repairs["queued_s"] if repairs else None, _REPAIR)
     return found.repeated(repairs["chunks"]) if repairs and found is not None else found
-
-
-def restored_s(tables: Tables) -> float | None:
-    """Seconds from the first detected loss to the end of the last repair; a lower bound if replicas are missing."""
-    losses = _list_detections_s(tables)
-    if not len(losses):
-        return AtLeast(0.0) if tables.last(_AT_RISK, "at_risk") else None
-    if replicas_missing(tables) or _has_unfinished_repairs(tables):
-        return AtLeast(tables.duration_s - float(np.min(losses)) - _between_incidents_s(tables, losses))
-    return _until_last_repair_s(tables)
-
-
-def _list_detections_s(tables: Tables) -> Column:
-    return np.concatenate([tables.column(kind, "time_s") for kind in DETECTIONS])
-
-
-def _has_unfinished_repairs(tables: Tables) -> bool:
-    return tables.durations(None, _REPAIR) is not None
-
-
-def _until_last_repair_s(tables: Tables) -> float | None:
-    """Seconds from the first detected loss to the end of the last repair, without the time between incidents."""
-    last_s = float(np.max(tables.column(_REPAIR, "time_s"), initial=-np.inf))
-    losses = _list_detections_s(tables)
-    losses = losses[losses <= last_s]
-    return last_s - float(np.min(losses)) - _between_incidents_s(tables, losses) if len(losses) else None
-
-
-def _between_incidents_s(tables: Tables, detected_s: Column) -> float:
-    """Return the total seconds between incidents: from each return to full redundancy to the next detection."""
-    detected_s = np.sort(detected_s)
-    restored = tables.column(_AT_RISK, "since_s")[tables.column(_AT_RISK, "at_risk") == 0]
-    restored = restored[(restored > detected_s[0]) & (restored < detected_s[-1])]
-    following, first = np.unique(np.searchsorted(detected_s, restored), return_index=True)
-    return float(np.sum(detected_s[following] - restored[first]))
-
-
-def repair_bytes_per_s(tables: Tables) -> Measured:
-    """Return the repair throughput from the first detected loss to the last repair or the end of the run."""
-    # Lost chunks stay missing until the end of the run, but take no time to repair.
-    span_s = restored_s(tables) if _has_unfinished_repairs(tables) else _until_last_repair_s(tables)
-    copied_bytes = tables.total(_REPAIR, "size_bytes")
-    if isinstance(span_s, AtLeast):
-        samples = rows(tables.columns("hardware.transferred"), purpose=REPAIR)
-        copied_bytes = float(np.max(samples.get("bytes", 0), initial=copied_bytes))
-    return copied_bytes / float(span_s) if span_s else None
 
 
 def replicas_missing(tables: Tables) -> Measured:
@@ -478,14 +419,44 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.restore_after_detection_s",
         "s",
-        "Time from the first detection of a loss (server declared dead, replicas reported lost or corrupt) to the end of "
-        "the last repair. If replicas are still missing at the end of the run, the time until then is a lower bound. "
-        "It leaves out the time until detection, and the time between incidents: see pangu.time_at_risk_s.",
+        "The part of pangu.time_at_risk_s from the detection of a loss (server declared dead, replicas reported lost or "
+        "corrupt) to the end of its last repair, summed over all incidents. If replicas are still missing at the end of "
+        "the run, the time until then is a lower bound.",
         restored_s,
         label="repair after detection",
         category="duration",
         better="lower",
         headline=True,
+    ),
+    Metric(
+        "pangu.groups_degraded_max_count",
+        "",
+        "The largest number of groups (stripes, and replicated chunks) that were missing a piece or a replica at one "
+        "instant (pangu.at_risk).",
+        lambda tables: float(np.max(tables.column(_AT_RISK, "groups"), initial=0)),
+        label="peak degraded groups",
+        category="level",
+        better="lower",
+    ),
+    Metric(
+        "pangu.groups_critical_max_count",
+        "",
+        "The largest number of degraded groups that one more loss could destroy, or that could not be read in full, at "
+        "one instant (pangu.at_risk). For replicas, these are the chunks with at most one copy left.",
+        lambda tables: float(np.max(tables.column(_AT_RISK, "critical_groups"), initial=0)),
+        label="peak critical groups",
+        category="level",
+        better="lower",
+    ),
+    Metric(
+        "pangu.critical_group_s",
+        "s",
+        "The time with one copy left, summed over all chunks; for a code, the time in which one more loss could destroy "
+        "a stripe (pangu.at_risk: the integral of critical_groups). A lower bound if some are left at the end.",
+        critical_group_s,
+        label="chunk time without redundancy",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "pangu.under_replicated_chunks_count",

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-import numpy as np
-
-from feitian_sim.kernel.metric import AtLeast, Column, Measured, Metric, Tables, largest, lasted, ratio
+from feitian_sim.kernel.metric import Column, Measured, Metric, Tables, lasted, ratio
 from feitian_sim.kernel.request_bins import request_count, with_bins
 from feitian_sim.pangu.metrics.core import latencies, repair_total
 
 _REPAIR, _REBUILT, _DEGRADED = "pangu.repair", "pangu.piece_rebuilt", "pangu.degraded_read"
-_CODED, _EXPOSURE, _SPACE = "pangu.stripe_coded", "pangu.exposure", "pangu.space"
+_CODED = "pangu.stripe_coded"
+_SPACE = "pangu.space"
 _BIN = "pangu.operation_bin"
 
 
@@ -24,15 +23,6 @@ def repair_read_bytes(tables: Tables) -> float:
 
 def _space_ratio(part: str, whole: str) -> Callable[[Tables], Measured]:
     return lambda tables: ratio(tables.last(_SPACE, part) or 0.0, tables.last(_SPACE, whole) or 0.0)
-
-
-def _exposed_s(column: str) -> Callable[[Tables], Measured]:
-    def compute(tables: Tables) -> float:
-        times_s = np.append(tables.column(_EXPOSURE, "since_s"), tables.duration_s)
-        total_s = float(np.sum(tables.column(_EXPOSURE, column) * np.diff(times_s)))
-        return AtLeast(total_s) if tables.last(_EXPOSURE, column) else total_s
-
-    return compute
 
 
 def _degraded_reads(tables: Tables) -> Mapping[str, Column]:
@@ -92,36 +82,6 @@ _METRICS: tuple[Metric, ...] = (
         label="repair read amplification",
         category="level",
         better="lower",
-    ),
-    Metric(
-        "pangu.groups_degraded_max_count",
-        "",
-        "The largest number of groups (stripes, and replicated chunks) that were missing a piece or a replica at one "
-        "instant (pangu.exposure).",
-        largest("degraded", _EXPOSURE),
-        label="peak degraded groups",
-        category="level",
-        better="lower",
-    ),
-    Metric(
-        "pangu.groups_critical_max_count",
-        "",
-        "The largest number of these groups that one more loss could destroy, or that could not be read in full, at one "
-        "instant (pangu.exposure).",
-        largest("critical", _EXPOSURE),
-        label="peak critical groups",
-        category="level",
-        better="lower",
-    ),
-    Metric(
-        "pangu.critical_group_s",
-        "s",
-        "The groups of pangu.groups_critical_max_count, integrated over time. A lower bound if some are left at the end.",
-        _exposed_s("critical"),
-        label="critical groups over time",
-        category="duration",
-        better="lower",
-        headline=True,
     ),
     Metric(
         "pangu.degraded_reads_count",

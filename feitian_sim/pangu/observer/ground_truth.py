@@ -72,10 +72,10 @@ class GroundTruth:
         disk_use: DiskUse,
         risk: RiskObserver,
         replicas: int,
-        reports_exposure: bool = False,
+        reports_space: bool = False,
     ) -> None:
         # Whether to publish the facts by which schemes of redundancy are compared.
-        self._reports_exposure = reports_exposure
+        self._reports_space = reports_space
         self._sim = sim
         self._local_replicas = local_replicas
         self._masters = masters
@@ -178,7 +178,7 @@ class GroundTruth:
             self._sim.emit(broken)
         if self._sim.facts.wants(AcknowledgedFiles):
             self._sim.emit(self.acknowledged_files())
-        if self._reports_exposure and self._sim.facts.wants(Space):
+        if self._reports_space and self._sim.facts.wants(Space):
             self._sim.emit(self.space())
 
     def space(self) -> Space:

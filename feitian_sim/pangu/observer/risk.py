@@ -18,11 +18,10 @@ from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.intact_count import IntactCount
 from feitian_sim.pangu.observer.shortfall import Minimum
 from feitian_sim.pangu.reachability import Reachability
-from feitian_sim.pangu.stripe_facts import Exposure
 
 
 class RiskObserver:
-    """Emits :class:`AtRisk`, :class:`Unserved` and, if ``emits_exposure``, :class:`Exposure` for one cluster.
+    """Emits :class:`AtRisk` and :class:`Unserved` for one cluster.
 
     ``stores`` and ``daemons``: the replicas and the process of each chunk server, by machine index. ``state()``: the
     current metadata.
@@ -36,14 +35,12 @@ class RiskObserver:
         masters: Sequence[Machine],
         state: Callable[[], MasterState],
         replicas: int,
-        emits_exposure: bool,
         minimum: Minimum,
     ) -> None:
         self._sim = sim = datacenter.sim
         self._stores = stores
         self._daemons = daemons
         self._state = state
-        self._emits_exposure = emits_exposure
         self._reachability = Reachability(datacenter, masters)
         # Copies of the live state, which has already changed when its notification arrives.
         self._responsive = [True] * len(stores)
@@ -54,10 +51,10 @@ class RiskObserver:
         self._changed_ns: int | None = 0
         self._unserved = 0
         self._was_blocked = False
-        self._exposure: tuple[int, int] | None = None
+        self._counts = (0, 0)
         #: Whether any chunk was missing a replica at the last evaluation.
         self.at_risk = False
-        self._is_wanted = any(map(sim.facts.wants, (AtRisk, Unserved, Exposure)))
+        self._is_wanted = any(map(sim.facts.wants, (AtRisk, Unserved)))
         datacenter.on_change(self._note_machine)
         if self._is_wanted:
             for kind in (MasterReady, MasterStopped):
@@ -100,15 +97,13 @@ class RiskObserver:
             return
         shortfall = self.count.shortfall(self._state())
         degraded = sum(shortfall.by_level[1:])
-        if (degraded > 0) != self.at_risk:
-            self.at_risk = degraded > 0
-            self._sim.emit(AtRisk(since_ns, self.at_risk))
+        self.at_risk = degraded > 0
+        if (degraded, shortfall.critical) != self._counts:
+            self._counts = degraded, shortfall.critical
+            self._sim.emit(AtRisk(since_ns, *self._counts))
         if shortfall.unreadable != self._unserved:
             self._unserved = shortfall.unreadable
             self._sim.emit(Unserved(since_ns, self._unserved))
         if self._unserved and not self._was_blocked and shortfall.has_blocked:
             self._was_blocked = True
             self._sim.emit(BelowMinimum(since_ns))
-        if self._emits_exposure and (degraded, shortfall.critical) != self._exposure:
-            self._exposure = degraded, shortfall.critical
-            self._sim.emit(Exposure(since_ns, *self._exposure))

@@ -65,6 +65,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     row_weight,
     set_place,
     tally_loss,
+    tally_risk,
 )
 from feitian_sim.pangu.batched.table.state import (
     DEAD,
@@ -330,10 +331,19 @@ def _log(copies: Copies, copy: Copy, queued_ns: int, pieces: int, size_bytes: in
     row.rounds = copy.earlier_rounds + copy.rounds
 
 
+@inlined
+def _compute_mean_end_ns(copy: Copy, now_ns: int) -> float:
+    """Return the mean end of the real copies of a row that ends now. Its rounds end at equal intervals."""
+    rounds = max(1.0, copy.earlier_rounds + copy.rounds) if copy.weight > 1 else 1.0
+    return now_ns - (now_ns - copy.started_ns) * (rounds - 1) / (2 * rounds)
+
+
 def _replace_piece(table: Table, copies: Copies, copy: Copy, piece_bytes: int) -> None:
     """Put the new piece of a finished copy into the table, in place of the old or missing one."""
     group = copy.group
     old_disk = int(table.disks[group, copy.piece])
+    critical_groups = table.counts.critical_groups
+    tally_risk(table, group, -1)
     if table.disk_states[old_disk] == GONE:
         gone = missing_mask(table, group, GONE)
         tally_loss(table, group, gone, -1)
@@ -343,6 +353,10 @@ def _replace_piece(table: Table, copies: Copies, copy: Copy, piece_bytes: int) -
     else:
         take_piece(table, group, old_disk, piece_bytes)
     put_piece(table, group, copy.piece, copy.target_disk, piece_bytes)
+    tally_risk(table, group, 1)
+    critical_repairs = critical_groups - table.counts.critical_groups
+    copies.progress.critical_repairs += critical_repairs
+    copies.progress.critical_repair_ends_ns += critical_repairs * _compute_mean_end_ns(copy, copies.progress.clock_ns)
     if len(copies.rebuilt) and copy.lane == REPAIR:
         line = group % len(copies.rebuilt)
         copies.rebuilt[line, 0] = group
@@ -359,10 +373,7 @@ def _add_totals(lane: Lane, copy: Copy, pieces: int, size_bytes: int, queued_ns:
     lane.cross_zone_bytes += copy.cross_zone_bytes
     lane.longest_ns = max(lane.longest_ns, now_ns - queued_ns)
     lane.last_ns = now_ns
-    # The rounds of a row end at equal intervals.
-    rounds = max(1.0, copy.earlier_rounds + copy.rounds) if copy.weight > 1 else 1.0
-    earlier_ns = (now_ns - copy.started_ns) * (rounds - 1) / (2 * rounds)
-    lane.waited_s += pieces * ((now_ns - queued_ns - earlier_ns) / 1e9)
+    lane.waited_s += pieces * ((_compute_mean_end_ns(copy, now_ns) - queued_ns) / 1e9)
 
 
 @inlined

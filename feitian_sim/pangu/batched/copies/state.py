@@ -87,6 +87,9 @@ class CopyProgress(Record):
     #: What repairs have written in place of destroyed pieces.
     refilled_pieces: int
     refilled_bytes: int
+    #: The groups that repairs have made no longer critical since the last ``pangu.at_risk``, and the sum of those times.
+    critical_repairs: int
+    critical_repair_ends_ns: float
     #: Until when ``Copies.limit_ns`` is up to date, and what groups have waited for since then.
     accounted_ns: int
     waits_for: int

@@ -268,7 +268,14 @@ class GroupTable:
 
     def set_state(self, server: int, state: int) -> None:
         """Set the state of a server's disks."""
-        self.arrays.disk_states[self.first_disk[server] : self.first_disk[server + 1]] = state
+        states = self.arrays.disk_states[self.first_disk[server] : self.first_disk[server + 1]]
+        if self.counts.tracks_risk and self.held_by(server) and READABLE in (state, states[0]):
+            groups = self.on_server(server)
+            table_loops.tally_risks(self.arrays, groups, -1)
+            states[:] = state
+            table_loops.tally_risks(self.arrays, groups, 1)
+        else:
+            states[:] = state
         if state == READABLE:
             self._down.pop(server, None)
         else:

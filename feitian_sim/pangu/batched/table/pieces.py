@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.batched.arrays import Numbers
-from feitian_sim.pangu.batched.table.state import IDLE, PLACE_BITS, Table
+from feitian_sim.pangu.batched.table.state import IDLE, PLACE_BITS, SILENT, Table
 
 #: Prefetch distance in groups; about the number of cache misses that a core can have in flight. The groups of a disk lie
 #: anywhere in a table of gigabytes, so loops over them mostly wait for memory.
@@ -160,3 +160,12 @@ def fixed_sources(table: Table, piece: int, unreadable: int) -> int:
         if not unreadable >> source & 1 and not is_useless and count_bits(sources) < k:
             sources |= 1 << source
     return sources
+
+
+def tally_risk(table: Table, group: int, change: int) -> None:
+    """Add a group to the counts of degraded and critical ones (``change`` 1), or remove it before it changes (-1)."""
+    unreadable = missing_mask(table, group, SILENT) if table.counts.tracks_risk else 0
+    if unreadable:
+        table.counts.degraded_groups += change * row_weight(table, group)
+        if loss_margin(table, unreadable) <= 0:
+            table.counts.critical_groups += change * row_weight(table, group)

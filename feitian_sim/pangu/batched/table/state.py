@@ -50,6 +50,10 @@ class TableCounts(Record):
     lost_chunks: int
     lost_bytes: int
     unavailable_groups: int
+    #: The counts of ``pangu.at_risk``. They are kept only with ``tracks_risk``, since each outage costs a scan.
+    tracks_risk: bool
+    degraded_groups: int
+    critical_groups: int
     destroyed_pieces: int
     destroyed_bytes: int
     #: Pieces that degraded writes have left out, less the missing pieces of deleted groups.

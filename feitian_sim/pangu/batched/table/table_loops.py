@@ -18,6 +18,7 @@ from feitian_sim.pangu.batched.table.pieces import (
     row_weight,
     set_place,
     tally_loss,
+    tally_risk,
 )
 from feitian_sim.pangu.batched.table.state import (
     DEAD,
@@ -47,13 +48,23 @@ def destroy(table: Table, disk: int, groups: Numbers) -> None:
         for piece in range(group_width(table)):
             if table.disks[group, piece] == disk:
                 size_bytes = piece_size(table, group, piece)
+                tally_risk(table, group, -1)
                 table.disks[group, piece] = nowhere
+                tally_risk(table, group, 1)
                 take_piece(table, group, disk, size_bytes)
                 table.counts.destroyed_pieces += row_weight(table, group)
                 table.counts.destroyed_bytes += row_weight(table, group) * size_bytes
                 tally_loss(table, group, gone, -1)
                 tally_loss(table, group, gone | 1 << piece, 1)
     review(table, groups)
+
+
+@compiled(lambda table, groups, _: len(groups) * group_width(table))
+def tally_risks(table: Table, groups: Numbers, change: int) -> None:
+    """Apply :func:`.pieces.tally_risk` to each of ``groups``."""
+    for row, group in enumerate(groups):
+        prefetch(table.disks, group_ahead(groups, row))
+        tally_risk(table, group, change)
 
 
 @compiled(lambda table, groups: 2 * len(groups) * group_width(table))
@@ -63,6 +74,7 @@ def count_unwritten(table: Table, groups: Numbers) -> None:
         gone = missing_mask(table, group, GONE)
         tally_loss(table, group, 0, -1)
         tally_loss(table, group, gone, 1)
+        tally_risk(table, group, 1)
         for piece in range(group_width(table)):
             if gone >> piece & 1:
                 table.counts.unwritten_pieces += 1
@@ -83,6 +95,7 @@ def delete(table: Table, groups: Numbers) -> tuple[int, int]:
         if loss_margin(table, gone) < 0:
             continue
         tally_loss(table, group, gone, -1)
+        tally_risk(table, group, -1)
         missing += count_bits(missing_mask(table, group, DEAD))
         for piece in range(group_width(table)):
             size_bytes = piece_size(table, group, piece)

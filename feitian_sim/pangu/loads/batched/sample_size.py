@@ -9,11 +9,13 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.request_bins import with_bins
+from feitian_sim.kernel.request_latency import select_within
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_TOTALS
 from feitian_sim.pangu.facts import Operation
 from feitian_sim.pangu.loads.batched.request_loads import RequestSource
-from feitian_sim.pangu.metrics.core import METRICS, find_repair_period_s
+from feitian_sim.pangu.metrics.core import METRICS
+from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
 
 #: With fewer requests, a count has a standard error above 10 %.
 _MIN_SAMPLE = 100
@@ -47,7 +49,7 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
 
     if (size := measure(loads)) < _MIN_SAMPLE:
         yield Shortfall(key=REQUEST_BUDGET, reason=_describe(size, "requests", _MIN_SAMPLE), metrics=REQUEST_TOTALS)
-    repair_s = find_repair_period_s(tables)
+    repairs_s = find_repair_periods_s(tables)
     for op in dict.fromkeys(load.config.kind for load in loads):
         own = [load for load in loads if load.config.kind == op]
         size = measure(own, op=op)
@@ -56,9 +58,9 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
             if (load_size := measure([load], load=load.name)) < _MIN_SAMPLE:
                 reason = _describe(load_size, f"requests of the load {load.name}", _MIN_SAMPLE)
                 yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics="", load=load.name)
-        if repair_s is not None and (ended := with_bins(tables, repair_s).settled(Operation.kind, op=op)):
-            is_within = (ended["time_s"] >= repair_s[0]) & (ended["time_s"] <= repair_s[1])
-            size = measure_sample_size({name: ended[name][is_within] for name in ("weight", "simulated")})
+        if len(repairs_s):
+            ended = with_bins(tables, repairs_s.ravel()).settled(Operation.kind, op=op)
+            size = measure_sample_size(select_within(ended, repairs_s))
             yield from _check(size, f"{op}s during repair", f"pangu.repair_{op}_latency_s")
     size = measure_sample_size(rows(requests, degraded=True, ok=True))
     yield from _check(size, "degraded reads", "pangu.degraded_read_latency_s", total="pangu.degraded_reads_count")

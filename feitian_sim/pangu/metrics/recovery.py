@@ -1,0 +1,114 @@
+"""The times of recovery in both models, from one series of the groups that miss a replica: ``pangu.at_risk``.
+
+Periods are float arrays of shape [n, 2]: disjoint starts and ends in seconds, ascending. The end of one that outlasts the
+run is infinite.
+"""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.kernel.metric import AtLeast, Column, Tables, rows
+from feitian_sim.pangu.facts import REPAIR, AtRisk, MasterReady, Repair, ServerDead
+
+#: The facts by which a master detects a loss.
+DETECTIONS = (ServerDead.kind, "pangu.replicas_lost", "pangu.corruption_found", "pangu.missing_replicas_found")
+
+
+def find_risk_periods_s(tables: Tables) -> Column:
+    """Return the periods in which some chunk or stripe was below full redundancy."""
+    times_s = np.append(tables.column(AtRisk.kind, "since_s"), np.inf)
+    is_at_risk = np.r_[False, tables.column(AtRisk.kind, "groups") > 0, False]
+    periods_s: Column = times_s[np.diff(is_at_risk)].reshape(-1, 2)
+    return periods_s
+
+
+def list_detections_s(tables: Tables, kinds: tuple[str, ...] = DETECTIONS) -> Column:
+    """Return the ascending times at which a master detected a loss. The death of an empty server is none."""
+    parts = []
+    for kind in kinds:
+        times_s = tables.column(kind, "time_s")
+        parts.append(times_s[tables.column(kind, "replicas") > 0] if kind == ServerDead.kind else times_s)
+    return np.sort(np.concatenate(parts))
+
+
+def _find_next_s(times_s: Column, from_s: Column) -> Column:
+    """Return the first of the ascending ``times_s`` at or after each of ``from_s``; infinity where there is none."""
+    next_s: Column = np.append(times_s, np.inf)[np.searchsorted(times_s, from_s)]
+    return next_s
+
+
+def find_repair_periods_s(tables: Tables) -> Column:
+    """Return the periods from each detection of a loss until no repair waits or runs.
+
+    A new master queues the repairs again. Its election does not interrupt a period in which data stays at risk.
+    """
+    queued_s = tables.column(Repair.kind, "queued_s")
+    ended_s = tables.column(Repair.kind, "time_s")
+    if (unfinished := tables.durations(None, Repair.kind)) is not None:
+        queued_s = np.append(queued_s, tables.duration_s - unfinished.open.max())
+        ended_s = np.append(ended_s, np.inf)
+    if not len(queued_s):
+        return np.zeros((0, 2))
+    order = np.argsort(queued_s, kind="stable")
+    queued_s = queued_s[order]
+    ended_s = np.maximum.accumulate(ended_s[order])
+    idle_since_s = np.r_[-np.inf, ended_s[:-1]]
+    risks_s = find_risk_periods_s(tables)
+    at_risk_since_s = np.append(risks_s[:, 0], np.inf)[np.searchsorted(risks_s[:, 1], queued_s)]
+    has_failover = _find_next_s(tables.column(MasterReady.kind, "time_s"), idle_since_s) <= queued_s
+    is_first = (queued_s > idle_since_s) & ~(has_failover & (at_risk_since_s < idle_since_s))
+    detected_s = _find_next_s(list_detections_s(tables), np.maximum(at_risk_since_s, idle_since_s))
+    return np.column_stack([np.minimum(detected_s, queued_s)[is_first], ended_s[np.r_[is_first[1:], True]]])
+
+
+def _sum_periods_s(periods_s: Column, tables: Tables) -> float:
+    return float(np.sum(np.diff(np.minimum(periods_s, tables.duration_s))))
+
+
+def _is_unfinished(periods_s: Column) -> bool:
+    return bool(np.isinf(periods_s).any())
+
+
+def _intersect(first_s: Column, second_s: Column) -> Column:
+    """Return the periods that lie in both sets."""
+    starts_s, ends_s = np.sort(np.concatenate([first_s, second_s]), axis=0).T
+    overlaps_s: Column = np.column_stack([starts_s[1:], ends_s[:-1]])[starts_s[1:] < ends_s[:-1]]
+    return overlaps_s
+
+
+def time_at_risk_s(tables: Tables) -> float:
+    """Return the seconds during which any chunk was under-replicated; a lower bound if one still is."""
+    risks_s = find_risk_periods_s(tables)
+    total_s = _sum_periods_s(risks_s, tables)
+    return AtLeast(total_s) if _is_unfinished(risks_s) else total_s
+
+
+def critical_group_s(tables: Tables) -> float:
+    """Return the integral over time of the groups that one more loss can destroy; a lower bound if some are left."""
+    spans_s = np.diff(tables.column(AtRisk.kind, "since_s"), append=tables.duration_s)
+    total_s = float(np.sum(spans_s * tables.column(AtRisk.kind, "critical_groups")))
+    return AtLeast(total_s) if tables.last(AtRisk.kind, "critical_groups") else total_s
+
+
+def restored_s(tables: Tables) -> float | None:
+    """Return the seconds at risk in the periods of repair; a lower bound if replicas are missing. None without either."""
+    risks_s = find_risk_periods_s(tables)
+    repairs_s = find_repair_periods_s(tables)
+    total_s = _sum_periods_s(_intersect(risks_s, repairs_s), tables)
+    if not _is_unfinished(risks_s):
+        return total_s if len(repairs_s) else None
+    # What was detected and cannot be repaired stays missing after the last repair.
+    detected_s = _find_next_s(list_detections_s(tables), risks_s[-1:, 0])[0]
+    return AtLeast(total_s + max(0.0, tables.duration_s - float(repairs_s.max(initial=detected_s))))
+
+
+def repair_bytes_per_s(tables: Tables) -> float | None:
+    """Return the throughput in the periods of repair, unfinished copies included; None without repairs."""
+    periods_s = find_repair_periods_s(tables)
+    copied_bytes = tables.total(Repair.kind, "size_bytes")
+    if _is_unfinished(periods_s):
+        samples = rows(tables.columns("hardware.transferred"), purpose=REPAIR)
+        copied_bytes = float(np.max(samples.get("bytes", 0), initial=copied_bytes))
+    span_s = _sum_periods_s(periods_s, tables)
+    return copied_bytes / span_s if span_s else None
