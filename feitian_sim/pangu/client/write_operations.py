@@ -143,9 +143,9 @@ class WriteOperations:
         safe: list[tuple[int, Extents]] = []
         for position, requests in enumerate(chunks):
             extents = tuple([extent for each in requests for extent in each])
-            chunk = yield from self._write_chunk(request, requests, retry)
-            safe.append((chunk, extents))
             length = total_bytes(extents)
+            chunk = yield from self._write_chunk(replace(request, expected_bytes=length), requests, retry)
+            safe.append((chunk, extents))
             request = AddChunk(path, position + 1, self._writer, finished=chunk, length_bytes=length)
         yield from self._master.query(SealChunk(path, chunk, length), retry)
         for chunk, extents in safe:

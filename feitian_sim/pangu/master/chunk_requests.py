@@ -575,6 +575,8 @@ class ChunkRequests:
         chunk = context.state.chunks.count
         effects = context.log(ChunkAdded(request.path, chunk))
         context.on_placed("write", chunk, servers, avoided)
+        if isinstance(request, AddChunk):
+            context.count_allocated(servers, request.expected_bytes)
         if len(servers) < context.replicas and isinstance(request, LeaseLast):
             self._to_complete[chunk] = now_ns + context.config.lease
         for server in servers:

@@ -180,6 +180,9 @@ class Coder:
             servers=(*sources, *[NONE] * len(parities)),
         )
         context.on_placed("coding", data[0], targets, avoided)
+        for target, source, length_bytes in zip(targets, stripe.servers, stripe.lengths, strict=True):
+            if target != source:
+                context.count_allocated((target,), length_bytes)
         order = EncodeStripe(stripe, targets, context.incarnation, shares_machines=context.per_machine > 1)
         encoder = targets[code.data_count]
         self._running[parities[0]] = _Attempt(order, encoder, now_ns)

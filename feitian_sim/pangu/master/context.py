@@ -114,6 +114,21 @@ class MasterContext:
         """Return the total number of missing replicas of ``chunks``, counting only sealed chunks still in use."""
         return int(self.missing(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
 
+    def count_allocated(self, servers: Sequence[int], length_bytes: int) -> None:
+        """Add a new replica to the use of each server, until its next heartbeat reports the space that it has reserved.
+
+        Otherwise all writers between two heartbeats would crowd onto the servers that were emptiest at the first.
+        """
+        for server in servers:
+            self.view.used_bytes[server] += self._round_to_units(length_bytes)
+
+    def _count_freed(self, servers: Sequence[int], length_bytes: int) -> None:
+        for server in servers:
+            self.view.used_bytes[server] = max(0, self.view.used_bytes[server] - self._round_to_units(length_bytes))
+
+    def _round_to_units(self, length_bytes: int) -> int:
+        return length_bytes + -length_bytes % self.config.allocation_unit
+
     def knows_reservation(self, target: int, started_ns: int, dispatch_ns: int) -> bool:
         """Whether the target's use in the view includes the space that it reserved for a copy started at that time.
 
@@ -176,7 +191,9 @@ class MasterContext:
             self.missing_balance -= int(self.missing(chunks).clip(min=0)[self.state.chunks.placed(chunks)].sum())
         for chunk in removed:
             self.leases.end(chunk)
-            effects.extend(self.drop(server, (chunk,)) for server in self.locations.forget(chunk))
+            servers = self.locations.forget(chunk)
+            self._count_freed(servers, int(self.state.chunks.lengths[chunk]))
+            effects.extend(self.drop(server, (chunk,)) for server in servers)
         return effects
 
     def drop(self, server: int, chunks: tuple[int, ...]) -> Send:

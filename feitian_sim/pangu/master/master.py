@@ -231,7 +231,7 @@ class Master:
             case CreateFileWithChunk():
                 # Both records, or neither, are in the log: they are proposed together.
                 made = self._files.made(message.path, message.token)
-                first = AddChunk(message.path, 0, message.writer, message.exclude)
+                first = AddChunk(message.path, 0, message.writer, message.exclude, expected_bytes=message.expected_bytes)
                 return made + self._chunks.add(ticket, first, now_ns)
             case AddStripe():
                 return self._stripe_writes.add(ticket, message, now_ns)

@@ -165,6 +165,7 @@ class StripeWrites:
 
     def _assign(self, stripe: _OpenStripe, piece: int, server: int) -> None:
         stripe.servers[piece] = server
+        self._context.count_allocated((server,), stripe.request.lengths[0])
         stripe.targets.append((stripe.chunks[piece], server))
         self._on.setdefault(server, {})[stripe.chunks[piece]] = stripe
 

@@ -39,13 +39,14 @@ class CreateFile:
 class CreateFileWithChunk:
     """Client to master: create a file and its first chunk, avoiding ``exclude``. Answered by :class:`Leased`.
 
-    ``token`` is an idempotency token; ``writer`` is the client's machine, as in :class:`AddChunk`.
+    ``token`` is an idempotency token; ``writer`` and ``expected_bytes`` are as in :class:`AddChunk`.
     """
 
     path: str
     token: str
     writer: int
     exclude: tuple[int, ...] = ()
+    expected_bytes: int = 0
 
 
 @record
@@ -275,7 +276,7 @@ class AddChunk:
     Answered by :class:`Leased`. An unsealed chunk already at that position comes from an attempt whose answer was lost,
     and is abandoned. ``writer`` is the client's machine, for policies that place the first replica near it. ``finished``
     is the chunk that the client wrote before, if any, with ``length_bytes`` acknowledged. The same request seals that
-    chunk, as HDFS's addBlock commits the previous block.
+    chunk, as HDFS's addBlock commits the previous block. ``expected_bytes``: the length of the new chunk.
     """
 
     path: str
@@ -284,6 +285,7 @@ class AddChunk:
     exclude: tuple[int, ...] = ()
     finished: int | None = None
     length_bytes: int = 0
+    expected_bytes: int = 0
 
 
 @record

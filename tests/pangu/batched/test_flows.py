@@ -10,7 +10,6 @@ import numpy as np
 import pytest
 
 from feitian_sim.pangu.batched.requests import loop, state
-from feitian_sim.pangu.batched.table.writes import Ingest
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.wiring import build
 
@@ -141,63 +140,6 @@ def test_windows_do_not_prolong_the_cold_start_of_the_location_caches():
 
 
 SSDS = {"machine": {"disks": 2, "disk": "ssd-1tb"}}
-
-
-def record_reports(monkeypatch: pytest.MonkeyPatch) -> list[Any]:
-    """Return a list that receives the use of the servers by which each batch of simulated writes is placed."""
-    reports, place = list[Any](), Ingest.place
-
-    def record(ingest: Ingest, sizes: Any, reported_bytes: Any = None) -> Any:
-        if reported_bytes is not None:
-            reports.append(reported_bytes.copy())
-        return place(ingest, sizes, reported_bytes)
-
-    monkeypatch.setattr(Ingest, "place", record)
-    return reports
-
-
-def test_servers_report_their_use_at_different_times(monkeypatch):
-    reports = record_reports(monkeypatch)
-    build_platform([make_load("write", "1MiB", 100)], SSDS, "16s").run()
-    has_changed = np.diff(reports, axis=0) > 0
-    # Each server sends five or six heartbeats, of which some report no change.
-    assert set(has_changed.sum(axis=0)) <= {3, 4, 5, 6}
-    assert has_changed.sum(axis=1).max() <= 4
-
-
-def test_writes_between_windows_do_not_change_which_server_looks_emptiest(monkeypatch):
-    reports, load = record_reports(monkeypatch), [make_load("write", "1MiB", 100)]
-    pangu = {"request_budget": 1000, "heartbeat": {"every": "20s"}, "dataset": {"bytes": "1MiB"}}
-    result = build_platform(load, SSDS, "40s", pangu, sample_every="1s").run()
-    # The windows last 10 s in all, so some servers send no heartbeat in them. These keep their distance.
-    distances = np.array([report[:, np.newaxis] - report for report in reports])
-    assert (distances == distances[0]).all(axis=0).sum() > 8
-    assert reports[-1].min() > reports[0].max() + (500 << 20)
-    assert "the windows with writes cover only 0." in " ".join(map(str, result.warnings))
-
-
-@pytest.mark.parametrize("keys", [{"overwrite_after": 200}, {"lifetime": "2s"}])
-@pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
-def test_the_master_sees_deletions_in_windows_as_in_a_run_without_gaps(monkeypatch, redundancy, keys):
-    reports = record_reports(monkeypatch)
-    load = [make_load("write", "1MiB", 100, **keys)]
-    pangu = {"redundancy": redundancy, "coding": {"on_write": True}, "dataset": {"bytes": "4GiB"}}
-    build_platform(load, SSDS, "30s", pangu).run()
-    spread_bytes = np.mean(np.std(reports, axis=1))
-    reports.clear()
-    # Windows of about half a second, between which all files are replaced.
-    build_platform(load, SSDS, "10m", {**pangu, "request_budget": 4000}, sample_every="10s").run()
-    assert np.mean(np.std(reports, axis=1)) == pytest.approx(spread_bytes, rel=0.15)
-
-
-def test_a_new_server_that_has_caught_up_between_windows_no_longer_looks_emptiest(monkeypatch):
-    reports, added = record_reports(monkeypatch), {"kind": "machine-add", "at": "1s", "target": {"machine": "r7/m0"}}
-    pangu = {"request_budget": 1000, "dataset": {"bytes": "4GiB"}}
-    result = build_platform([make_load("write", "1MiB", 20)], SSDS, "20m", pangu, operations=[added]).run()
-    # It starts 1,750 MiB behind, and the simulated writes alone bring it at most 1,000 MiB.
-    assert reports[0][7] < reports[0].mean() - (1000 << 20)
-    assert np.ptp(reports[-1]) < 300 << 20
-    assert "heartbeat intervals" not in " ".join(map(str, result.warnings))
 
 
 def test_a_write_that_waits_for_its_syncs_has_moved_its_bytes():

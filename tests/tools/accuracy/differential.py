@@ -38,7 +38,6 @@ class ByDesign(NamedTuple):
     quantities: str
 
 
-FEW_HEARTBEATS = ByDesign("few heartbeats in windows", "the windows with writes cover only", r"^p\d+ writes")
 NO_QUORUM = ByDesign("masters without a majority", "a majority of Pangu's masters was down", "")
 SHORT_REPAIRS = ByDesign("short repairs", "competes with jobs before its dispatch cost", r"^duration pangu\.")
 UNCACHED_JOBS = ByDesign("jobs evict nothing", "the reads of jobs bypass pangu.page_cache", "^p50 reads")
@@ -177,7 +176,7 @@ SHORTCUTS = (
         (ByDesign("replicated first", "set pangu.coding.on_write", "load|used_"), NO_QUORUM),
     ),
     Shortcut("elided heartbeats", "real heartbeats", _elided),
-    Shortcut("request windows", "all requests", _windows, (FEW_HEARTBEATS,)),
+    Shortcut("request windows", "all requests", _windows),
     Shortcut("weighted rows", "single chunks", _weighted, (SMALL_LOSSES,)),
     Shortcut(
         "shuffle bundles",

@@ -9,7 +9,7 @@ from feitian_sim.kernel.shortfall import Refined
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.scenario.lint.expected_repairs import piece_count
-from tests.tools.accuracy.differential import BATCHED, FEW_HEARTBEATS, SMALL_LOSSES, Shortcut, check_shortcut, models_of
+from tests.tools.accuracy.differential import BATCHED, SMALL_LOSSES, Shortcut, check_shortcut, models_of
 from tests.tools.accuracy.sections import pangu_of
 from tests.tools.accuracy.trial import Finding, Trial
 
@@ -53,7 +53,7 @@ def _check_larger(trial: Trial, key: str, size: int) -> Iterator[Finding]:
         name=key,
         reference="four times as much",
         variants=lambda _: (larger, BATCHED),
-        by_design=(FEW_HEARTBEATS, SMALL_LOSSES),
+        by_design=(SMALL_LOSSES,),
     )
     for cause, detail in check_shortcut(shortcut, trial):
         yield f"{cause} with four times {key}", detail

@@ -89,22 +89,21 @@ class Ingest:
         self.chunks = 0
         self.groups = 0
 
-    def place(self, sizes: Ints, reported_bytes: Ints | None = None, writer: int | None = None) -> Numbers:
+    def place(self, sizes: Ints, writer: int | None = None) -> Numbers:
         """Store files of ``sizes`` bytes, int64[n], and return the new chunks or stripes: int32[m], consecutive.
 
         Under a code each file has stripes of its own. A group gets fewer pieces where ``pangu.min_pieces`` allows it.
         If the cluster has no room for a group, it and all later ones are left out.
         ``table.arrays`` is a new object afterwards.
 
-        With ``reported_bytes``, int64[servers], the policy sees that use of the servers for all files, as the master
-        does between two heartbeats. ``writer``: the server on which the client runs, if any.
+        ``writer``: the server on which the client runs, if any.
         """
         table = self._table
         k = self._table.scheme.data_count
         first = len(table)
         if len(sizes):
             chunks = cut(np.maximum(sizes, 1), self._config.chunk_size, k).lengths
-            self._store(chunks.reshape(-1, k), reported_bytes, writer)
+            self._store(chunks.reshape(-1, k), writer)
         groups = np.arange(first, len(table), dtype=np.int32)
         if len(groups):
             self.chunks += int(np.count_nonzero(table.arrays.lengths[first:]))
@@ -155,7 +154,7 @@ class Ingest:
         drawn = PlacementPolicy.place_many(self._policy, view, len(sample), width, self._stream, sample)
         return np.resize(drawn, (len(sizes), width))
 
-    def _store(self, lengths: Column, reported_bytes: Ints | None, writer: int | None) -> None:
+    def _store(self, lengths: Column, writer: int | None) -> None:
         table = self._table
         copies = self._scheduler.copies
         if not len(self._ends):
@@ -181,9 +180,6 @@ class Ingest:
             if not width:
                 break
             max_width = width
-            if reported_bytes is not None:
-                view.used_bytes[:] = reported_bytes
-                longest[:] = 0
             try:
                 servers = np.ascontiguousarray(self._draw_servers(view, width, longest, writer), dtype=np.int32)
             except PlacementImpossible:

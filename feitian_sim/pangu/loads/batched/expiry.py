@@ -23,18 +23,11 @@ class Expiry:
         self._count = 0
         # Files that are due, but in use.
         self._held = np.zeros((0, 3), dtype=np.int64)
-        self._paused_ns = 0
-        #: Whether any file has expired.
-        self.has_expired = False
 
     def add(self, files: Ints) -> None:
         """Append new files."""
-        self._batches.append(files - np.array([self._paused_ns, 0, 0], dtype=np.int64))
+        self._batches.append(files)
         self._count += len(files)
-
-    def pause(self, span_ns: int) -> None:
-        """Let ``span_ns`` pass in which no file ages."""
-        self._paused_ns += span_ns
 
     def count_survivors(self, count: int, span_ns: int) -> int:
         """Return how many of ``count`` files that are written evenly over ``span_ns`` still exist at its end."""
@@ -46,7 +39,7 @@ class Expiry:
         parts = [self._held]
         while self._batches:
             files = self._batches.popleft()
-            old = int(np.searchsorted(files[:, 0], now_ns - self._paused_ns - self._lifetime_ns, side="right"))
+            old = int(np.searchsorted(files[:, 0], now_ns - self._lifetime_ns, side="right"))
             due = min(len(files), max(old, self._count + incoming - self._max_count))
             parts.append(files[:due])
             self._count -= due
@@ -54,7 +47,6 @@ class Expiry:
                 self._batches.appendleft(files[due:])
                 break
         self._held = np.concatenate(parts)
-        self.has_expired = self.has_expired or self._count < before
         return before - self._count
 
     def take_groups(self, chunks_in_use: Ints, data_count: int) -> Ints:

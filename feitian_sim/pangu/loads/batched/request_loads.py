@@ -6,7 +6,6 @@ Request n of a load takes the n-th draw of each stream, so all variants of a sce
 from __future__ import annotations
 
 from collections.abc import Callable
-from copy import deepcopy
 from typing import Any
 
 import numpy as np
@@ -110,8 +109,6 @@ class RequestSource:
         self.files = files
         #: None if it deletes no files.
         self.expiry = Expiry(config) if isinstance(config, WriteLoad) and config.deletes else None
-        #: The expiry of its simulated files alone, by the request loop's clock; None before the first gap.
-        self.window_expiry: Expiry | None = None
         #: No request arrives from this time on.
         self.stop_ns = config.stop or (1 << 62)
         #: Requests that may still arrive.
@@ -193,16 +190,7 @@ class RequestSource:
             ends = chunks + np.diff(first_chunks(sizes, *self._cut))
             files = np.column_stack([real_ns, chunks, ends])[is_stored]
             self.expiry.add(files)
-            if is_simulated and self.window_expiry is not None:
-                self.window_expiry.add(files)
         return chunks
-
-    def pause_window_expiry(self, gap_ns: int) -> None:
-        """Keep :attr:`window_expiry` as it is during a time between windows."""
-        if self.window_expiry is None:
-            self.window_expiry = deepcopy(self.expiry)
-        if self.window_expiry is not None:
-            self.window_expiry.pause(gap_ns)
 
     def _store_skipped(self, from_ns: int, gap_ns: int, max_count: int) -> int:
         """Store the files that the mean number of requests write in a time between windows. Return that number."""

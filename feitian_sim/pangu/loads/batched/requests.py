@@ -38,7 +38,6 @@ from feitian_sim.pangu.batched.request_facts import OperationBin, RequestWindow
 from feitian_sim.pangu.batched.requests import loop, state, timers
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_METRICS, UNTESTED_LOAD
 from feitian_sim.pangu.batched.table.layout import Layout
-from feitian_sim.pangu.batched.table.reported_use import ReportedUse
 from feitian_sim.pangu.cache_model import SteadyCaches
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
@@ -70,8 +69,6 @@ _MAX_OVERRUN = 2
 _MAX_BIAS = 0.1
 #: The share that may come from overloads before these decide p99: half of the requests above it.
 _MAX_TAIL_BIAS = 0.005
-#: Windows with fewer heartbeat intervals in all miss the larger bursts of writes at the emptiest servers.
-_MIN_HEARTBEATS = 10
 #: The first segment after a change, well below the time in which a call to a silent server fails.
 _FIRST_SEGMENT_NS = SECOND
 #: The list of running copies is renewed so often while one transfers, since it lacks those that have started since.
@@ -179,7 +176,6 @@ class Requests:
         self._window = 0, 0
         self._dropped = np.zeros((len(loads), 2))
         self._rounding = np.zeros((len(loads), state.OUTCOMES))
-        self._reported = ReportedUse(cell, config, is_used=not layout.policy.computes)
         self._tick: Timer | None = None
         self._is_copying = self._was_full = False
         self._was_below_minimum = False
@@ -219,11 +215,10 @@ class Requests:
         first = len(table)
         data_count = table.scheme.data_count
         chunks = first_chunks(sizes, self._config.chunk_size, data_count)
-        reported_bytes = self._reported.used_bytes if is_simulated else None
         traffic = self.hardware.traffic
         if is_simulated and len(traffic.silent):
             traffic.machines["write_share"][traffic.silent] = self._cell.ingest.estimate_shares(traffic.silent)
-        is_stored = chunks[1:] <= data_count * len(self._cell.ingest.place(sizes, reported_bytes))
+        is_stored = chunks[1:] <= data_count * len(self._cell.ingest.place(sizes))
         if not is_stored.all():
             self._cell.scheduler.refresh_view()
             counts = full_servers(self._cell.view, self._config.chunk_size)
@@ -268,13 +263,6 @@ class Requests:
             in_use += [self._list_supplied(other)["chunk"] for other in self._closed if other in self._active()]
             chunks_in_use = np.sort(np.concatenate(in_use))
             groups = load.expiry.take_groups(chunks_in_use, data_count)
-            if load.window_expiry is not None:
-                load.window_expiry.expire(real_ns)
-                self._reported.replace_deletions(
-                    deleted=groups,
-                    shown=load.window_expiry.take_groups(chunks_in_use, data_count),
-                    is_total_delayed=not gap_ns and not load.window_expiry.has_expired,
-                )
             self._cell.delete(groups.astype(np.int32))
 
     # Segments and windows
@@ -368,15 +356,9 @@ class Requests:
     def _skip(self, active: list[int], gap_ns: int) -> None:
         """Let the time before the present segment's window pass, in which files are only deleted and stored."""
         timers.skip(self.hardware.traffic, gap_ns)
-        for load in self._loads:
-            load.pause_window_expiry(gap_ns)
         self._delete_files(self._done_ns + gap_ns, gap_ns)
-        written_bytes_per_s = portable_math.plain_sum(
-            self._loads[n].rate * self._demands[n].size_bytes for n in active if self._loads[n].config.kind == "write"
-        )
-        with self._reported.skipping(written_bytes_per_s):
-            for number in active:
-                self._loads[number].skip(self._done_ns, gap_ns)
+        for number in active:
+            self._loads[number].skip(self._done_ns, gap_ns)
 
     def _has_transient(self, active: list[int]) -> bool:
         return any(not self._closed[number].settling.is_settled for number in active if number in self._closed)
@@ -391,21 +373,12 @@ class Requests:
         until_ns = int(progress.now_ns)
         end_ns = until_ns + span_ns
         step_ns = self._choose_step_ns(active, span_ns)
-        # Before its first window, a closed load has only an estimate.
-        writes_per_s = portable_math.plain_sum(
-            self._loads[n].rate or self._demands[n].rate * (n in closed)
-            for n in active
-            if self._loads[n].config.kind == "write"
-        )
         for number in closed:
             self._closed[number].start_window(hardware, span_ns)
         while (from_ns := until_ns) < end_ns:
             real_ns = from_ns + int(progress.skipped_ns)
             self._delete_files(real_ns)
-            due_ns = end_ns
-            if writes_per_s:
-                due_ns = self._reported.receive_heartbeats(from_ns, writes_per_s, is_light=self._is_light())
-            until_ns = min(from_ns + step_ns, end_ns, due_ns)
+            until_ns = min(from_ns + step_ns, end_ns)
             parts = [self._open[number].arrivals(number, from_ns, real_ns, until_ns - from_ns) for number in opened]
             cost += portable_math.plain_sum(self._costs[n] * len(part) for n, part in zip(opened, parts, strict=True))
             rows = parts[0] if len(parts) == 1 else state.Arrival.join(parts)
@@ -676,27 +649,6 @@ class Requests:
             if offered > tested + 0.01:
                 self._warn(f"{UNTESTED_LOAD} {offered:.0%} of the disks' time", tested, when)
         self.utilization.emit()
-        writes_per_s = portable_math.plain_sum(load.rate for load in self._loads if load.config.kind == "write")
-        if self._reported.is_used and self._reported.has_ended and writes_per_s * self._config.heartbeat.every >= SECOND:
-            self.warnings.append(
-                f"after {self._reported.max_intervals:,} heartbeat intervals the batched model placed writes in large "
-                "batches; under a policy that prefers empty servers, write p50 was measured 20 % lower with half of a "
-                "run placed so: raise pangu.request_budget or shorten the run"
-            )
-        writes = [load for load in self._loads if load.config.kind == "write"]
-        # An interval whose heartbeats arrive together is counted at its start.
-        intervals = min(self._reported.intervals, traffic.progress.now_ns / self._config.heartbeat.every)
-        simulated = sum(load.simulated for load in writes)
-        if (
-            self._reported.is_used
-            and any(load.skipped for load in writes)
-            and intervals < min(_MIN_HEARTBEATS, simulated)
-        ):
-            self.warnings.append(
-                f"the windows with writes cover only {intervals:.1f} heartbeat intervals; under a policy that prefers "
-                "empty servers, write p99 was measured 30 % lower with 5 intervals, and p50 and p99 40 % lower with "
-                f"less than one: raise pangu.request_budget until they cover {_MIN_HEARTBEATS}"
-            )
         for number, load in enumerate(self._loads):
             rows = traffic.requests[traffic.requests["load"] == number]
             ages_ms = (traffic.progress.now_ns - rows["start_ns"] + rows["extra_ns"]) // MILLISECOND
