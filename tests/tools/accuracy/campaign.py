@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from functools import partial
+from itertools import count, islice
 from pathlib import Path
 from time import process_time
 
@@ -36,7 +37,8 @@ from tests.tools.accuracy.differential import (
 from tests.tools.accuracy.disturbance import check_disturbance
 from tests.tools.accuracy.figures import check_figures
 from tests.tools.accuracy.load_curve import check_load_curve
-from tests.tools.accuracy.scenarios import draw
+from tests.tools.accuracy.saturated_repair import check_saturated_repair
+from tests.tools.accuracy.scenarios import Node, draw
 from tests.tools.accuracy.sql_work import check_sql_work
 from tests.tools.accuracy.summary import check_summary
 from tests.tools.accuracy.trial import Finding, Trial
@@ -76,6 +78,7 @@ def _check_each_model(check: Callable[..., Iterator[Finding]], trial: Trial) -> 
 
 ORACLES: dict[str, Callable[[Trial], Iterator[Finding]]] = {
     **{shortcut.name.replace(" ", "-"): partial(check_shortcut, shortcut) for shortcut in SHORTCUTS},
+    "saturated-repair": check_saturated_repair,
     "sample-sizes": samples.check_sample_sizes,
     "subclass": properties.check_subclass,
     "slowdown": properties.check_slowdown,
@@ -136,10 +139,18 @@ def _reproduce(cause: str, max_cpu_s: float, case: Case) -> Verdict:
     return Verdict("finding", cause, findings[cause]) if cause in findings else Verdict("accepted")
 
 
+def _draw_selected(options: argparse.Namespace, number: int) -> Node:
+    """Return scenario ``number`` among those of the selected families."""
+    if not options.family:
+        return draw(options.seed, number)
+    scenarios = (draw(options.seed, position) for position in count())
+    return next(islice((scenario for scenario in scenarios if scenario["name"] in options.family), number, None))
+
+
 def _record(options: argparse.Namespace, number: int, findings: dict[str, str]) -> Record:
     """Return the log's entry for a scenario, and write the scenario if it has findings."""
-    scenario, cause = draw(options.seed, number), next(iter(findings), "")
-    file = options.output / f"seed-{options.seed}-{number}.yaml"
+    scenario, cause = _draw_selected(options, number), next(iter(findings), "")
+    file = options.output / f"{'-'.join(['seed', str(options.seed), *options.family, str(number)])}.yaml"
     if findings:
         details = "\n".join(f"{cause}: {detail}" for cause, detail in findings.items())
         write_finding(file, Case(scenario), Verdict("finding", cause, details))
@@ -155,9 +166,7 @@ def _is_crash(detail: str) -> bool:
 
 
 def _run_scenario(options: argparse.Namespace, number: int) -> Record:
-    start_s, scenario = process_time(), draw(options.seed, number)
-    if options.family and scenario["name"] not in options.family:
-        return _record(options, number, {}) | {"family": ""}
+    start_s, scenario = process_time(), _draw_selected(options, number)
     try:
         with _cpu_limit(_MAX_CPU_S):
             trial = Trial(scenario)
@@ -226,7 +235,7 @@ def main(arguments: list[str] | None = None) -> int:
     parser = create_parser("accuracy", __doc__, default_count=150)
     add, families = parser.add_argument, sorted({draw(0, number)["name"] for number in range(40)})
     add("--oracle", nargs="+", choices=ORACLES, default=list(ORACLES), metavar="NAME", help="only: %(choices)s")
-    add("--family", nargs="+", choices=families, default=[], metavar="NAME", help="skip all but: %(choices)s")
+    add("--family", nargs="+", choices=families, default=[], metavar="NAME", help="only: %(choices)s")
     add("--shrink-seconds", type=float, default=30, help="CPU seconds to shrink each finding; default 30")
     add("--replay", type=Path, nargs="+", metavar="PATH", help="apply the oracles to scenario files or folders")
     add("--document", action="store_true", help="write this campaign's table of agreement into the documentation")
@@ -237,7 +246,6 @@ def main(arguments: list[str] | None = None) -> int:
     records = run_campaign(
         options, partial(_run_scenario, options), selection=selection, record_crash=partial(_record_crash, options)
     )
-    records = [record for record in records if record["family"]]
     _report(records, verbose=options.verbose)
     if options.document:
         agreement.write_table(records, options.seed)

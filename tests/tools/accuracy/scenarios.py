@@ -15,6 +15,7 @@ from feitian_sim.hardware import DISKS
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.pangu.redundancy import redundancy_from
 from tests.tools.accuracy.load_scenarios import TEMPLATES, draw_load_scenario
+from tests.tools.accuracy.saturated_repair import draw_saturated_repair
 from tests.tools.accuracy.sql_work import draw_warehouse
 
 Node = dict[str, Any]
@@ -32,9 +33,11 @@ _JOBS = 50
 
 
 def draw(seed: int, number: int) -> Node:
-    """Return scenario ``number`` of a campaign. The families take turns, so that 35 scenarios have every family."""
+    """Return scenario ``number`` of a campaign. The families take turns, so that 36 scenarios have every family."""
     random = Random(f"{seed}/{number}")
     family = _FAMILIES[number % len(_FAMILIES)]
+    if family is draw_saturated_repair:
+        return draw_saturated_repair(random)
     # The services and the kinds of load take turns too.
     turn = sum(_FAMILIES[earlier % len(_FAMILIES)] is family for earlier in range(number))
     if family is draw_load_scenario:
@@ -697,5 +700,5 @@ SERVICES: dict[str, Callable[[Random, Node], Node]] = {
 _FAMILIES: tuple[Callable[..., Node], ...] = (
     _requests, _copies, _service, _saturation, _copies, _requests, _incident, _service, _copies, _shuffle,
     _requests, _copies, _service, _saturation, _copies, _requests, _incident, _service, _copies, _placement,
-    _scheduling, _scheduling, _large, _large, *[draw_load_scenario] * 10, _platform,
+    _scheduling, _scheduling, _large, _large, *[draw_load_scenario] * 10, _platform, draw_saturated_repair,
 )  # fmt: skip

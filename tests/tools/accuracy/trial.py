@@ -17,10 +17,14 @@ from scipy.stats import t as student
 
 from feitian_sim.experiments.answer.withheld import is_load_withheld, is_tail_withheld
 from feitian_sim.hardware import DataCenter
+from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.kernel.request_bins import weights, with_bins
+from feitian_sim.kernel.request_latency import select_within
 from feitian_sim.kernel.shortfall import find_shortfall
+from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
 from feitian_sim.scenario import build
+from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import RunResult
@@ -37,6 +41,8 @@ TOLERANCES = {"duration": 0.15, "throughput": 0.15, "p50": 0.15, "p99": 0.30, "f
 COMPLETIONS = {
     f"{statistic} completion time": f"fuxi.job_completion_s.{statistic}" for statistic in ("mean", "p50", "p95")
 }
+#: The classes of quantities that are compared while a repair saturates the hardware, with their tolerances.
+IN_REPAIR = {"repair time": 0.15, "throughput in repair": 0.15}
 #: The utilisation by clients up to which the tolerances apply.
 MAX_BUSY = 0.7
 #: A difference is reported after at least and at most so many seeds, if chance would give it less often than this.
@@ -82,7 +88,7 @@ class Run:
     def quantities(self) -> dict[tuple[str, str], float]:
         """The results that users act on, by class (see :data:`TOLERANCES` and :data:`COMPLETIONS`) and name."""
         metrics, scenario = self.metrics, self.loaded.scenario
-        values = dict(self._pangu_loads())
+        values = dict(self._pangu_loads()) | dict(self._measure_repair())
         values |= {("duration", name): metrics[name] for name in _DURATIONS if metrics.get(name)}
         values |= {(quantity, "jobs"): metrics[name] for quantity, name in COMPLETIONS.items() if name in metrics}
         values |= {("fill", name): metrics[name] for name in _FILLS if name in metrics}
@@ -112,6 +118,20 @@ class Run:
         if is_of_load:
             return is_load_withheld(shortfalls, load, op) or (quantity == "p99" and is_tail_withheld(shortfalls, op))
         return find_shortfall(shortfalls, _COPY_DURATIONS.get(name, name)) is not None
+
+    def _measure_repair(self) -> Iterator[tuple[tuple[str, str], float]]:
+        """Yield the time of the repairs, also if some data is lost, and the throughput of each load while both run."""
+        tables = self.result.tables
+        periods_s = np.minimum(find_repair_periods_s(tables), tables.duration_s)
+        if not len(periods_s):
+            return
+        yield ("repair time", "pangu.restore_after_detection_s"), float(np.diff(periods_s).sum())
+        for name, load in simulated_loads(self.loaded.scenario).items():
+            active_s = periods_s.clip(load.start / SECOND, (load.stop or math.inf) / SECOND)
+            if span_s := float(np.diff(active_s).sum()):
+                ended = with_bins(tables, active_s.ravel()).settled("pangu.operation", load=name, ok=True)
+                size_bytes = float(np.sum(select_within(ended, active_s).get("size_bytes", 0)))
+                yield ("throughput in repair", f"{load.kind}s of load {name}"), size_bytes / span_s
 
     def _pangu_loads(self) -> Iterator[tuple[tuple[str, str], float]]:
         """Yield the throughput and latency of each load by itself: a total hides small requests behind large ones."""
