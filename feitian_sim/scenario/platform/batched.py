@@ -41,7 +41,8 @@ from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.batched.table.weights import choose_weight
-from feitian_sim.pangu.loads.batched.request_hardware import MeanLoad, demands
+from feitian_sim.pangu.loads.batched.mean_load import MeanLoad
+from feitian_sim.pangu.loads.batched.request_hardware import demands
 from feitian_sim.pangu.loads.batched.request_progress import RequestProgress
 from feitian_sim.pangu.loads.batched.requests import Requests
 from feitian_sim.pangu.placement import placement_from
@@ -362,7 +363,7 @@ class BatchedRuns:
             start = self.layout.table if table is None else table
             cell = self._cell(datacenter, start.copy(), logs.append if keep_repairs else None, merges=False)
             if lasting := {name: load for name, load in self._loads.items() if load.stop is None and load.limit is None}:
-                MeanLoad(datacenter, cell).expect(demands(lasting, self._config, datacenter))
+                MeanLoad(datacenter, cell, self._config.repair.weight).expect(demands(lasting, self._config, datacenter))
             self._inject(datacenter, cell, scenario.faults if faults is None else faults, duration_ns)
             sim.run_until(duration_ns)
         outcome = _outcome(cell, sim.now, losses, unavailable, LogRow.join(logs) if keep_repairs else None)

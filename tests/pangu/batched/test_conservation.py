@@ -124,7 +124,7 @@ def test_rows_of_placement_groups_are_repaired_as_fast_as_single_chunks(slots):
 
 def test_long_stalls_on_two_disks_overlap_as_independent_events():
     """Bursts far longer than a copy's buffer stall it for a share s on each disk, and for 1 - (1 - s)² on two."""
-    clients = ClientLoad.allocate(1, busy_ratio=0.4, accesses_per_piece=1e-4)[0]
+    clients = ClientLoad.allocate(1, queue_ratio=0.4, accesses_per_piece=1e-4)[0]
     copy = Copy.allocate(1, owed_ratio=1.0)[0]
     add_stall(copy, clients, use=0.9)
     assert copy.stalled_ratio == pytest.approx(0.4, rel=0.01)

@@ -45,7 +45,8 @@ def _compute_stream_rate(link: Link, streams: float, seek_streams: float) -> flo
 @inlined
 def _advance(link: Link, until_ns: int, served_bytes: float) -> None:
     """Move the clocks of a link with active legs."""
-    link.busy_ns += (until_ns - link.updated_ns) * link.time_ratio * link.streams / (link.streams + link.members - 1)
+    moving_streams = link.streams - link.stalled_streams
+    link.busy_ns += (until_ns - link.updated_ns) * link.time_ratio * moving_streams / (link.streams + link.members - 1)
     link.updated_ns = until_ns
     link.virtual_bytes += served_bytes
     link.backlog_bytes -= served_bytes * link.streams
@@ -55,6 +56,7 @@ def _advance(link: Link, until_ns: int, served_bytes: float) -> None:
 def _remove(link: Link, leg: Leg) -> None:
     link.leg_count -= 1
     link.streams -= leg.streams
+    link.stalled_streams -= leg.streams - leg.streams / leg.stretch
     link.seek_streams -= leg.seek_streams
     if link.leg_count:
         link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams)
@@ -98,9 +100,10 @@ def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
         link.updated_ns = start_ns
         link.virtual_bytes = 0.0
         link.backlog_bytes = 0.0
+        link.stalled_streams = 0.0
     leg = legs[number]
     leg.end_ns = 0
-    leg.virtual_end_bytes = link.virtual_bytes + leg.work_bytes
+    leg.virtual_end_bytes = link.virtual_bytes + leg.stretch * leg.work_bytes
     before = link.last
     after = -1
     ahead = link.leg_count
@@ -120,8 +123,9 @@ def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
         link.last = number
     link.leg_count += 1
     link.streams += leg.streams
+    link.stalled_streams += leg.streams - leg.streams / leg.stretch
     link.seek_streams += leg.seek_streams
-    link.backlog_bytes += leg.work_bytes * leg.streams
+    link.backlog_bytes += leg.stretch * leg.work_bytes * leg.streams
     link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams)
 
 
@@ -143,6 +147,13 @@ def cancel_leg(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> None:
     _remove(link, leg)
 
 
+def stretch_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int, stretch: float) -> None:
+    """Set the ``stretch`` of a leg that has just been added."""
+    cancel_leg(link, legs, number, start_ns)
+    legs[number].stretch = stretch
+    add_leg(link, legs, number, start_ns)
+
+
 def measure_served_ratio(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> float:
     """Return the share of a leg's bytes that its link has served by ``now_ns``."""
     leg = legs[number]
@@ -150,7 +161,7 @@ def measure_served_ratio(link: Link, legs: Rows[Leg], number: int, now_ns: int) 
     if leg.end_ns:
         return 1.0
     virtual_bytes = link.virtual_bytes + (now_ns - link.updated_ns) * link.stream_rate
-    return max(0.0, 1.0 - (leg.virtual_end_bytes - virtual_bytes) / leg.work_bytes)
+    return max(0.0, 1.0 - (leg.virtual_end_bytes - virtual_bytes) / (leg.stretch * leg.work_bytes))
 
 
 def estimate_end_ns(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> int:

@@ -1,11 +1,19 @@
-"""The time for which the requests of clients stall a copy, from their mean load."""
+"""The time for which the requests of clients stall a copy, from their mean load.
+
+Each leg of a copy gets what clients leave of its link on average. But a real copy is one flow, which at each instant runs
+at the rate of its slowest link, and clients are busy on each link at other times. So it outlasts its slowest leg.
+"""
 
 from __future__ import annotations
 
+from feitian_sim.hardware.disk.timing import compute_stream_slowdown
 from feitian_sim.hardware.sharing import SPARE_PIECES
-from feitian_sim.pangu.batched.copies.state import ClientLoad, Copy
+from feitian_sim.kernel.compiled import inlined
+from feitian_sim.pangu.batched.copies.state import TARGET, ClientLoad, Copies, Copy, Leg
+from feitian_sim.pangu.batched.record import Rows
 
-#: Shares of time stay below this, so that a saturated link does not divide by zero.
+#: Shares of time stay between these, so that neither an idle nor a saturated link divides by zero.
+_MIN_SHARE = 1e-9
 MAX_SHARE = 0.99
 
 
@@ -25,18 +33,18 @@ def _compute_overflow(fills: float, drains: float, cycles: float) -> float:
 
 
 def add_stall(copy: Copy, clients: ClientLoad, use: float) -> None:
-    """Add the share of time for which clients stall a copy on a link of which copies want the share ``use``.
+    """Add the share of time for which a disk's queue stalls a copy, if bulk transfers want the share ``use``.
 
     As in :mod:`feitian_sim.hardware.sharing`, a copy makes up for bursts of requests only within its buffer, and stalls
     on its disks add up, except where they overlap by more than that buffer. Bursts are on-off sources with the variance
     of Poisson arrivals, independent between disks. Times are in pieces.
     """
-    per_piece = clients.accesses_per_piece
+    per_piece = clients.small_per_piece
     owed = clients.owed_ratio / use
     returns = min(1.0, per_piece / (use + per_piece / 2)) * clients.return_pieces * use
-    taken = min(MAX_SHARE, 1 - (1 - clients.busy_ratio) / (1 + returns))
+    taken = min(MAX_SHARE, 1 - (1 - clients.queue_ratio) / (1 + returns))
     # The rate at which a burst ends, and with it a stall.
-    ends = 2 * (1 - taken) * (1 - taken) * per_piece / taken
+    ends = 2 * (1 - taken) * (1 - taken) * clients.accesses_per_piece / taken
     stalled = _compute_overflow(taken * use, (1 - taken) * (1 - use), ends / use) / use
     stalled = max(0.0, min(stalled, taken * (1 - owed)))
     before = copy.stalled_ratio
@@ -44,3 +52,116 @@ def add_stall(copy: Copy, clients: ClientLoad, use: float) -> None:
     overlap = _compute_overflow(before * stalled, (1 - before) * (1 - stalled), ends * (2 - before - stalled))
     copy.stalled_ratio = min(MAX_SHARE, before + stalled - overlap)
     copy.owed_ratio = min(copy.owed_ratio, owed)
+
+
+@inlined
+def _count_transfers(copies: Copies, leg: Leg) -> float:
+    """Return the copies that transfer on a leg's link while it does, itself included."""
+    link = copies.links[leg.link]
+    return 1 + (link.copy_count - 1) / link.members * copies.progress.transfer_ratio
+
+
+def compute_fair_ns(copies: Copies, leg: Leg) -> float:
+    """Return the time of a leg at an equal share of its link beside the other copies, without clients."""
+    link = copies.links[leg.link]
+    if link.capacity <= 0:
+        return 1.0
+    transfers = _count_transfers(copies, leg)
+    slowdown = compute_stream_slowdown(transfers * leg.seek_streams / leg.streams, link.stream_seek_ns)
+    return max(1.0, transfers * slowdown * leg.work_bytes * link.members / link.capacity)
+
+
+@inlined
+def compute_flow_ratio(copies: Copies, leg: Leg) -> float:
+    """Return the share that the flows of clients take of a leg's link, in the time that its queue leaves."""
+    clients = copies.clients[leg.own_link]
+    flow_ratio = clients.flow_ratio / (1 - min(MAX_SHARE, clients.queue_ratio))
+    return min(flow_ratio, 1 - copies.links[leg.own_link].available_ratio)
+
+
+def _estimate_bursts(copies: Copies, leg: Leg, use: float) -> tuple[float, float]:
+    """Return how often flows of clients slow a copy on a link, and the share of its rate that it then loses.
+
+    Beside permanent flows of weight w, the number of Poisson flows at the load r is negative binomial, and their share of
+    the link has a variance of about r (1 - r)² / (w + 1 - r). They count as an on-off source with these moments.
+    ``use``: the share of the link that the copies want.
+    """
+    load = compute_flow_ratio(copies, leg)
+    if load <= 0:
+        return 0.0, 0.0
+    clients = copies.clients[leg.own_link]
+    transfers = _count_transfers(copies, leg)
+    depth = load + (1 - load) * min(clients.peak_ratio, (1 - load) / (transfers * clients.copy_weight + 1 - load))
+    # A disk also seeks between the streams of the copies and those of the clients.
+    seek_ns = copies.links[leg.link].stream_seek_ns
+    streams = transfers * leg.seek_streams / leg.streams
+    flows = max(1.0, transfers * clients.copy_weight * depth / (1 - depth))
+    slowdown = compute_stream_slowdown(streams + flows * clients.seek_streams, seek_ns) / compute_stream_slowdown(
+        streams, seek_ns
+    )
+    return load / depth, max(0.0, 1 - (1 - depth) / slowdown / use)
+
+
+def _find_worst_bursts(copies: Copies, legs: Rows[Leg], side: int, flow_ns: float) -> tuple[float, float]:
+    """Return the worst :func:`_estimate_bursts` on one side of a flow that takes ``flow_ns`` between bursts.
+
+    The links of a side carry much the same flows of clients, so their bursts do not add up.
+    """
+    worst_time = 0.0
+    worst_loss = 0.0
+    for number in range(len(legs)):
+        leg = legs[number]
+        if leg.side == side:
+            time_ratio, loss = _estimate_bursts(copies, leg, compute_fair_ns(copies, leg) / flow_ns)
+            if time_ratio * loss > worst_time * worst_loss:
+                worst_time = time_ratio
+                worst_loss = loss
+    return worst_time, worst_loss
+
+
+def _estimate_beside_flows_ns(copies: Copies, copy: Copy, legs: Rows[Leg], source: int, unloaded_ns: float) -> float:
+    """Return the time of the flow from ``source`` beside the flows of clients. It takes ``unloaded_ns`` without them."""
+    source_time, source_loss = _find_worst_bursts(copies, legs, source, unloaded_ns)
+    target_time, target_loss = _find_worst_bursts(copies, legs, TARGET, unloaded_ns)
+    if not source_loss and not target_loss:
+        return unloaded_ns
+    # Between its bursts, it takes what its rivals leave while they have a burst on their other side.
+    between_ns = float(copy.min_ns)
+    for number in range(len(legs)):
+        leg = legs[number]
+        if leg.side in (source, TARGET):
+            rivals_loss = source_time * source_loss if leg.side == TARGET else target_time * target_loss
+            freed_ratio = rivals_loss * (1 - 1 / _count_transfers(copies, leg))
+            between_ns = max(between_ns, compute_fair_ns(copies, leg) * (1 - freed_ratio))
+    source_time, source_loss = _find_worst_bursts(copies, legs, source, between_ns)
+    target_time, target_loss = _find_worst_bursts(copies, legs, TARGET, between_ns)
+    # While both sides have a burst, only the larger loss counts.
+    overlap = source_time * target_time * min(source_loss, target_loss)
+    return between_ns / (1 - source_time * source_loss - target_time * target_loss + overlap)
+
+
+def compute_stretch(copies: Copies, copy: Copy, legs: Rows[Leg]) -> float:
+    """Return ``Copy.stretch`` for a copy that reads on ``legs``. Each source has a flow, and the slowest decides."""
+    source = TARGET
+    source_ns = 0.0
+    slowest_leg_ns = float(copy.min_ns)
+    for number in range(len(legs)):
+        leg = legs[number]
+        leg_ns = compute_fair_ns(copies, leg) / copies.links[leg.link].available_ratio
+        slowest_leg_ns = max(slowest_leg_ns, leg_ns)
+        if leg.side != TARGET and leg_ns > source_ns:
+            source = leg.side
+            source_ns = leg_ns
+    unloaded_ns = float(copy.min_ns)
+    for number in range(len(legs)):
+        if legs[number].side in (source, TARGET):
+            unloaded_ns = max(unloaded_ns, compute_fair_ns(copies, legs[number]))
+    copy.stalled_ratio = 0.0
+    copy.owed_ratio = 1.0
+    for number in range(len(legs)):
+        leg = legs[number]
+        clients = copies.clients[leg.own_link]
+        if leg.side in (source, TARGET) and clients.queue_ratio > _MIN_SHARE:
+            add_stall(copy, clients, min(MAX_SHARE, compute_fair_ns(copies, leg) / unloaded_ns + clients.flow_ratio))
+    flow_ns = _estimate_beside_flows_ns(copies, copy, legs, source, unloaded_ns)
+    return max(1.0, flow_ns / max(1 - copy.stalled_ratio, copy.owed_ratio) / slowest_leg_ns)

@@ -28,6 +28,8 @@ READ, WRITE, HEAD = range(3)
 UP, DOWN = range(2)
 #: No link: the resource does not exist, or can never be the bottleneck.
 NO_LINK = -1
+#: The ``Leg.side`` of the links that lead to the target, which the flows from all sources share.
+TARGET = -1
 #: A copy's time is divided among its limits in this many parts, so that their sums have no rounding errors.
 TIME_PARTS = 1 << 16
 
@@ -179,14 +181,16 @@ class Copy(Record):
     phase: int
     #: Of a failing copy: whether it has lost a connection or a disk, and so cannot continue after the outage.
     is_reset: bool
+    #: Its legs, and the first ones of these, on which it reads. Those that follow write a decoded piece.
     leg_count: int
+    read_leg_count: int
     has_network_legs: bool
     #: While its legs are replaced: the share of their bytes that it has moved.
     done_ratio: float
     #: The start of the present legs, and the earliest end of the last round's transfer.
     transfer_start_ns: int
     transfer_end_ns: int
-    #: The shortest time of all transfers, from the rate limit and the stalls by clients.
+    #: The shortest time of all transfers, from the rate limit.
     min_ns: int
     #: The time in which all rounds decode and forward their pieces, and write them on an idle disk; 0 without decoding.
     decode_ns: int
@@ -201,9 +205,9 @@ class Copy(Record):
     slowest_limit: int
     shared_ns: int
     busiest_limit: int
-    #: ``shared_ns`` without the stalls by clients.
-    unstalled_ns: int
-    #: The share of the time for which clients stall it, and the share of its rate that it is guaranteed.
+    #: The factor by which its reads take longer, because clients stall it on each link at other times.
+    stretch: float
+    #: The share of the time for which small requests stall it, and the share of its rate that they leave at least.
     stalled_ratio: float
     owed_ratio: float
     #: The limit of its transfer; the ``TIME_PARTS`` that go to its dispatch cost instead; whether more slots are futile.
@@ -227,6 +231,8 @@ class Link(Record):
     #: Their real transfers, and what these count as for the seeks of a disk.
     streams: float
     seek_streams: float
+    #: The part of ``streams`` that is stalled on other links. It keeps its share, and leaves the link idle.
+    stalled_streams: float
     #: The real copies that have a leg here, also one that has ended.
     copy_count: float
     #: The bytes per ns and the share of the link's time that copies get, as set at the last change.
@@ -251,7 +257,11 @@ class Link(Record):
 class Leg(Record):
     """The work of a copy on a link."""
 
+    #: The link that serves it, which is a pool or else ``own_link``.
     link: int
+    own_link: int
+    #: The piece that it carries away from its source, or ``TARGET``.
+    side: int
     #: Its neighbours in the link's list.
     before: int
     after: int
@@ -260,6 +270,8 @@ class Leg(Record):
     virtual_end_bytes: float
     streams: float
     seek_streams: float
+    #: It holds its share this many times as long as its bytes need (``Copy.stretch``).
+    stretch: float
     #: 0 while it is active.
     end_ns: int
     #: Its duration without other transfers, and the limit that its link counts as.
@@ -287,12 +299,20 @@ class Outage(Record):
 class ClientLoad(Record):
     """The mean load of clients on a link."""
 
-    busy_ratio: float
-    #: Their small accesses in the time of one piece of a bulk transfer, and the time of a positioning in such pieces.
+    #: The share of its time for the accesses in a disk's queue, and for flows.
+    queue_ratio: float
+    flow_ratio: float
+    #: Those accesses, and the small ones, in the time of one piece of a bulk transfer; a positioning, in such pieces.
     accesses_per_piece: float
+    small_per_piece: float
     return_pieces: float
-    #: The share that copies get of the link if it is saturated.
+    #: The share that copies get of the link if small requests saturate it.
     owed_ratio: float
+    #: The share that one flow of a client can take, and the weight of a copy over that of such a flow.
+    peak_ratio: float
+    copy_weight: float
+    #: What such a flow counts as for the seeks of a disk.
+    seek_streams: float
 
 
 class LogRow(Record):

@@ -22,8 +22,9 @@ from feitian_sim.pangu.batched.copies.shares import (
     compute_duration_ns,
     estimate_end_ns,
     measure_served_ratio,
+    stretch_leg,
 )
-from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE, add_stall
+from feitian_sim.pangu.batched.copies.stalls import compute_stretch
 from feitian_sim.pangu.batched.copies.state import (
     DOWN,
     FAILING,
@@ -33,6 +34,7 @@ from feitian_sim.pangu.batched.copies.state import (
     READING,
     REPAIR,
     STREAMING,
+    TARGET,
     TIME_PARTS,
     UP,
     WRITE,
@@ -102,6 +104,9 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
     copy.leg_count += 1
     leg = copies.legs[number]
     leg.link = own_link
+    leg.own_link = own_link
+    leg.side = TARGET
+    leg.stretch = 1.0
     leg.streams = copy.parallel
     link = copies.links[own_link]
     if is_scattered(copies, copy) and link.pool != own_link:
@@ -141,9 +146,6 @@ def _cross(copies: Copies, copy: Copy, link_number: int, size_bytes: int, limit:
     if hardware_ns > copy.alone_ns:
         copy.alone_ns = hardware_ns
         copy.slowest_limit = limit
-    if len(copies.clients) and copies.clients[link_number].busy_ratio > 0:
-        transfers = 1 + (link.copy_count - 1) / link.members * copies.progress.transfer_ratio
-        add_stall(copy, copies.clients[link_number], min(MAX_SHARE, transfers * max(1, hardware_ns) / copy.min_ns))
     shared_ns = _predict_shared_ns(copies, copy, number)
     if shared_ns > copy.shared_ns:
         copy.shared_ns = shared_ns
@@ -367,14 +369,26 @@ def _name_bottleneck(copies: Copies, copy: Copy) -> None:
     copy.dispatch_parts = 0 if is_saturated else int(TIME_PARTS * dispatch_ns / (dispatch_ns + transfer_ns))
 
 
+@inlined
+def _stretch(copy: Copy, duration_ns: int) -> int:
+    return duration_ns + int(min(float(STALLED_NS), (copy.stretch - 1) * duration_ns))
+
+
 def _apply_stalls(copies: Copies, copy: Copy) -> None:
-    """Lengthen a transfer by the stalls that its links have added."""
-    copy.unstalled_ns = copy.shared_ns
-    stalled_ns = int(copy.min_ns / max(1 - copy.stalled_ratio, copy.owed_ratio))
-    copy.min_ns = max(copy.min_ns, stalled_ns)
-    if copy.stalled_ratio and stalled_ns > copy.shared_ns:
-        copy.shared_ns = stalled_ns
+    """Lengthen the reads of a copy, which has no other legs yet, by their stalls."""
+    copy.read_leg_count = copy.leg_count
+    first = get_first_leg(copies, copy)
+    copy.stretch = (
+        compute_stretch(copies, copy, copies.legs[first : first + copy.leg_count]) if len(copies.clients) else 1.0
+    )
+    for number in range(first, first + copy.leg_count if copy.stretch > 1 else first):
+        leg = copies.legs[number]
+        leg.alone_ns = _stretch(copy, leg.alone_ns)
+        stretch_leg(copies.links[leg.link], copies.legs, number, copy.transfer_start_ns, copy.stretch)
+    stalled_ns = _stretch(copy, copy.shared_ns)
+    if stalled_ns - copy.shared_ns > copy.shared_ns - copy.alone_ns:
         copy.busiest_limit = limits.CLIENTS
+    copy.shared_ns = stalled_ns
     copies.progress.transfer_ratio = copy.shared_ns / (copy.shared_ns + copy.rounds * copy.dispatch_ns)
 
 
@@ -395,8 +409,6 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     copy.shared_ns = copy.min_ns
     copy.slowest_limit = limits.RATE
     copy.busiest_limit = limits.RATE
-    copy.stalled_ratio = 0.0
-    copy.owed_ratio = 1.0
     copy.decode_ns = 0
     copy.write_ns = 0
     if copy.needs_decoding:
@@ -406,7 +418,10 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     _set_dispatch_costs(copies, copy)
     for piece in range(group_width(table)):
         if copy.source_mask >> piece & 1:
+            earlier_legs = copy.leg_count
             _cross_from_source(table, copies, copy, piece)
+            for position in range(earlier_legs, copy.leg_count):
+                copies.legs[get_first_leg(copies, copy) + position].side = piece
     if copies.progress.has_network_legs:
         _cross_to_target(table, copies, copy)
     if copy.needs_decoding:
@@ -456,6 +471,16 @@ def _estimate_leg_ns(copies: Copies, copy: Copy, number: int) -> int:
     return _interleave(end_ns - copy.transfer_start_ns, min(leg.alone_ns, end_ns - copy.transfer_start_ns), pause_ns)
 
 
+def estimate_path_ns(copies: Copies, copy: Copy, source: int) -> int:
+    """Return the time in which all rounds of a copy read the piece ``source``, if nothing changes."""
+    path_ns = _stretch(copy, copy.min_ns)
+    first = get_first_leg(copies, copy)
+    for number in range(first, first + copy.read_leg_count):
+        if copies.legs[number].side in (source, TARGET):
+            path_ns = max(path_ns, _estimate_leg_ns(copies, copy, number))
+    return path_ns
+
+
 def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     """Return the earliest time on the loop's clock at which a copy starts to write, or else ends.
 
@@ -463,7 +488,7 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     """
     if copy.phase == FAILING:
         return copy.transfer_end_ns
-    transfer_ns = 0 if copy.phase == WRITING else copy.min_ns
+    transfer_ns = 0 if copy.phase == WRITING else _stretch(copy, copy.min_ns)
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.leg_count):
         transfer_ns = max(transfer_ns, _estimate_leg_ns(copies, copy, number))

@@ -7,6 +7,7 @@ moves its bytes as a flow over links. The rules are those of :mod:`feitian_sim.h
 - :mod:`.state`: the records and arrays.
 - :mod:`.timers`: the event queue, timeouts and backoffs.
 - :mod:`.links`: routes, max-min fair rates and the latency of calls.
+- :mod:`.copy_list`: the running copies, as requests meet them.
 - :mod:`.sharing`: how small requests, flows and copies delay each other.
 - :mod:`.disks`: the queues of disks.
 - :mod:`.choice`: cached locations, and the choice of replicas or fragments.

@@ -162,8 +162,6 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
         resume_ns = int(traffic.positioning_ns[disk.model, 0] * disk.slowdown) if moves_head else 0
         bulk_ns = turns.first_piece_ns if access.bulk_ns == NEVER else access.bulk_ns
         piece_bytes = float(traffic.settings.disk_piece_bytes)
-        if link.copy_piece_bytes and not link.flows:
-            piece_bytes = min(piece_bytes, link.copy_piece_bytes)
         wait_ns = serve_small_request(
             traffic, link, piece_bytes, bulk_ns, start_ns=now_ns, service_ns=work_ns, resume_ns=resume_ns, weight=weight
         )
@@ -171,6 +169,7 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
         work_ns += turns.resumed_ns if link.flows else 0
     disk.work_ns += work_ns
     disk.accesses += int(not access.is_bulk)
+    disk.bulk_accesses += int(access.is_bulk)
     disk.virtual_ns = access.rank
     disk.free_ns = now_ns + wait_ns + lead_ns + transfer_ns
     if traffic.settings.has_sharing and not traffic.models[disk.model].has_head:

@@ -257,18 +257,20 @@ def update_copies(traffic: Traffic, link: Link) -> None:
     link.copies_until_ns = NEVER
     link.copies_end_ns = 0
     link.copy_streams = 0.0
-    link.copy_piece_bytes = 0.0
     while row >= 0:
         transfer = traffic.copy_transfers[row]
+        if now_ns >= transfer.to_ns:
+            shift_ns = ((now_ns - transfer.to_ns) // transfer.period_ns + 1) * transfer.period_ns
+            transfer.from_ns += shift_ns
+            transfer.to_ns += shift_ns
         if now_ns < transfer.from_ns:
             link.copies_until_ns = min(link.copies_until_ns, transfer.from_ns)
-        elif now_ns < transfer.to_ns:
+        else:
             link.copies_until_ns = min(link.copies_until_ns, transfer.to_ns)
             link.copies_end_ns = max(link.copies_end_ns, transfer.to_ns)
             link.copy_rate += transfer.rate
             link.copy_weight += transfer.weight
             link.copy_streams += transfer.streams
-            link.copy_piece_bytes = max(link.copy_piece_bytes, transfer.max_piece_bytes)
         row = transfer.following
     if link.stream_seek_ns:
         _add_streams(link, 0.0)

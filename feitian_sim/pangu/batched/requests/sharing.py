@@ -6,14 +6,10 @@ copies allows for the mean load of clients.
 
 from __future__ import annotations
 
-from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.sharing import BURST_BYTES, SPARE_PIECES
 from feitian_sim.hardware.turns import FULL as SATURATED
 from feitian_sim.hardware.turns import NOT_LEFT_NS, grant_stall, read_bulk_clock_ns, take_turn
-from feitian_sim.kernel.compiled import compiled, inlined
-from feitian_sim.pangu.batched.copies.heap import get_copy_at
-from feitian_sim.pangu.batched.copies.state import FAILING, STREAMING, WRITING, Copies, Copy
-from feitian_sim.pangu.batched.copies.transfers import is_scattered
+from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.batched.requests.links import (
     CROWD,
     can_wait,
@@ -35,75 +31,6 @@ from feitian_sim.pangu.batched.requests.state import (
     Turns,
 )
 from feitian_sim.pangu.batched.requests.timers import schedule
-from feitian_sim.pangu.batched.table.pieces import count_bits, group_width
-from feitian_sim.pangu.batched.table.state import Table
-
-
-def _list_copy(
-    traffic: Traffic, row: int, link: Link, copy: Copy, from_ns: int, to_ns: int, rate: float, weight: float
-) -> None:
-    transfer = traffic.copy_transfers[row]
-    transfer.streams = weigh_stream(copy.written_bytes // copy.weight)
-    transfer.max_piece_bytes = copy.written_bytes / copy.weight if copy.weight > 1 else UNLIMITED
-    transfer.from_ns = from_ns
-    transfer.to_ns = to_ns
-    transfer.rate = rate
-    transfer.weight = weight
-    transfer.following = link.first_copy
-    link.first_copy = row
-    link.copies_until_ns = 0
-    traffic.may_have_bulk[link.number] = True
-
-
-def _list_transfers(
-    table: Table, copies: Copies, traffic: Traffic, copy: Copy, row: int, shift_ns: int, weight: float
-) -> int:
-    """List a copy's transfers from ``row`` on, and return the next free row. It demands its rate without stalls."""
-    start_ns = copy.transfer_start_ns + shift_ns
-    end_ns = copy.transfer_end_ns + shift_ns
-    size_bytes = copy.written_bytes // copy.weight
-    serial_ns = copy.decode_ns + copy.write_ns
-    # The other parallel copies of a scattered row are on disks that the table does not know.
-    streams = 1.0 if is_scattered(copies, copy) else copy.parallel
-    span_ns = copy.unstalled_ns + (copy.between_ns + serial_ns if copy.phase == STREAMING else 0)
-    rate = streams * copy.rounds * size_bytes / max(1, span_ns)
-    max_rate = streams * copies.lanes[copy.lane].rate_bps / 8e9
-    link = traffic.links[traffic.disks[copy.target_disk].write_link]
-    available_ratio = copies.links[link.number].available_ratio
-    if copy.phase == STREAMING:
-        _list_copy(traffic, row, link, copy, start_ns, end_ns, min(max_rate, rate / available_ratio), weight)
-    else:
-        from_ns = start_ns if copy.phase == WRITING else end_ns + copy.decode_ns
-        write_ns = max(1, end_ns - start_ns if copy.phase == WRITING else int(copy.write_ns / available_ratio))
-        _list_copy(traffic, row, link, copy, from_ns, from_ns + write_ns, size_bytes / write_ns / available_ratio, weight)
-    row += 1
-    receiver = table.server_of[copy.target_disk]
-    for piece in range(group_width(table) if copy.phase != WRITING else 0):
-        if copy.source_mask >> piece & 1:
-            disk = traffic.disks[copies.source_disks[copy.number, piece]]
-            sender = table.server_of[disk.number]
-            demand = min(max_rate / count_bits(copy.source_mask), rate / copies.links[disk.read_link].available_ratio)
-            for number in (disk.read_link, traffic.machines[sender].nic_up, traffic.machines[receiver].nic_down):
-                if sender != receiver or number == disk.read_link:
-                    _list_copy(traffic, row, traffic.links[number], copy, start_ns, end_ns, demand, weight)
-                    row += 1
-    return row
-
-
-@compiled(lambda table, copies, traffic, *_: len(traffic.links) + 10 * copies.progress.running_count * group_width(table))
-def note_copies(table: Table, copies: Copies, traffic: Traffic, now_ns: int, weight: float) -> None:
-    """List by disk and NIC the copies that are running at the real time ``now_ns``, each as flows of ``weight``."""
-    for number in range(len(traffic.links)):
-        link = traffic.links[number]
-        if link.first_copy >= 0:
-            link.first_copy = -1
-            link.copies_until_ns = 0
-    row = 0
-    shift_ns = traffic.progress.now_ns - now_ns
-    for position in range(copies.progress.running_count):
-        copy = get_copy_at(copies, position)
-        if copy.phase != FAILING:
-            row = _list_transfers(table, copies, traffic, copy, row, shift_ns, weight)
 
 
 @inlined

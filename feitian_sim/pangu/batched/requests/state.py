@@ -104,6 +104,8 @@ class Progress(Record):
     first_due_disk: int
     first_stale_link: int
     last_stale_link: int
+    #: The used rows of ``Traffic.copy_transfers``.
+    listed_transfers: int
     read_bytes: int
     written_bytes: int
     #: Of the page caches, weighted.
@@ -337,9 +339,10 @@ class Disk(Record):
     draws: int
     #: The virtual time of fair queueing.
     virtual_ns: int
-    #: In this window: the time that the queue has worked, and its small accesses.
+    #: In this window: the time that the queue has worked, its small accesses, and those that start a bulk transfer.
     work_ns: int
     accesses: int
+    bulk_accesses: int
     #: The transfer time of the write-backs in the queue.
     cached_ns: int
     #: A further link for the direction that is slower than the head.
@@ -368,13 +371,13 @@ class Link(Record):
     free_ns: int
     message_ns: int
     is_nic: bool
+    is_between_switches: bool
     #: True for NICs and for those links between switches that are slower than the NICs behind them.
     queues_messages: bool
     is_stale: bool
     next_stale: int
     first_copy: int
     copies_end_ns: int
-    copy_piece_bytes: float
     #: Of a head: the time of a seek between streams, the streams of flows and of copies, the factor by which they have
     #: divided ``capacity``, and the bytes that flows could have carried during these seeks.
     stream_seek_ns: int
@@ -410,11 +413,11 @@ class CopyTransfer(Record):
 
     from_ns: int
     to_ns: int
+    #: It repeats at this interval.
+    period_ns: int
     rate: float
     weight: float
     streams: float
-    #: The most that a request waits for: one real copy of a weighted row, or else any piece before ``to_ns``.
-    max_piece_bytes: float
     following: int
 
 

@@ -114,9 +114,7 @@ def allocate_traffic(
         unreported=empty,
         locations=state.Location.allocate(CACHE_ROWS, key=-1),
         rebuilt=copies.rebuilt,
-        copy_transfers=state.CopyTransfer.allocate(
-            len(copies.running) * (3 * scheme.data_count + 1) + (0 if cell.jobs is None else links)
-        ),
+        copy_transfers=state.CopyTransfer.allocate(1),
         requests=state.Request.allocate(0),
         legs=state.Leg.allocate(0),
         leg_disks=np.zeros((0, pipeline), dtype=np.int64),

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 
 import numpy as np
 
@@ -20,40 +19,34 @@ from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kuafu import KuafuConfig
-from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Mask
+from feitian_sim.pangu.batched.arrays import Column, Floats, Mask
 from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import BatchedCell
-from feitian_sim.pangu.batched.copies.stalls import MAX_SHARE
-from feitian_sim.pangu.batched.copies.state import ClientLoad
+from feitian_sim.pangu.batched.requests.copy_list import list_copies
 from feitian_sim.pangu.batched.requests.legs import review_legs
 from feitian_sim.pangu.batched.requests.links import count_flows
-from feitian_sim.pangu.batched.requests.sharing import note_copies
-from feitian_sim.pangu.batched.requests.state import NEVER, UNLIMITED, Traffic
+from feitian_sim.pangu.batched.requests.state import NEVER, UNLIMITED, CopyTransfer, Traffic
 from feitian_sim.pangu.cache_model import SteadyCaches
+from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.batched.disk_costs import DiskCosts, find_synced_bytes
+from feitian_sim.pangu.loads.batched.mean_load import (
+    ACCESSES,
+    BUSY_NS,
+    QUEUE_NS,
+    SMALL_ACCESSES,
+    WORK_ROWS,
+    Demand,
+    MeanLoad,
+)
 from feitian_sim.pangu.loads.batched.request_arrays import CACHE_ROWS, allocate_traffic, enlarge_traffic
 from feitian_sim.pangu.loads.batched.request_loads import count_stripe_chunks, disk_work
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 
-#: The mean load of a disk is estimated from about this many requests, which gives an error of 7 %.
-_MEMORY = 200
-#: The expected load counts as this many requests for each disk.
-_PRIOR = 20
 #: Calls do not wait for pieces of flows that take less than this share of a positioning.
 _NEGLIGIBLE = 0.01
 #: A queue of this many requests is a backlog. At 60 % utilisation, an M/M/1 queue is as long for 0.2 % of the time.
 _MIN_BACKLOG = 12
-
-
-@dataclass(frozen=True, slots=True)
-class Demand:
-    """The mean work of a load's requests (:func:`.request_loads.disk_work`), and their rate per second."""
-
-    rate: float
-    accesses: float
-    small: float
-    size_bytes: float
 
 
 def demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, datacenter: DataCenter) -> list[Demand]:
@@ -61,9 +54,28 @@ def demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, data
     result = []
     for load in loads.values():
         source = loads.get(getattr(load, "over", ""), config.dataset)
-        work = disk_work(load, getattr(source, "file_size", None), config, datacenter.network.disk_piece_bytes)
-        rate = load.arrival.rate if load.arrival else _estimate_rate(load, work[0], work[2], config, datacenter)
-        result.append(Demand(rate, *work))
+        file_size = getattr(source, "file_size", None)
+        accesses, small, size_bytes = disk_work(load, file_size, config, datacenter.network.disk_piece_bytes)
+        is_read = load.kind == "read"
+        # Every other access of a write is a sync.
+        piece_bytes = size_bytes / (accesses if is_read else accesses / 2)
+        # A replica is forwarded along a pipeline, while the client itself sends each piece of a code.
+        forwarded_ratio = 0.0 if config.scheme.is_code else 1 - 1 / config.scheme.width
+        result.append(
+            Demand(
+                rate=load.arrival.rate
+                if load.arrival
+                else _estimate_rate(load, accesses, size_bytes, config, datacenter),
+                accesses=accesses,
+                small=small,
+                size_bytes=size_bytes,
+                piece_bytes=piece_bytes,
+                sent_bytes=size_bytes if is_read else size_bytes * forwarded_ratio,
+                received_bytes=0.0 if is_read else size_bytes,
+                is_inline=is_read and load.traffic_class == "online" and piece_bytes <= INLINE_BYTES,
+                weight=datacenter.network.weights[load.traffic_class],
+            )
+        )
     return result
 
 
@@ -94,105 +106,6 @@ def find_queued(traffic: Traffic, load: int) -> Column:
     return is_queued
 
 
-class MeanLoad:
-    """The mean load of clients on each disk and link, from which it sets the share that is left for copies.
-
-    ``has_flows``: whether the clients' data moves as flows, rather than within messages.
-    """
-
-    def __init__(self, datacenter: DataCenter, cell: BatchedCell, *, has_flows: bool = False) -> None:
-        self._cell = cell
-        self._network = network = datacenter.network
-        configs = [disk.config for disk in cell.disks]
-        links = cell.scheduler.copies.disk_links
-        #: The link of each disk that reads take.
-        self.heads = np.maximum(links[:, 0], links[:, 2])
-        self._writes = np.where(links[:, 2] < 0, links[:, 1], self.heads)
-        self._seek_ns = np.array([config.seek for config in configs], dtype=np.float64)
-        self._return_ns = self._seek_ns * [config.half_duplex for config in configs]
-        self._byte_ns = np.array([8e9 / config.read_bandwidth for config in configs])
-        self._piece_ns = network.disk_piece_bytes * self._byte_ns
-        self._ratio = network.weights["background"] / network.weights["normal"]
-        self._narrow_links = self._find_narrow_links() if has_flows else np.zeros(0, dtype=np.int64)
-        # Decaying sums: the time observed, the busy time of each link, the small accesses of each disk.
-        self._seen_ns = 1.0
-        self._busy_ns = np.zeros(len(network.links.capacity))
-        self._accesses = np.zeros(len(configs))
-        cell.scheduler.copies = cell.scheduler.copies._replace(clients=ClientLoad.allocate(len(self._busy_ns)))
-
-    def _find_narrow_links(self) -> Ints:
-        """Return the servers' NICs or the uplinks that one flow of a client fills. In a tie, only the NICs count."""
-        copies = self._cell.scheduler.copies
-        capacity = self._network.links.capacity
-        nics = copies.nic_links.ravel()
-        uplinks = copies.rack_links.ravel()
-        disk_rate, nic_rate, uplink_rate = (
-            np.min(capacity[links], initial=np.inf, where=capacity[links] > 0) for links in (self.heads, nics, uplinks)
-        )
-        narrow_nics = nics[capacity[nics] <= min(disk_rate, uplink_rate)]
-        narrow_uplinks = uplinks[(capacity[uplinks] <= disk_rate) & (capacity[uplinks] < nic_rate)]
-        return np.concatenate([narrow_nics, narrow_uplinks], dtype=np.int64)
-
-    def expect(self, active: list[Demand]) -> float:
-        """Restart from loads that are spread evenly over the disks in service; return their mean utilisation."""
-        disks = max(1, int(self._cell.view.disks[self._cell.view.alive].sum()))
-        rate = plain_sum(demand.rate for demand in active) / disks / SECOND
-        accesses, small, size_bytes = (
-            plain_sum(demand.rate * getattr(demand, name) for demand in active) / disks / SECOND
-            for name in ("accesses", "small", "size_bytes")
-        )
-        busy = accesses * self._seek_ns + size_bytes * self._byte_ns
-        self._seen_ns = _PRIOR / rate if rate else 1.0
-        self._busy_ns[:] = 0.0
-        self._busy_ns[self.heads] = self._busy_ns[self._writes] = busy * self._seen_ns
-        self._accesses[:] = small * self._seen_ns
-        self.apply()
-        return plain_sum(busy.tolist()) / len(busy)
-
-    def observe(self, span_ns: int, requests: int, busy_ns: Floats, accesses: Ints) -> None:
-        """Add a window: the busy time of each link, and the small accesses of each disk."""
-        kept = 1.0 / (1.0 + requests / (_MEMORY * len(self.heads)))
-        self._seen_ns = kept * self._seen_ns + span_ns
-        self._busy_ns = kept * self._busy_ns + busy_ns
-        self._accesses = kept * self._accesses + accesses
-
-    @property
-    def busy_ratios(self) -> Floats:
-        """The utilisation of each disk and link by requests."""
-        return self._busy_ns / self._seen_ns
-
-    @property
-    def max_busy_ratio(self) -> float:
-        """The utilisation of the busiest disk or link by requests."""
-        return float(self._busy_ns.max()) / self._seen_ns
-
-    def apply(self) -> None:
-        """Set the share of each link that copies get from now on."""
-        clients = self._cell.scheduler.copies.clients
-        floor = self._ratio / (1.0 + self._ratio)
-        left = np.maximum(1.0 - self._busy_ns / self._seen_ns, floor)
-        # A copy needs positioning for each piece that follows a small access, as all do on a saturated disk.
-        per_piece = self._accesses / self._seen_ns * self._piece_ns
-        interrupted = np.minimum(1.0, per_piece / (1.0 + per_piece / 2))
-        owed = floor / (1.0 + np.minimum(1.0, per_piece / self._ratio) * self._return_ns / self._piece_ns)
-        for links in (self.heads, self._writes):
-            busy = self._busy_ns[links] / self._seen_ns
-            returns = self._return_ns / self._piece_ns
-            left[links] = np.maximum((1.0 - busy) / (1.0 + interrupted * returns), owed) if self._network.sharing else 1.0
-            if self._network.sharing:
-                clients["busy_ratio"][links] = busy
-                clients["accesses_per_piece"][links] = per_piece
-                clients["return_pieces"][links] = returns
-                clients["owed_ratio"][links] = owed
-        if self._network.sharing:
-            # A copy cannot exceed its rate to make up for the time in which it shares a link, with 1 / (1 - busy) flows.
-            narrow = self._narrow_links
-            busy = np.minimum(MAX_SHARE, self._busy_ns[narrow] / self._seen_ns)
-            clients["busy_ratio"][narrow] = busy
-            clients["owed_ratio"][narrow] = self._ratio / (self._ratio + 1.0 / (1.0 - busy))
-        self._cell.scheduler.set_available(left)
-
-
 class RequestHardware:
     """Owns the arrays of the request loop, ``traffic``, and keeps them in step with the hardware.
 
@@ -220,9 +133,7 @@ class RequestHardware:
         self._cell = cell
         self._config = config
         self._keepalive_ns = kuafu.keepalive
-        self.mean = MeanLoad(
-            datacenter, cell, has_flows=any(load.kind == "write" or load.traffic_class != "online" for load in loads)
-        )
+        self.mean = MeanLoad(datacenter, cell, config.repair.weight)
         cell.scheduler.copies = cell.scheduler.copies._replace(rebuilt=np.full((CACHE_ROWS, 3), -1, dtype=np.int64))
         self.traffic = allocate_traffic(datacenter, cell, config, kuafu, loads)
         links = datacenter.network.links
@@ -253,12 +164,8 @@ class RequestHardware:
         self._seek_ns = np.zeros(len(links.capacity))
         for direction in ("read_link", "write_link"):
             self._seek_ns[self.traffic.disks[direction]] = [disk.config.seek for disk in cell.disks]
-        # The time that copies had taken of each link when they were last noted.
-        self._copied_ns = np.zeros(len(links.capacity))
-        self._noted_ns = 0
-        self._use = np.zeros(len(links.capacity))
         self._network_links = np.flatnonzero(np.isin(links.classes, (NIC, RACK, CORE, ZONE)))
-        self._between_switches = np.flatnonzero(np.isin(links.classes, (RACK, CORE, ZONE)))
+        self.traffic.links["is_between_switches"][: len(links.classes)] = np.isin(links.classes, (RACK, CORE, ZONE))
         self.note_cluster()
         self.note_cpus()
         self.note_speeds()
@@ -271,6 +178,7 @@ class RequestHardware:
         machines["is_silent"][: cell.view.count] = ~cell.view.alive
         machines["is_cut_off"] &= machines["is_silent"]
         self.traffic = self.traffic._replace(silent=np.array(list(cell.silent), dtype=np.int64))
+        self.mean.note_change()
         self._note_masters()
         self._note_caches()
         for server in cell.silent:
@@ -334,53 +242,40 @@ class RequestHardware:
 
     def note_copies(self) -> None:
         """Take over the running copies, and the streams of jobs."""
-        network = self._datacenter.network
-        copies = self._cell.scheduler.copies
+        cell = self._cell
         now_ns = self._datacenter.sim.now
-        weight = self._config.repair.weight * network.weights["background"]
-        if now_ns > self._noted_ns:
-            # A copy's legs take their links in bursts, so the use is averaged over the length of a copy at least.
-            copied_ns = self._cell.scheduler.measure_busy_ns()
-            running = self._cell.scheduler.list_running()
-            lengths_ns = running["transfer_end_ns"] + running["idle_ns"] - running["started_ns"]
-            passed_ns = now_ns - self._noted_ns
-            span_ns = max(passed_ns, sum(lengths_ns.tolist()) // max(1, len(running)))
-            self._use = np.maximum(copied_ns - self._copied_ns + (span_ns - passed_ns) * self._use, 0.0) / span_ns
-            links = self._between_switches
-            counts = copies.links["copy_count"][links]
-            self.traffic.may_have_bulk[links] = True
-            self.traffic.links["copy_rate"][links] = (self._use * network.links.capacity)[links] * (counts > 0) / SECOND
-            self.traffic.links["copy_weight"][links] = weight * counts
-            if (jobs := self._cell.jobs) is not None:
-                is_shared = np.isin(jobs.use.links, links)
-                shared = jobs.use.links[is_shared]
-                self.traffic.links["copy_rate"][shared] += jobs.use.bytes_per_s[is_shared] / SECOND
-                self.traffic.links["copy_weight"][shared] += jobs.use.flows[is_shared] * network.weights["normal"]
-            self._copied_ns = copied_ns
-            self._noted_ns = now_ns
-        note_copies(self._cell.table.arrays, copies, self.traffic, now_ns, weight)
-        if self._cell.jobs is not None:
-            self._list_jobs(self._cell.jobs.use)
+        weight = self._config.repair.weight * self._datacenter.network.weights["background"]
+        job_rows = 0 if cell.jobs is None else len(cell.jobs.use.links)
+        while True:
+            rows = list_copies(cell.table.arrays, cell.scheduler.copies, self.traffic, now_ns, weight) + job_rows
+            if rows <= len(self.traffic.copy_transfers):
+                break
+            self.traffic = self.traffic._replace(copy_transfers=CopyTransfer.allocate(2 * rows))
+        if cell.jobs is not None:
+            self._list_jobs(cell.jobs.use)
         self.note_speeds()
 
     def _list_jobs(self, use: LinkUse) -> None:
-        """List the streams of jobs on each disk and NIC as one more copy, in the last rows of ``copy_transfers``."""
+        """List the streams of jobs on each link as one more copy, in the last rows of ``copy_transfers``."""
         traffic = self.traffic
-        is_listed = ~np.isin(use.links, self._between_switches)
+        # What they would take without the requests, which the loop takes off again.
+        rates = use.bytes_per_s / self._cell.scheduler.speeds.left_by_clients[use.links] / SECOND
+        weights = use.flows * self._datacenter.network.weights["normal"]
+        is_listed = ~traffic.links["is_between_switches"][use.links]
+        traffic.links["copy_rate"][use.links[~is_listed]] += rates[~is_listed]
+        traffic.links["copy_weight"][use.links[~is_listed]] += weights[~is_listed]
         links = use.links[is_listed]
         first = len(traffic.copy_transfers) - len(links)
         transfers = traffic.copy_transfers[first:]
         transfers["from_ns"] = 0
         transfers["to_ns"] = NEVER // 2
-        # What they would take without the requests, which the loop takes off again.
-        transfers["rate"] = use.bytes_per_s[is_listed] / self._cell.scheduler.speeds.left_by_clients[links] / SECOND
-        transfers["weight"] = use.flows[is_listed] * self._datacenter.network.weights["normal"]
+        transfers["rate"] = rates[is_listed]
+        transfers["weight"] = weights[is_listed]
         transfers["streams"] = use.streams[is_listed]
-        transfers["max_piece_bytes"] = UNLIMITED
         transfers["following"] = traffic.links["first_copy"][links]
         traffic.links["first_copy"][links] = first + np.arange(len(links))
         traffic.links["copies_until_ns"][links] = 0
-        traffic.may_have_bulk[links] = True
+        traffic.may_have_bulk[use.links] = True
 
     def measure_mean_load(self) -> tuple[Floats, Floats]:
         """Return the recent load of requests on each link: its busy ratio, and its bytes per ns."""
@@ -402,11 +297,16 @@ class RequestHardware:
         progress = traffic.progress
         work_bytes = carried + traffic.links["seek_bytes"]
         traffic.links["seek_bytes"] = 0
-        busy_ns = np.divide(work_bytes * float(SECOND), capacity, out=np.zeros(len(capacity)), where=capacity > 0)
+        work = np.zeros((len(WORK_ROWS), len(capacity)))
         # The queue of a solid-state disk takes time from both of its links.
-        busy_ns[disks["read_link"]] += disks["work_ns"]
-        busy_ns[disks["write_link"]] += disks["work_ns"] * (disks["write_link"] != disks["read_link"])
-        self.mean.observe(span_ns, requests, busy_ns, disks["accesses"])
+        for links in (disks["read_link"], disks["write_link"]):
+            work[QUEUE_NS, links] = disks["work_ns"]
+            work[ACCESSES, links] = disks["accesses"] + disks["bulk_accesses"]
+            work[SMALL_ACCESSES, links] = disks["accesses"]
+        disks["bulk_accesses"] = 0
+        busy_ns = np.divide(work_bytes * float(SECOND), capacity, out=work[BUSY_NS], where=capacity > 0)
+        busy_ns += work[QUEUE_NS]
+        self.mean.observe(span_ns, requests, work, traffic.links["flows"])
         self.mean.apply()
         self._busy_ns += weight * busy_ns
         transfer_ns = np.divide(self._request_bytes * SECOND, capacity, out=np.zeros(len(capacity)), where=capacity > 0)

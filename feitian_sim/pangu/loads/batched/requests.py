@@ -43,7 +43,8 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.facts import BelowMinimum, ClusterFull, Operation, PageCacheUse
 from feitian_sim.pangu.loads.batched.closed_loads import ClosedLoad
-from feitian_sim.pangu.loads.batched.request_hardware import Demand, RequestHardware, demands, find_queued
+from feitian_sim.pangu.loads.batched.mean_load import Demand
+from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, demands, find_queued
 from feitian_sim.pangu.loads.batched.request_loads import BLOCK, Files, OpenLoad
 from feitian_sim.pangu.loads.batched.sample_size import find_small_samples
 from feitian_sim.pangu.loads.cache_demand import estimate_demand
@@ -477,7 +478,7 @@ class Requests:
         return (
             self._is_windowed
             and not self._closed
-            and max(self._offered, self.hardware.mean.max_busy_ratio) <= _LIGHT_BUSY
+            and max(self._offered, float(self.hardware.mean.busy_ratios.max())) <= _LIGHT_BUSY
         )
 
     def _find_sample_ns(self) -> int:

@@ -1,0 +1,203 @@
+"""Estimates the mean load of clients on each disk and link, and sets the share that is left for copies.
+
+The load of a link is the *pace* of all requests, which is their work on all links in a unit of time, multiplied by the
+link's part of that work. The pace is known after a few requests, so it follows a closed load at once. The parts start
+from an even spread, and each is learned as fast as requests reach its kind of link.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import numpy as np
+
+from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.disk.timing import weigh_stream
+from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.pangu.batched.arrays import Floats, Ints
+from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.copies.state import DOWN, HEAD, NO_LINK, READ, UP, WRITE, ClientLoad
+
+#: The part of each link is estimated from about this many requests, which gives an error of 7 %.
+_MEMORY = 200
+#: The expected load, or the load before a change, counts as this many requests. The pace follows as many.
+_PRIOR = 20
+#: The rows of a window's work, by link: the busy time; the part of it in a disk's queue; all accesses; the small ones.
+BUSY_NS, QUEUE_NS, ACCESSES, SMALL_ACCESSES = WORK_ROWS = range(4)
+
+
+@dataclass(frozen=True, slots=True)
+class Demand:
+    """The mean work of a load's requests (:func:`.request_loads.disk_work`), and their rate per second."""
+
+    rate: float
+    accesses: float
+    small: float
+    size_bytes: float
+    #: The bytes of one transfer from or to a disk.
+    piece_bytes: float
+    #: The bytes that servers send and receive for a request, and whether these are messages rather than flows.
+    sent_bytes: float
+    received_bytes: float
+    is_inline: bool
+    #: The weight of its traffic class.
+    weight: float
+
+
+def _sum_in_order(values: Floats) -> float:
+    """Return a sum that has the same bits on every processor."""
+    return float(np.cumsum(values)[-1])
+
+
+class MeanLoad:
+    """The mean load of clients on the links of ``cell``. ``copy_weight``: ``pangu.repair.weight``."""
+
+    def __init__(self, datacenter: DataCenter, cell: BatchedCell, copy_weight: float) -> None:
+        self._cell = cell
+        self._network = datacenter.network
+        self._copy_weight = copy_weight
+        copies = cell.scheduler.copies
+        configs = [disk.config for disk in cell.disks]
+        count = len(self._network.links.capacity)
+        #: The link of each disk that reads take.
+        self.heads = np.maximum(copies.disk_links[:, READ], copies.disk_links[:, HEAD])
+        self._writes = np.where(copies.disk_links[:, HEAD] == NO_LINK, copies.disk_links[:, WRITE], self.heads)
+        self._seek_ns = np.array([config.seek for config in configs], dtype=np.float64)
+        self._byte_ns = np.array([8e9 / config.read_bandwidth for config in configs])
+        clients = ClientLoad.allocate(count)
+        # By link: the time of a piece of a bulk transfer; 0 in the network.
+        self._piece_ns = np.zeros(count)
+        for links in (self.heads, self._writes):
+            self._piece_ns[links] = self._network.disk_piece_bytes * self._byte_ns
+            return_ns = self._seek_ns * [config.half_duplex for config in configs]
+            clients["return_pieces"][links] = return_ns / self._piece_ns[links]
+        self._is_disk = self._piece_ns > 0
+        # By link: the links of its kind, among which the requests are divided.
+        self._peers = np.ones(count)
+        self._peers[copies.disk_links[copies.disk_links != NO_LINK]] = len(configs)
+        self._peers[copies.nic_links] = len(copies.nic_links)
+        self._peers[copies.rack_links] = copies.rack_links[..., UP].size
+        self._paced_links = np.r_[np.flatnonzero(self._is_disk), copies.nic_links.ravel()]
+        capacity = self._network.links.capacity
+        flow_rate = min(capacity[links].max() for links in (self.heads, copies.nic_links, copies.rack_links))
+        clients["peak_ratio"] = np.divide(flow_rate, capacity, out=np.ones(count), where=capacity > flow_rate)
+        cell.scheduler.copies = copies._replace(clients=clients)
+        # Decaying sums by link: its work, and the work and the requests of the whole cluster in the same windows.
+        self._work = np.zeros((len(WORK_ROWS), count))
+        self._total_ns = np.ones(count)
+        self._requests = np.zeros(count)
+        # Decaying sums for the pace: the work of the whole cluster, and the time. They last about ``_pace_memory_ns``.
+        self._paced_ns = 0.0
+        self._pace_memory_ns = 1.0
+        self._span_ns = 1.0
+        # The flows of clients on each link at the end of the last window.
+        self._flows = np.zeros(count, dtype=np.int64)
+        # The weight of the copies' class over that of the clients, and the share of the clients' bytes that are flows.
+        self._class_ratio = 1.0
+        self._flow_share = 1.0
+
+    def expect(self, active: Sequence[Demand]) -> float:
+        """Restart from loads that are spread evenly over the servers in service; return the disks' mean utilisation."""
+        work = self._spread_evenly(active)
+        rate = plain_sum(demand.rate for demand in active)
+        self._span_ns = _PRIOR * SECOND / rate if rate else 1.0
+        self._pace_memory_ns = self._span_ns
+        self._paced_ns = _sum_in_order(work[BUSY_NS, self._paced_links]) * self._span_ns
+        self._work = work * self._span_ns * self._peers
+        self._total_ns = max(1.0, self._paced_ns) * self._peers
+        self._requests = _PRIOR * self._peers
+        if rate:
+            shares = np.array([demand.rate * demand.size_bytes for demand in active])
+            shares /= _sum_in_order(shares)
+            weights = [demand.weight for demand in active]
+            self._class_ratio = self._network.weights["background"] * _sum_in_order(shares / weights)
+            self._flow_share = _sum_in_order(shares * [not demand.is_inline for demand in active])
+            streams = [weigh_stream(int(demand.piece_bytes)) for demand in active]
+            self._cell.scheduler.copies.clients["seek_streams"] = _sum_in_order(shares * streams)
+        self.apply()
+        return _sum_in_order(work[BUSY_NS, self.heads]) / len(self.heads)
+
+    def _spread_evenly(self, active: Sequence[Demand]) -> Floats:
+        """Return the work of the loads in a nanosecond, [WORK_ROWS, links]."""
+        view = self._cell.view
+        copies = self._cell.scheduler.copies
+        capacity = self._network.links.capacity
+        disks = view.disks * view.alive
+        work = np.zeros_like(self._work)
+        on_disks = np.zeros((len(WORK_ROWS), len(self.heads)))
+        bytes_per_s = np.zeros(len(capacity))
+        for demand in active:
+            rate = demand.rate / max(1, int(disks.sum()))
+            seeks_ns = demand.accesses * self._seek_ns
+            transfer_ns = demand.size_bytes * self._byte_ns
+            on_disks[BUSY_NS] += rate * (seeks_ns + transfer_ns)
+            on_disks[QUEUE_NS] += rate * (seeks_ns + transfer_ns * (demand.small >= demand.accesses))
+            on_disks[ACCESSES] += rate * demand.accesses
+            on_disks[SMALL_ACCESSES] += rate * demand.small
+            for direction, size_bytes in ((UP, demand.sent_bytes), (DOWN, demand.received_bytes)):
+                bytes_per_s[copies.nic_links[:, direction]] += rate * size_bytes * disks
+                uplinks = copies.rack_links[..., direction]
+                by_rack = rate * size_bytes * np.bincount(view.rack, disks, len(uplinks))
+                bytes_per_s[uplinks] += by_rack[:, np.newaxis] / uplinks.shape[1]
+        np.divide(bytes_per_s, capacity, out=work[BUSY_NS], where=capacity > 0)
+        for links in (self.heads, self._writes):
+            work[:, links] = on_disks / SECOND
+        return work
+
+    def note_change(self) -> None:
+        """Keep the present estimate only as a prior, since the cluster has changed."""
+        self._decay(_PRIOR / np.maximum(self._requests / self._peers, _PRIOR))
+
+    def _decay(self, kept_ratios: Floats) -> None:
+        self._work *= kept_ratios
+        self._total_ns *= kept_ratios
+        self._requests *= kept_ratios
+
+    def observe(self, span_ns: int, requests: int, work: Floats, flows: Ints) -> None:
+        """Add a window: its work, [WORK_ROWS, links], and the flows of clients on each link at its end."""
+        self._decay(1.0 / (1.0 + requests / _MEMORY / self._peers))
+        total_ns = _sum_in_order(work[BUSY_NS, self._paced_links])
+        self._work += work
+        self._total_ns += total_ns
+        self._requests += requests
+        # By time, so that a pause of the clients is forgotten as fast as their work.
+        kept_ratio = 1.0 / (1.0 + span_ns / self._pace_memory_ns)
+        self._paced_ns = kept_ratio * self._paced_ns + total_ns
+        self._span_ns = kept_ratio * self._span_ns + span_ns
+        self._flows[:] = flows
+
+    def _estimate(self, rows: int | slice) -> Floats:
+        """Return these rows of the work in a nanosecond."""
+        work: Floats = self._work[rows] * (self._paced_ns / self._span_ns / np.maximum(self._total_ns, 1.0))
+        return work
+
+    @property
+    def busy_ratios(self) -> Floats:
+        """The utilisation of each disk and link by requests."""
+        return np.minimum(self._estimate(BUSY_NS), 1.0)
+
+    def apply(self) -> None:
+        """Set the share of each link that copies get from now on."""
+        clients = self._cell.scheduler.copies.clients
+        work = self._estimate(slice(None))
+        if not self._network.sharing:
+            work[:, self._is_disk] = 0.0
+        busy = work[BUSY_NS]
+        # A copy needs positioning for each piece that follows a small access, as all do on a saturated disk.
+        returns = clients["return_pieces"]
+        per_piece = work[SMALL_ACCESSES] * self._piece_ns
+        interrupted = np.minimum(1.0, per_piece / (1.0 + per_piece / 2))
+        # Small requests leave the share of the copies' class. Each flow competes by itself.
+        ratio = self._class_ratio
+        owed = ratio / (1.0 + ratio) / (1.0 + np.minimum(1.0, per_piece / ratio) * returns)
+        weight = ratio * self._copy_weight
+        floor = np.minimum(owed, weight / (weight + self._flows))
+        clients["queue_ratio"] = work[QUEUE_NS]
+        clients["flow_ratio"] = (busy - work[QUEUE_NS]) * np.where(self._is_disk, 1.0, self._flow_share)
+        clients["accesses_per_piece"] = work[ACCESSES] * self._piece_ns
+        clients["small_per_piece"] = per_piece
+        clients["owed_ratio"] = owed
+        clients["copy_weight"] = weight
+        self._cell.scheduler.set_available(np.maximum((1.0 - busy) / (1.0 + interrupted * returns), floor))
