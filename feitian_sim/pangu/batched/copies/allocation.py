@@ -15,9 +15,12 @@ from feitian_sim.pangu.batched.copies.loop import MAX_CHECKS
 from feitian_sim.pangu.batched.copies.state import (
     ANY_SOURCE,
     CHOICES,
+    DRAIN,
     LANES,
     LEAST_BUSY,
     NO_LINK,
+    REPAIR,
+    RESPREAD,
     SAME_RACK,
     UP,
     ClientLoad,
@@ -91,7 +94,6 @@ def allocate_copies(
         uplink_limit=repair_limits.FABRIC if topology.has_choice else repair_limits.UPLINKS,
         max_legs=_LEGS_PER_SOURCE * table.scheme.data_count + _LEGS_OF_TARGET + _LEGS_OF_FORWARDING * has_gatherers,
         shares_servers=table.shares_servers,
-        is_scattered=len(table.arrays.weights) > 0 and not has_fixed_groups,
         has_gatherers=has_gatherers,
         merges_log=merges_log,
     )[0]
@@ -103,11 +105,15 @@ def allocate_copies(
         rate_bps=[repair.rate, *(limits.rate_bps for limits in moves)],
         rows_wait_for=repair_limits.NONE,
     )
+    is_scattered = len(table.arrays.weights) > 0 and not has_fixed_groups
+    lanes["is_scattered"][REPAIR] = is_scattered
+    # The rebalancer names its servers, and the piece of a code can only come from the server that it leaves.
+    lanes["is_scattered"][[DRAIN, RESPREAD]] = is_scattered and not table.scheme.is_code and table.scheme.width > 1
     uplinks = np.array([topology.pairs[f"{rack.name}/uplink"] for rack in datacenter.racks], dtype=np.int32)
     disk_links = np.array([_list_links(disk) for disk in disks], dtype=np.int32).reshape(-1, 3)
     nic_links = np.array([topology.pairs[f"{machine.name}/nic"] for machine in machines], dtype=np.int32)
     links = _allocate_links(datacenter, disks)
-    if settings.is_scattered:
+    if is_scattered:
         links = _add_pools(links, (disk_links, view.rack[table.arrays.server_of[:-1]]), (nic_links, view.rack))
     limit_count = len(repair_limits.LIMITS)
     return Copies(
@@ -140,7 +146,7 @@ def allocate_copies(
         server_slots=server_slots,
         taken_slots=np.zeros((len(LANES), view.count), dtype=np.int32),
         incoming_repairs=np.zeros(view.count, dtype=np.int32),
-        rack_slots=RackSlots.allocate(len(uplinks)),
+        rack_slots=RackSlots.allocate(len(LANES) * len(uplinks)),
         room_bytes=np.array([disk.capacity_bytes for disk in disks], dtype=np.int64),
         reserved_bytes=np.zeros(len(disks), dtype=np.int64),
         seek_ns=np.array([disk.config.seek for disk in disks], dtype=np.int64),

@@ -226,7 +226,7 @@ class Scheduler:
         if not (self.open_count or has_backfills or any(self._queues) or self.copies.lanes["wants_more"].any()):
             self._end_run()
             return
-        self._count_repair_slots()
+        self._count_slots()
         if self.running_count:
             self._advance(loop.ABORT)
         if self.speeds.has_changes or self.speeds.update_pools():
@@ -257,8 +257,8 @@ class Scheduler:
         self.interrupt()
         self.resume()
 
-    def _count_repair_slots(self) -> None:
-        """Set the slots that the live servers have for repairs."""
+    def _count_slots(self) -> None:
+        """Set the slots that the live servers have for repairs, and those that weighted rows divide."""
         view = self._view
         lane = self.lanes[REPAIR]
         lane.max_active = self._config.cluster_slots(view.disks[view.alive | self._targets.silent])
@@ -268,11 +268,16 @@ class Scheduler:
             self._progress.max_starts = self._config.starts_per_server * max(1, servers)
         if not len(self._table.arrays.weights):
             return
-        by_server = self.copies.server_slots[REPAIR] * view.alive
-        self.copies.rack_slots["total"] = np.bincount(view.rack, by_server, len(self.copies.rack_slots))
-        # A copy takes a slot of each server that it reads from, and no server holds more pieces than it has disks.
+        # A repair takes a slot of each server that it reads from, and no server holds more pieces than it has disks.
         sources = 1 if self._table.shares_servers else self._table.scheme.data_count
-        lane.total_slots = max(1, min(lane.max_active, int(by_server.sum()) // sources))
+        by_rack = self.copies.rack_slots["total"].reshape(-1, len(LANES))
+        for number, lane in enumerate(self.lanes):
+            if number == REPAIR or lane.is_scattered:
+                by_server = self.copies.server_slots[number] * view.alive
+                by_rack[:, number] = np.bincount(view.rack, by_server, len(by_rack))
+                # A move takes a slot at each of its ends.
+                slots_per_copy = sources if number == REPAIR else 2
+                lane.total_slots = max(1, min(lane.max_active, int(by_server.sum()) // slots_per_copy))
         self.copies.lanes["sharing_rows"] = 0
 
     def set_outage(self, server: int, *, timeout_ns: int, is_reset: bool) -> None:

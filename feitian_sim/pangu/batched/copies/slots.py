@@ -15,6 +15,7 @@ from feitian_sim.pangu.batched.copies.state import (
     Copy,
     Lane,
     Link,
+    RackSlots,
 )
 from feitian_sim.pangu.batched.table.pieces import (
     count_bits,
@@ -64,11 +65,24 @@ def count_sharing_rows(lane: Lane) -> int:
 
 
 @inlined
+def _get_rack_slots(copies: Copies, lane: int, server: int) -> RackSlots:
+    return copies.rack_slots[int(copies.rack[server]) * len(copies.lanes) + lane]
+
+
+@inlined
+def _count_rack_copies(rack: RackSlots, lane: int, is_target: bool) -> int:
+    """Return the copies that share a rack's slots. Repairs have separate ones for sources and targets."""
+    if lane != REPAIR:
+        return rack.incoming + rack.outgoing
+    return rack.incoming if is_target else rack.outgoing
+
+
+@inlined
 def _measure_load(copies: Copies, lane: int, server: int) -> int:
     """Return the running copies by which a source counts as busy. A few scattered rows read from whole racks."""
     has_few_rows = count_sharing_rows(copies.lanes[lane]) < copies.lanes[lane].total_slots
-    if copies.settings.is_scattered and lane == REPAIR and has_few_rows:
-        return copies.rack_slots[int(copies.rack[server])].outgoing
+    if copies.lanes[lane].is_scattered and has_few_rows:
+        return _count_rack_copies(_get_rack_slots(copies, lane, server), lane, is_target=False)
     return int(copies.taken_slots[lane, server])
 
 
@@ -221,19 +235,19 @@ def _count_slots(table: Table, copies: Copies, copy: Copy, change: int) -> None:
     target = table.server_of[copy.target_disk]
     copies.lanes[copy.lane].active += change
     copies.reserved_bytes[copy.target_disk] += change * copy.written_bytes
-    has_rack_slots = copies.settings.is_scattered and copy.lane == REPAIR
+    has_rack_slots = copies.lanes[copy.lane].is_scattered
     if copy.lane == REPAIR:
         copies.incoming_repairs[target] += change
     else:
         copies.taken_slots[copy.lane, target] += change
     if has_rack_slots:
-        copies.rack_slots[int(copies.rack[target])].incoming += change
+        _get_rack_slots(copies, copy.lane, int(target)).incoming += change
     for piece in range(group_width(table)):
         if copy.source_mask >> piece & 1 and _is_first_on_server(table, copies, copy, piece):
             server = table.server_of[copies.source_disks[copy.number, piece]]
             copies.taken_slots[copy.lane, server] += change
             if has_rack_slots:
-                copies.rack_slots[int(copies.rack[server])].outgoing += change
+                _get_rack_slots(copies, copy.lane, int(server)).outgoing += change
 
 
 @inlined
@@ -256,11 +270,11 @@ def count_parallel_copies(table: Table, copies: Copies, copy: Copy, sharing_rows
     parallel = copies.lanes[copy.lane].total_slots / sharing_rows
     if parallel <= 1:
         return 1.0
-    has_rack_slots = copies.settings.is_scattered and copy.lane == REPAIR
+    has_rack_slots = copies.lanes[copy.lane].is_scattered
     target = table.server_of[copy.target_disk]
     if has_rack_slots:
-        rack = copies.rack_slots[int(copies.rack[target])]
-        parallel = min(parallel, rack.total / rack.incoming)
+        rack = _get_rack_slots(copies, copy.lane, int(target))
+        parallel = min(parallel, rack.total / _count_rack_copies(rack, copy.lane, is_target=True))
     elif copy.lane == REPAIR:
         parallel = min(parallel, copies.server_slots[REPAIR, target] / copies.incoming_repairs[target])
     else:
@@ -269,8 +283,8 @@ def count_parallel_copies(table: Table, copies: Copies, copy: Copy, sharing_rows
         if copy.source_mask >> piece & 1:
             server = table.server_of[copies.source_disks[copy.number, piece]]
             if has_rack_slots:
-                rack = copies.rack_slots[int(copies.rack[server])]
-                parallel = min(parallel, rack.total / rack.outgoing)
+                rack = _get_rack_slots(copies, copy.lane, int(server))
+                parallel = min(parallel, rack.total / _count_rack_copies(rack, copy.lane, is_target=False))
             else:
                 parallel = min(parallel, copies.server_slots[copy.lane, server] / copies.taken_slots[copy.lane, server])
     return parallel

@@ -60,8 +60,6 @@ class CopySettings(Record):
     max_legs: int
     #: Whether a server may hold several pieces of a group.
     shares_servers: bool
-    #: Whether the real groups of a weighted row lie all over the cluster, and not on the row's own disks.
-    is_scattered: bool
     #: Whether the primaries of backfills rebuild the pieces of a code.
     has_gatherers: bool
     #: Whether similar copies share a row of the log.
@@ -110,6 +108,8 @@ class Lane(Record):
 
     max_active: int
     rate_bps: int
+    #: Whether the real copies of a weighted row run all over the cluster, and not between the row's own disks.
+    is_scattered: bool
     #: The real copies that the slots of the cluster and of its servers allow at once.
     total_slots: int
     #: Running copies, and whether they took all slots when the last ones started.
@@ -280,7 +280,7 @@ class Leg(Record):
 
 
 class RackSlots(Record):
-    """The repair slots of a rack's live servers, and the running repairs that read and write there."""
+    """The slots of a rack's live servers in a lane, and its running copies that read and write there."""
 
     total: int
     outgoing: int
@@ -377,6 +377,7 @@ class Copies(NamedTuple):
     taken_slots: Numbers
     #: The slots that the targets of repairs have taken, which count separately.
     incoming_repairs: Numbers
+    #: For each rack, a row for each lane.
     rack_slots: Rows[RackSlots]
     # By disk: the bytes that it can hold now, those reserved for running copies, and its positioning time.
     room_bytes: Ints

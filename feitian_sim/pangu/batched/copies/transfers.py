@@ -85,7 +85,7 @@ def _interleave(shared_ns: float, alone_ns: float, pause_ns: float) -> int:
 @inlined
 def is_scattered(copies: Copies, copy: Copy) -> bool:
     """Return whether a row's parallel copies run on other disks and servers of its racks than its own."""
-    return copies.settings.is_scattered and copy.lane == REPAIR and copy.parallel > 1
+    return copies.lanes[copy.lane].is_scattered and copy.parallel > 1
 
 
 @inlined
@@ -548,7 +548,7 @@ def estimate_latest_end_ns(copies: Copies, copy: Copy, open_ns: int) -> int:
             row_ns = compute_duration_ns((copy.weight - 1) * leg.work_bytes / copy.rounds, link.capacity)
             busy_ns = min(link.busy_ns - copies.earlier_busy_ns[leg.link], float(open_ns))
             excess_rows = float(ROWS_PER_GROUP)
-            if copies.settings.is_scattered:
+            if copies.lanes[REPAIR].is_scattered:
                 rows = max(1.0, busy_ns / max(1, row_ns))
                 excess_rows = math.sqrt(2 * rows * math.log(max(1.0, copies.lanes[copy.lane].weighted_rows / rows)))
             end_ns = max(end_ns, leg.end_ns + max(row_ns, int(excess_rows * row_ns - (open_ns - busy_ns))))

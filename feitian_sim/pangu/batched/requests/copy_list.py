@@ -54,7 +54,7 @@ def _scatter(table: Table, copies: Copies, traffic: Traffic, link: int, disk: in
     own_server = int(table.server_of[disk])
     server = (own_server + stream) % len(copies.rack)
     disk_count = int(copies.first_disk[server + 1] - copies.first_disk[server])
-    if not copies.settings.is_scattered or not disk_count or not stream + turn:
+    if not disk_count or not stream + turn:
         return traffic.links[link]
     other = traffic.disks[int(copies.first_disk[server]) + (disk + turn) % disk_count]
     number = link
@@ -101,7 +101,9 @@ def _list_path(
         leg = copies.legs[number]
         if leg.side in (source, TARGET):
             disk = copy.target_disk if leg.side == TARGET else int(copies.source_disks[copy.number, source])
-            link = _scatter(table, copies, traffic, leg.own_link, disk, stream, turn)
+            link = traffic.links[leg.own_link]
+            if copies.lanes[copy.lane].is_scattered:
+                link = _scatter(table, copies, traffic, leg.own_link, disk, stream, turn)
             rate = max(achieved_rate, copy.rounds * piece_bytes / (second_ns if number == slowest else slowest_ns))
             if leg.side != source:
                 # Not every source is behind each link of the target.
