@@ -164,6 +164,8 @@ class BatchedCell:
         self._incomplete: list[Numbers] = []
         self._deleted = np.zeros(0, dtype=np.int32)
         self._is_requeuing = False
+        #: Called with a server that is declared dead, and the groups for which the master has listed it until now.
+        self.on_dead: list[Callable[[int, Numbers], object]] = []
         # The counts of the table that were published last.
         self._reported = TableCounts.allocate(1)[0]
         self._unreadable_chunks = 0
@@ -497,6 +499,8 @@ class BatchedCell:
         latent = self._latent.take_on(self.table.disks_of(server))
         groups = np.concatenate([self.table.pieces_on(server), latent, *self.unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], self.table.weigh(groups)))
+        for callback in self.on_dead:
+            callback(server, groups)
         self._report(server, "silent", groups)
 
     def _return(self, server: int) -> None:

@@ -31,27 +31,34 @@ from feitian_sim.pangu.batched.table.state import DEAD, SILENT, Table
 _WORKER_STRIDE = (1 << 40) + 40503
 
 
-@inlined
-def listed_server(table: Table, traffic: Traffic, group: int, piece: int) -> int:
-    """Return the server that the master names for a piece, or -1."""
-    disk = table.disks[group, piece]
-    unreported = traffic.unreported
-    if table.disk_states[disk] < DEAD:
-        return int(table.server_of[disk])
-    if table.disk_states[disk] == DEAD:
-        return -1
+def _find_former_server(table: Table, traffic: Traffic, request: Request, group: int, piece: int) -> int:
+    """Return the unreachable server that held a destroyed or rebuilt piece when a request located it, or -1."""
+    stale = traffic.stale_locations
     servers = traffic.noticed_ns.shape[1]
     low = 0
-    high = len(unreported)
+    high = len(stale)
     while low < high:
         middle = low + high >> 1
-        if unreported[middle] < group * servers:
+        if stale[middle] < group * servers:
             low = middle + 1
         else:
             high = middle
-    for earlier in range(piece):
-        low += int(table.disks[group, earlier] == disk)
-    return int(unreported[low] % servers) if low < len(unreported) and unreported[low] // servers == group else -1
+    # The servers of the group go to its missing pieces in order.
+    missing = missing_mask(table, group, DEAD) | _unknown_piece(traffic, request, group)
+    low += count_bits(missing & (1 << piece) - 1)
+    if low >= len(stale) or stale[low] // servers != group:
+        return -1
+    server = int(stale[low] % servers)
+    return server if request.located_ns <= traffic.machines[server].listed_until_ns else -1
+
+
+@inlined
+def listed_server(table: Table, traffic: Traffic, request: Request, group: int, piece: int) -> int:
+    """Return the server that the master has named to a request for a piece, or -1. It may have died since."""
+    disk = table.disks[group, piece]
+    if table.disk_states[disk] < DEAD and not _unknown_piece(traffic, request, group) >> piece & 1:
+        return int(table.server_of[disk])
+    return _find_former_server(table, traffic, request, group, piece)
 
 
 @inlined
@@ -75,6 +82,7 @@ def use_cache(traffic: Traffic, request: Request) -> bool:
         location.key = key
         location.time_ns = progress.now_ns
         if derive_draw(request.draw, LOCATION_MISS_DRAW) / (1 << 31) < traffic.loads[request.load].miss_ratio:
+            request.located_ns = progress.now_ns + progress.skipped_ns
             return False
         # A request between windows has located the file, at any time since the start and within the cache's lifetime.
         max_age_ns = min(progress.skipped_ns, traffic.settings.cache_ttl_ns)
@@ -116,7 +124,7 @@ def choose_nearest(table: Table, traffic: Traffic, request: Request, group: int,
     zone = traffic.machines[request.client].zone
     caller = caller_of(traffic, request)
     for piece in range(group_width(table)):
-        server = -1 if excluded >> piece & 1 else listed_server(table, traffic, group, piece)
+        server = -1 if excluded >> piece & 1 else listed_server(table, traffic, request, group, piece)
         if server >= 0:
             score = derive_draw(request.draw, piece) | int(traffic.machines[server].zone != zone) << 32
             score = piece if traffic.settings.via_primary else score
@@ -134,7 +142,7 @@ def _choose_local_sources(table: Table, traffic: Traffic, request: Request, grou
     sources = 0
     caller = caller_of(traffic, request)
     for piece in range(group_width(table)):
-        server = listed_server(table, traffic, group, piece)
+        server = listed_server(table, traffic, request, group, piece)
         missing |= int(server < 0) << piece
         suspects |= int(server >= 0 and is_avoided(traffic, caller, server)) << piece
     for piece in range(data_count(table)):
@@ -152,10 +160,13 @@ def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int)
     """Return the mask of the pieces to read now, as the explicit client chooses them; 0 if too few are left."""
     unlisted = 0
     for piece in range(group_width(table) if table.counts.active_pieces else 0):
-        unlisted |= int(listed_server(table, traffic, group, piece) < 0) << piece
+        # The servers of a group know its present state, whatever the client has cached.
+        if table.disk_states[table.disks[group, piece]] >= DEAD:
+            server = _find_former_server(table, traffic, request, group, piece)
+            unlisted |= int(server < 0 or traffic.machines[server].listed_until_ns < NEVER) << piece
     if is_blocked(table, unlisted):
         return 0
-    failed = request.failed_pieces | _unknown_piece(traffic, request, group)
+    failed = request.failed_pieces
     read = request.read_pieces
     needed = data_count(table)
     caller = caller_of(traffic, request)
@@ -166,7 +177,7 @@ def choose_to_read(table: Table, traffic: Traffic, request: Request, group: int)
     decoded = 0
     for piece in range(needed):
         if wanted >> piece & 1:
-            server = -1 if failed >> piece & 1 else listed_server(table, traffic, group, piece)
+            server = -1 if failed >> piece & 1 else listed_server(table, traffic, request, group, piece)
             missing |= int(server < 0) << piece
             decoded |= int(server < 0 or is_avoided(traffic, caller, server)) << piece
     if not decoded:

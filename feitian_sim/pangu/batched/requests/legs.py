@@ -87,7 +87,7 @@ def start_leg(
     first_piece = count_bits((pieces & -pieces) - 1)
     now_ns = traffic.progress.now_ns
     leg.pieces = pieces
-    leg.server = listed_server(table, traffic, group, first_piece)
+    leg.server = listed_server(table, traffic, request, group, first_piece)
     leg.caller = caller
     leg.size_bytes = size_bytes
     leg.state = POSITIONING
@@ -97,7 +97,8 @@ def start_leg(
     leg.is_in_memory = is_relay
     left_ns = settings.deadline_ns - age_ns(traffic.progress, request)
     leg.expires_ns = now_ns + min(left_ns, settings.attempt_timeout_ns or left_ns)
-    if table.disk_states[table.disks[group, first_piece]] != READABLE:
+    first_disk = table.disks[group, first_piece]
+    if table.disk_states[first_disk] != READABLE or leg.server != table.server_of[first_disk]:
         block(traffic, leg, caller_of(traffic, request))
         return 0
     if size_bytes <= 0:

@@ -162,7 +162,7 @@ def _call_master(table: Table, traffic: Traffic, request: Request) -> bool:
         if data_count(table) > 1:
             # A stripe has no primary.
             return False
-        peer = max(0, listed_server(table, traffic, request.chunk // data_count(table), piece=0))
+        peer = max(0, listed_server(table, traffic, request, request.chunk // data_count(table), piece=0))
     # The messages between two machines stay in order, so the call does not overtake their data.
     alone_ns = call_ns(traffic, peer, traffic.log.leader, request.draw + 2 + phase, has_data=False)
     request.extra_ns += compute_lookup_wait_ns(traffic, request, alone_ns)

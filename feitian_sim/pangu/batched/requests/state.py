@@ -448,6 +448,8 @@ class Machine(Record):
     write_share: float
     #: The real time until which any client may avoid it.
     suspect_until_ns: int
+    #: The real time at which the master declared it dead; ``NEVER`` while it is only silent.
+    listed_until_ns: int
 
 
 class Log(Record):
@@ -534,8 +536,9 @@ class Traffic(NamedTuple):
     noticed_ns: Ints
     #: Whether a client machine has a connection to a server: [client machines * servers].
     is_connected: Mask
-    #: Sorted ``group * servers + server`` of destroyed pieces that the master still lists, since their server is silent.
-    unreported: Ints
+    #: Sorted ``group * servers + server`` of the destroyed pieces of silent servers, which the master still lists, and
+    #: of all pieces of dead servers that the cache of a client may still name.
+    stale_locations: Ints
     #: The clients' caches as one direct-mapped table, and ``Copies.rebuilt``.
     locations: Rows[Location]
     rebuilt: Ints

@@ -111,7 +111,7 @@ def allocate_traffic(
         zone_ns=np.array([[network.links.between_ns.get((up, down), 0) for _, down in zones] for up, _ in zones]),
         noticed_ns=np.zeros((len(datacenter.client_machines) * len(loads) + 1, len(datacenter.machines)), dtype=np.int64),
         is_connected=np.zeros(len(datacenter.client_machines) * len(datacenter.machines), dtype=np.bool_),
-        unreported=empty,
+        stale_locations=empty,
         locations=state.Location.allocate(CACHE_ROWS, key=-1),
         rebuilt=copies.rebuilt,
         copy_transfers=state.CopyTransfer.allocate(1),

@@ -19,7 +19,7 @@ from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kuafu import KuafuConfig
-from feitian_sim.pangu.batched.arrays import Column, Floats, Mask
+from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.requests.copy_list import list_copies
@@ -166,6 +166,9 @@ class RequestHardware:
             self._seek_ns[self.traffic.disks[direction]] = [disk.config.seek for disk in cell.disks]
         self._network_links = np.flatnonzero(np.isin(links.classes, (NIC, RACK, CORE, ZONE)))
         self.traffic.links["is_between_switches"][: len(links.classes)] = np.isin(links.classes, (RACK, CORE, ZONE))
+        # By server that has lately been declared dead: its part of ``stale_locations``.
+        self._of_dead: dict[int, Ints] = {}
+        cell.on_dead.append(self._note_dead)
         self.note_cluster()
         self.note_cpus()
         self.note_speeds()
@@ -191,9 +194,27 @@ class RequestHardware:
                 min(self._keepalive_ns, self._config.client.data_deadline) if is_cut_off else waits_ns
             )
             machines[server].is_cut_off = is_cut_off
+        self._note_stale_locations()
+
+    def _note_dead(self, server: int, groups: Numbers) -> None:
+        self.traffic.machines[server].listed_until_ns = self._datacenter.sim.now
+        self._of_dead[server] = groups.astype(np.int64) * self._cell.view.count + server
+
+    def _note_stale_locations(self) -> None:
+        """List the pieces that are not where the master, or the cache of a client, says."""
+        cell = self._cell
+        listed_until_ns = self.traffic.machines["listed_until_ns"]
+        listed_until_ns[self.traffic.silent] = NEVER
+        oldest_ns = self._datacenter.sim.now - self._config.client.location_cache_ttl
+        self._of_dead = {
+            server: keys
+            for server, keys in self._of_dead.items()
+            if listed_until_ns[server] >= oldest_ns and not cell.view.alive[server]
+        }
         count = sum(len(groups) for server in cell.silent for groups in cell.unreported.get(server, ()))
-        if count != len(self.traffic.unreported):
-            self.traffic = self.traffic._replace(unreported=cell.list_unreported())
+        if count + sum(map(len, self._of_dead.values())) != len(self.traffic.stale_locations):
+            keys = np.sort(np.concatenate([cell.list_unreported(), *self._of_dead.values()]))
+            self.traffic = self.traffic._replace(stale_locations=keys)
 
     def _note_masters(self) -> None:
         """Take over which masters can log. Those always form a quorum, and a lost leader is replaced at once."""
