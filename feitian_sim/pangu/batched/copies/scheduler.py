@@ -22,7 +22,7 @@ from feitian_sim.pangu.batched.copies.allocation import BATCH, is_network_ample
 from feitian_sim.pangu.batched.copies.backfills import Backfills
 from feitian_sim.pangu.batched.copies.changes import measure_running
 from feitian_sim.pangu.batched.copies.speeds import LinkSpeeds
-from feitian_sim.pangu.batched.copies.state import CHOICES, DRAIN, LANES, REPAIR, Copies, Copy, Lane, LogRow
+from feitian_sim.pangu.batched.copies.state import CHOICES, DRAIN, FAILING, LANES, REPAIR, Copies, Copy, Lane, LogRow
 from feitian_sim.pangu.batched.copies.targets import Targets
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table import table_loops
@@ -142,6 +142,17 @@ class Scheduler:
         parts.append(steps["row"][steps["is_ready"] & (steps["lane"] != REPAIR)])
         parts.append(running["group"][running["lane"] != REPAIR])
         return sum(map(self._table.weigh, parts))
+
+    def estimate_repair_ns(self) -> float:
+        """Return how long the open repairs will take at the speed of the running ones; 0 if none is transferring."""
+        rows = self.copies.heap_rows[: self.running_count]
+        running = self.copies.running
+        rows = rows[(running["lane"][rows] == REPAIR) & (running["phase"][rows] != FAILING)]
+        if not len(rows):
+            return 0.0
+        spans_ns = running["transfer_end_ns"][rows] - running["transfer_start_ns"][rows] + running["dispatch_ns"][rows]
+        copies_per_ns = np.cumsum(running["remaining"][rows] / np.maximum(spans_ns, 1))[-1]
+        return float(self._table.counts.open_groups / copies_per_ns)
 
     def limit_durations_s(self) -> tuple[float, ...]:
         """Return the seconds for which each of :data:`..repair_limits.LIMITS` has been the bottleneck so far."""

@@ -89,6 +89,14 @@ def is_scattered(copies: Copies, copy: Copy) -> bool:
 
 
 @inlined
+def _can_pool(copies: Copies, link_number: int) -> bool:
+    """Return whether a link is in a pool, and fast enough that the pool can stand for it."""
+    link = copies.links[link_number]
+    pool = copies.links[link.pool]
+    return link.pool != link_number and link.capacity * pool.members > _STRAGGLER_RATIO * pool.capacity > 0
+
+
+@inlined
 def _name_contention(link: Link, limit: int) -> int:
     """Return the limit to name for a wait on a link: the clients if they take more of it than other copies do."""
     on_same_link = 1 + (link.copy_count - 1) / link.members
@@ -110,10 +118,9 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
     leg.streams = copy.parallel
     link = copies.links[own_link]
     if is_scattered(copies, copy) and link.pool != own_link:
-        pool = copies.links[link.pool]
-        if link.capacity * pool.members > _STRAGGLER_RATIO * pool.capacity > 0:
+        if _can_pool(copies, own_link):
             leg.link = link.pool
-            link = pool
+            link = copies.links[link.pool]
         else:
             leg.streams = 1.0
     leg.seek_streams = leg.streams * weigh_stream(size_bytes)
@@ -536,13 +543,16 @@ def estimate_latest_end_ns(copies: Copies, copy: Copy, open_ns: int) -> int:
     If a link has carried n of the lane's N rows in the last ``open_ns``, the busiest of N / n such links has about
     ``sqrt(2 n ln(N / n))`` rows above the mean (Raab and Steger, Balls into bins, 1998). These first take its idle time.
     Fixed groups are sampled evenly, and leave only the coarseness of a group's rows. One real copy of each row does not
-    count, because the real system has that granularity too.
+    count, because the real system has that granularity too. Nor does a single disk or NIC of a scattered row: the rows
+    that chance has crowded there spread over its pool as soon as slots are free.
     """
     end_ns = 0
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.leg_count):
         leg = copies.legs[number]
         link = copies.links[leg.link]
+        if copies.lanes[copy.lane].is_scattered and _can_pool(copies, leg.link):
+            continue
         # The leg of a straggler carries only a part of the row.
         if link.capacity > 0 and leg.streams == copy.parallel and copy.rounds > 0:
             row_ns = compute_duration_ns((copy.weight - 1) * leg.work_bytes / copy.rounds, link.capacity)
@@ -551,6 +561,8 @@ def estimate_latest_end_ns(copies: Copies, copy: Copy, open_ns: int) -> int:
             if copies.lanes[REPAIR].is_scattered:
                 rows = max(1.0, busy_ns / max(1, row_ns))
                 excess_rows = math.sqrt(2 * rows * math.log(max(1.0, copies.lanes[copy.lane].weighted_rows / rows)))
+                # The real copies have such an excess too, of sqrt(weight) copies for each of these rows.
+                excess_rows *= (copy.weight - math.sqrt(copy.weight)) / (copy.weight - 1)
             end_ns = max(end_ns, leg.end_ns + max(row_ns, int(excess_rows * row_ns - (open_ns - busy_ns))))
     return end_ns
 

@@ -7,7 +7,7 @@ the *window*, and weights its requests by the inverse.
 
 The loop's clock stands still between windows. So each window starts from the queues that the last one left: it needs no
 warm-up, and a backlog is kept. Part of the budget is reserved for longer windows after each change, and while a backlog
-grows or shrinks.
+grows or shrinks. A repair gets a part of its own, spread over its expected time, however long the rest of the run is.
 
 The rate of a closed load is not known in advance: each window is sized by the rate in the last ones. After a change the
 segments start short, and are simulated in full until the load has settled (:mod:`.settling`).
@@ -59,6 +59,9 @@ TESTED_BUSY_IN_REPAIR = 0.6
 #: The share of the budget for longer windows, and the part of what is left of it that one change gets.
 _RESERVE = 0.3
 _PER_CHANGE = 1 / 8
+#: The share of the budget for repairs, and the part of what is left of it that one repair gets.
+_FOR_REPAIRS = 0.4
+_PER_REPAIR = 1 / 2
 #: A request with more disk accesses than this takes more of the budget, in proportion.
 _ACCESSES = 16
 #: Transients of closed loads may take this share of the budget in addition, and a first segment this share.
@@ -165,6 +168,11 @@ class Requests:
         self._is_windowed = False
         self._reserve = _RESERVE * self._budget
         self._extra = 0.0
+        # What is left for later repairs and for the present one, and the share of its time that this covers.
+        self._repairs_budget = _FOR_REPAIRS * self._budget
+        self._repair_budget = 0.0
+        self._repair_share = 0.0
+        self._repair_started_ns = 0
         self._settling_budget = _SETTLING * config.request_budget
         # The fastest that a copy can be, in bits a second.
         disk_rate = max(disk.config.read_bandwidth for disk in cell.disks)
@@ -296,7 +304,25 @@ class Requests:
         """The share of the remaining time that the remaining budget covers."""
         if not self._is_windowed or not self._active():
             return 1.0
-        return min(1.0, max(self._budget, self._config.request_budget / 1000) / max(1.0, self._expected(self._done_ns)))
+        even_share = max(self._budget, self._config.request_budget / 1000) / max(1.0, self._expected(self._done_ns))
+        return min(1.0, max(even_share, self._repair_share))
+
+    def _plan_repair_share(self) -> None:
+        """Spread the budget of the present repair over the rest of it."""
+        left_ns = self._cell.scheduler.estimate_repair_ns() if self._is_windowed else 0.0
+        if not left_ns:
+            self._repairs_budget += self._repair_budget
+            self._repair_budget = 0.0
+            self._repair_share = 0.0
+            return
+        if not self._repair_share:
+            self._repair_started_ns = self._sim.now
+            self._repair_budget = _PER_REPAIR * min(self._repairs_budget, max(0.0, self._budget))
+            self._repairs_budget -= self._repair_budget
+        # The last copies may take far longer than the present speed suggests.
+        end_ns = self._sim.now + int(min(max(left_ns, self._sim.now - self._repair_started_ns), self._duration_ns))
+        expected = self._expected(self._sim.now) - self._expected(end_ns)
+        self._repair_share = min(1.0, max(1.0, self._repair_budget) / max(1.0, expected))
 
     def _catch_up(self) -> None:
         """End the present segment now."""
@@ -339,6 +365,7 @@ class Requests:
             self._budget -= share * cost
         else:
             self._budget -= cost
+        self._repair_budget = max(0.0, self._repair_budget - self._repair_share * whole)
         self.hardware.account(window_ns, count, weight)
         self._dropped += weight * np.c_[loads["dropped"], [load.without_file for load in self._loads]]
         for number, load in enumerate(self._loads):
@@ -515,9 +542,10 @@ class Requests:
         delays_ns = []
         if not self._active() and not self.hardware.traffic.progress.timers:
             return
+        self._plan_repair_share()
         # Without a reserve, more segments would only split the same requests.
         # A closed load needs short segments to measure its rate.
-        if (self._is_windowed and self._extra > _ACCESSES) or self._cell.silent or self._closed:
+        if (self._is_windowed and self._extra > _ACCESSES) or self._cell.silent or self._closed or self._repair_share:
             delays_ns.append(max(self._choose_first_segment_ns(), (self._sim.now - self._changed_ns) // 3))
         if copies_start or self._is_copying or self._noted_copies:
             tick_ns = int(min(self._copy_tick_ns() / self._share(), self._duration_ns))
