@@ -9,12 +9,15 @@ from __future__ import annotations
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown
 from feitian_sim.hardware.sharing import SPARE_PIECES
 from feitian_sim.kernel.compiled import inlined
+from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched.copies.state import TARGET, ClientLoad, Copies, Copy, Leg
 from feitian_sim.pangu.batched.record import Rows
 
 #: Shares of time stay between these, so that neither an idle nor a saturated link divides by zero.
 _MIN_SHARE = 1e-9
 MAX_SHARE = 0.99
+#: The master's command, the target's request to its source, and their replies each cross two NICs.
+_NIC_CROSSINGS = 8
 
 
 def _compute_overflow(fills: float, drains: float, cycles: float) -> float:
@@ -140,6 +143,26 @@ def _estimate_beside_flows_ns(copies: Copies, copy: Copy, legs: Rows[Leg], sourc
     return between_ns / (1 - source_time * source_loss - target_time * target_loss + overlap)
 
 
+@inlined
+def _add_use(copies: Copies, leg: Leg, flow_ns: float) -> float:
+    """Count a leg whose flow takes ``flow_ns`` in the use of its disk, and return that use. Its rivals may be faster."""
+    link = copies.links[leg.link]
+    at_same_rate = compute_fair_ns(copies, leg) / flow_ns
+    leg.use = min(1.0, at_same_rate) / _count_transfers(copies, leg)
+    link.use += leg.streams * leg.use
+    return max(at_same_rate, leg.use + (link.use - leg.use) / link.members * copies.progress.transfer_ratio)
+
+
+def estimate_message_wait_ns(copies: Copies, legs: Rows[Leg]) -> float:
+    """Return how long the messages of a copy wait for flows of clients, if all NICs are as busy as those of its legs."""
+    total_ns = 0.0
+    nics = 0
+    for number in range(len(legs)):
+        total_ns += copies.clients[legs[number].own_link].message_wait_ns
+        nics += int(legs[number].limit == limits.NICS)
+    return _NIC_CROSSINGS * total_ns / max(1, nics)
+
+
 def compute_stretch(copies: Copies, copy: Copy, legs: Rows[Leg]) -> float:
     """Return ``Copy.stretch`` for a copy that reads on ``legs``. Each source has a flow, and the slowest decides."""
     source = TARGET
@@ -161,7 +184,9 @@ def compute_stretch(copies: Copies, copy: Copy, legs: Rows[Leg]) -> float:
     for number in range(len(legs)):
         leg = legs[number]
         clients = copies.clients[leg.own_link]
-        if leg.side in (source, TARGET) and clients.queue_ratio > _MIN_SHARE:
-            add_stall(copy, clients, min(MAX_SHARE, compute_fair_ns(copies, leg) / unloaded_ns + clients.flow_ratio))
+        if clients.queue_ratio > _MIN_SHARE:
+            use = _add_use(copies, leg, unloaded_ns)
+            if leg.side in (source, TARGET):
+                add_stall(copy, clients, min(MAX_SHARE, use + clients.flow_ratio))
     flow_ns = _estimate_beside_flows_ns(copies, copy, legs, source, unloaded_ns)
     return max(1.0, flow_ns / max(1 - copy.stalled_ratio, copy.owed_ratio) / slowest_leg_ns)

@@ -235,6 +235,8 @@ class Link(Record):
     stalled_streams: float
     #: The real copies that have a leg here, also one that has ended.
     copy_count: float
+    #: The sum of their ``Leg.use``.
+    use: float
     #: The bytes per ns and the share of the link's time that copies get, as set at the last change.
     rate: float
     time_ratio: float
@@ -272,6 +274,8 @@ class Leg(Record):
     seek_streams: float
     #: It holds its share this many times as long as its bytes need (``Copy.stretch``).
     stretch: float
+    #: The share of a disk that one of its streams takes between stalls; 0 without clients there.
+    use: float
     #: 0 while it is active.
     end_ns: int
     #: Its duration without other transfers, and the limit that its link counts as.
@@ -311,6 +315,8 @@ class ClientLoad(Record):
     #: The share that one flow of a client can take, and the weight of a copy over that of such a flow.
     peak_ratio: float
     copy_weight: float
+    #: The mean time for which a message waits for a piece of such a flow; 0 on other links than NICs.
+    message_wait_ns: float
     #: What such a flow counts as for the seeks of a disk.
     seek_streams: float
 

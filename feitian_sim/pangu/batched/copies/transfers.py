@@ -24,7 +24,7 @@ from feitian_sim.pangu.batched.copies.shares import (
     measure_served_ratio,
     stretch_leg,
 )
-from feitian_sim.pangu.batched.copies.stalls import compute_stretch
+from feitian_sim.pangu.batched.copies.stalls import compute_stretch, estimate_message_wait_ns
 from feitian_sim.pangu.batched.copies.state import (
     DOWN,
     FAILING,
@@ -115,6 +115,7 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
     leg.own_link = own_link
     leg.side = TARGET
     leg.stretch = 1.0
+    leg.use = 0.0
     leg.streams = copy.parallel
     link = copies.links[own_link]
     if is_scattered(copies, copy) and link.pool != own_link:
@@ -166,6 +167,7 @@ def release_legs(copies: Copies, copy: Copy) -> None:
         leg = copies.legs[number]
         link = copies.links[leg.link]
         link.copy_count -= leg.streams
+        link.use -= leg.streams * leg.use
         if not leg.end_ns:
             cancel_leg(link, copies.legs, number, get_link_time_ns(copies))
     copy.leg_count = 0
@@ -385,9 +387,13 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
     """Lengthen the reads of a copy, which has no other legs yet, by their stalls."""
     copy.read_leg_count = copy.leg_count
     first = get_first_leg(copies, copy)
-    copy.stretch = (
-        compute_stretch(copies, copy, copies.legs[first : first + copy.leg_count]) if len(copies.clients) else 1.0
-    )
+    copy.stretch = 1.0
+    if len(copies.clients):
+        legs = copies.legs[first : first + copy.leg_count]
+        copy.stretch = compute_stretch(copies, copy, legs)
+        wait_ns = estimate_message_wait_ns(copies, legs)
+        copy.idle_ns += int(wait_ns)
+        copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
     for number in range(first, first + copy.leg_count if copy.stretch > 1 else first):
         leg = copies.legs[number]
         leg.alone_ns = _stretch(copy, leg.alone_ns)

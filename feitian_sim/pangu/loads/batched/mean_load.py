@@ -83,6 +83,12 @@ class MeanLoad:
         capacity = self._network.links.capacity
         flow_rate = min(capacity[links].max() for links in (self.heads, copies.nic_links, copies.rack_links))
         clients["peak_ratio"] = np.divide(flow_rate, capacity, out=np.ones(count), where=capacity > flow_rate)
+        # By link: the mean rest of a piece that a NIC is sending.
+        self._residual_ns = np.zeros(count)
+        if self._network.sharing:
+            self._residual_ns[copies.nic_links] = (
+                self._network.sharing.nic_quantum / 2 * SECOND / capacity[copies.nic_links]
+            )
         cell.scheduler.copies = copies._replace(clients=clients)
         # Decaying sums by link: its work, and the work and the requests of the whole cluster in the same windows.
         self._work = np.zeros((len(WORK_ROWS), count))
@@ -198,6 +204,7 @@ class MeanLoad:
         clients["flow_ratio"] = (busy - work[QUEUE_NS]) * np.where(self._is_disk, 1.0, self._flow_share)
         clients["accesses_per_piece"] = work[ACCESSES] * self._piece_ns
         clients["small_per_piece"] = per_piece
+        clients["message_wait_ns"] = np.minimum(clients["flow_ratio"], 1.0) * self._residual_ns
         clients["owed_ratio"] = owed
         clients["copy_weight"] = weight
         self._cell.scheduler.set_available(np.maximum((1.0 - busy) / (1.0 + interrupted * returns), floor))
