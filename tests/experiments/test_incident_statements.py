@@ -87,7 +87,7 @@ def test_each_crash_has_its_own_detection():
 @pytest.mark.parametrize(("under_replicated", "end_s"), [(2, 60.0), (3, None)])
 def test_lost_chunks_leave_no_repair_unfinished(under_replicated, end_s):
     run = _build_crash(
-        pangu_at_risk=_facts(time_s=[10.0], since_s=[10.0], at_risk=[1]),
+        pangu_at_risk=_facts(time_s=[10.0], since_s=[10.0], groups=[1]),
         pangu_survival=_facts(time_s=[100.0], lost=[2], under_replicated=[under_replicated]),
     )
     assert [link.end_s for link in timeline(run, {})[2:]] == [end_s, end_s]

@@ -11,7 +11,8 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any
 
-from feitian_sim.kernel import KIB, MIB
+from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
+from feitian_sim.kernel import KIB, MIB, SECOND
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.redundancy import redundancy_from
 from tests.tools.accuracy.differential import BATCHED, EXPLICIT
@@ -54,9 +55,13 @@ def draw_saturated_repair(random: Random) -> Node:
         cluster["network"] = {"kind": "tree", "uplink": f"{link_mbit}Mbit/s"}
     devices = {"disks": servers * disks, "nics": servers, "uplinks": racks - 1}[bottleneck]
 
-    def compute_work_s(size_bytes: float) -> float:
+    def compute_work_s(size_bytes: int, kind: str = "read") -> float:
         """Return the time that a transfer takes of a device of the bottleneck."""
-        return _SEEK_S + size_bytes / _DISK_BYTES_PER_S if bottleneck == "disks" else size_bytes * 8e-6 / link_mbit
+        if bottleneck != "disks":
+            return size_bytes * 8e-6 / link_mbit
+        # A write also syncs, and a large transfer alternates with the streams of about four copies.
+        slowdown = compute_stream_slowdown(4 + weigh_stream(size_bytes), int(_SEEK_S * SECOND))
+        return _SEEK_S * (2 if kind == "write" else 1) + slowdown * size_bytes / _DISK_BYTES_PER_S
 
     chunk_bytes = (64 if bottleneck == "disks" else random.choice((8, 16))) * MIB
     copies = max(_MIN_PIECES, _WAVES * servers * disks) // scheme.data_count
@@ -69,18 +74,20 @@ def draw_saturated_repair(random: Random) -> Node:
     for kind in kinds:
         work_s = busy_ratio * devices / len(kinds)
         sizes = [size * KIB for size in (64, 256, 1024, 2048, 4096, 8192, 16384, 32768)]
-        affordable = [size for size in sizes if len(kinds) * work_s * repair_s / compute_work_s(size) <= _MAX_ACCESSES]
+        affordable = [
+            size for size in sizes if len(kinds) * work_s * repair_s / compute_work_s(size, kind) <= _MAX_ACCESSES
+        ]
         piece_bytes = min(chunk_bytes, random.choice(affordable[kind == "write" :][:3] or sizes[-1:]))
         pieces = scheme.width if kind == "write" else 1
         # The load meets the silent servers before they are declared dead, and outlasts most repairs.
         start_s = max(_FAULT_S + 1, _FAULT_S + _TIMEOUT_S - 4 * math.ceil(repair_s / 30))
-        load: Node = {"kind": kind, "start": f"{start_s}s", "stop": f"{_FAULT_S + _TIMEOUT_S + 2 * repair_s:.1f}s"}
+        load: Node = {"kind": kind, "start": f"{start_s}s", "stop": f"{_FAULT_S + _TIMEOUT_S + 1.5 * repair_s:.1f}s"}
         if kind == "read":
             load |= {"read_size": f"{piece_bytes}B", "class": random.choice(("normal", "normal", "online"))}
         else:
             load["file_size"] = f"{piece_bytes * scheme.data_count}B"
         if random.random() < 0.5:
-            load["arrival"] = {"kind": "poisson", "rate": f"{work_s / pieces / compute_work_s(piece_bytes):.2f}/s"}
+            load["arrival"] = {"kind": "poisson", "rate": f"{work_s / pieces / compute_work_s(piece_bytes, kind):.2f}/s"}
         else:
             load["clients"] = math.ceil(random.uniform(1, 3) * work_s / pieces)
         loads.append(load)

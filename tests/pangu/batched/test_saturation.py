@@ -1,0 +1,105 @@
+"""Repairs that fill the hardware: against physical bounds, the explicit model, and runs without weights."""
+
+from __future__ import annotations
+
+from statistics import fmean
+
+import pytest
+
+from feitian_sim.kernel.shortfall import Refined
+from feitian_sim.scenario import load
+from tests.support.paths import TESTS
+from tests.tools.accuracy.trial import Run, simulate
+
+pytestmark = pytest.mark.slow
+
+REPAIR_S = "pangu.restore_after_detection_s"
+UNWEIGHTED = "pangu.max_pieces=100000000"
+
+
+def run(case: str, *settings: str) -> Run:
+    """Run a case, which must need neither a second attempt nor withhold anything."""
+    finished = simulate(load(TESTS / "data" / "saturation" / f"{case}.yaml", settings))
+    assert not finished.result.shortfalls
+    assert not finished.result.tables.count(Refined.kind)
+    return finished
+
+
+def measure_mean(metric: str, case: str, *settings: str, seeds: int = 2) -> float:
+    return fmean(run(case, *settings, f"seed={seed}").metrics[metric] for seed in range(1, seeds + 1))
+
+
+def test_repair_gets_what_open_reads_leave_of_the_uplinks():
+    metrics = run("repair-and-reads-exceed-uplinks").metrics
+    bound_s = metrics["pangu.repaired_bytes"] / (9 * 1.25e9 - 4000 * 2**20)
+    assert 0.99 * bound_s < metrics[REPAIR_S] < 1.1 * bound_s
+
+
+@pytest.mark.parametrize("readers", [16, 48])
+def test_closed_readers_and_copies_share_the_uplinks_by_weight(readers):
+    """A reader has the weight of four copies, of which 192 run. The readers start after the detection."""
+    finished = run("saturated-uplinks-withhold-results", f"load[0].clients={readers}", "load[0].start=21s")
+    readers_ratio = 4 * readers / (4 * readers + 192)
+    (read_bytes_per_s,) = (value for key, value in finished.quantities.items() if key[0] == "throughput in repair")
+    repair_bytes_per_s = finished.metrics["pangu.repair_bytes_per_s"]
+    assert read_bytes_per_s + repair_bytes_per_s <= 500e6
+    assert read_bytes_per_s == pytest.approx(readers_ratio * 500e6, rel=0.15)
+    assert repair_bytes_per_s == pytest.approx((1 - readers_ratio) * 500e6, rel=0.15)
+
+
+def test_backfills_beside_writes_take_as_long_in_both_models():
+    delay_s = 30
+    explicit_s = measure_mean(REPAIR_S, "ceph-repair-beside-writes", "pangu.model=explicit") - delay_s
+    batched_s = measure_mean(REPAIR_S, "ceph-repair-beside-writes", "pangu.model=batched") - delay_s
+    assert batched_s == pytest.approx(explicit_s, rel=0.1)
+
+
+def test_repair_on_loaded_disks_takes_as_long_in_both_models():
+    explicit_s = run("repair-on-loaded-disks", "pangu.model=explicit").metrics[REPAIR_S]
+    assert run("repair-on-loaded-disks").metrics[REPAIR_S] == pytest.approx(explicit_s, rel=0.12)
+
+
+def test_cached_locations_send_readers_to_dead_servers_during_the_repair():
+    """Each client forgets a timeout after a second, but keeps the locations for a minute."""
+    settings = "pangu.client.avoid=1s", "warmup=35s", "duration=55s"
+    assert run("saturated-uplinks-withhold-results", *settings).metrics["pangu.read_latency_s.p99"] > 5
+    expired = run("saturated-uplinks-withhold-results", *settings, "pangu.client.location_cache_ttl=1s")
+    assert expired.metrics["pangu.read_latency_s.p99"] < 2
+
+
+def test_weights_do_not_change_the_rise_of_latency_during_repair():
+    case = "weighted-rows-raise-repair-latency"
+    before_s = run(case, "faults=[]", "duration=10s").metrics["pangu.read_latency_s.p99"]
+    single_s = run(case, UNWEIGHTED).metrics["pangu.repair_read_latency_s.p99"]
+    weighted_s = run(case).metrics["pangu.repair_read_latency_s.p99"]
+    assert weighted_s - before_s == pytest.approx(single_s - before_s, rel=0.2)
+
+
+def test_weights_do_not_lengthen_a_drain():
+    single_s = measure_mean("pangu.drain_s.max", "weighted-drain-too-slow")
+    weighted_s = measure_mean("pangu.drain_s.max", "weighted-drain-too-slow", "pangu.max_pieces=102400")
+    assert weighted_s == pytest.approx(single_s, rel=0.1)
+
+
+def test_the_loss_of_a_disk_needs_no_finer_rows():
+    single_s = run("row-check-false-alarm", UNWEIGHTED).metrics[REPAIR_S]
+    assert run("row-check-false-alarm").metrics[REPAIR_S] == pytest.approx(single_s, rel=0.06)
+
+
+def test_a_short_repair_in_a_long_run_has_enough_requests():
+    """An even share of the budget would give the repair's minute 30 requests."""
+    reads = "load=[{kind: read, read_size: 64KiB, arrival: {kind: poisson, rate: 2000/s}}]"
+    metrics = run("row-check-false-alarm", reads, "pangu.request_budget=20000", UNWEIGHTED).metrics
+    assert "pangu.repair_read_latency_s.p99" in metrics
+
+
+@pytest.mark.parametrize("model", ["explicit", "batched"])
+def test_placing_by_fill_beats_placing_at_random_for_concurrent_writers(model):
+    """The fullest of ten disks ends the job. At random, it gets about a fifth more than its share of 480 chunks."""
+    study = (
+        "fuxi.job_completion_s.mean",
+        "models-rank-placements-differently",
+        f"pangu.model={model}",
+        f"fuxi.model={model}",
+    )
+    assert measure_mean(*study, "pangu.placement=pangu") < measure_mean(*study, "pangu.placement=rack-spread")

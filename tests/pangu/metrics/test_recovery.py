@@ -1,0 +1,76 @@
+"""The recovery metrics of both models count only the time in which replicas are missing."""
+
+from __future__ import annotations
+
+import pytest
+
+from feitian_sim.scenario import build, load
+from tests.support.paths import TESTS
+
+CASES = TESTS / "data" / "saturation"
+REPAIR_S = "pangu.restore_after_detection_s"
+SMALL = "pangu.dataset.bytes=10GB"
+MODELS = pytest.mark.parametrize("model", ["pangu.model=batched", "pangu.model=explicit"])
+
+
+def measure(case: str, *settings: str) -> dict[str, float]:
+    return build(load(CASES / f"{case}.yaml", settings)).run().metrics
+
+
+@MODELS
+def test_the_death_of_an_empty_server_is_no_repair(model):
+    undetected = measure("repair-time-counts-idle-hours", model, SMALL, "faults[1].duration=1m")
+    declared_dead = measure("repair-time-counts-idle-hours", model, SMALL)
+    assert declared_dead[REPAIR_S] < declared_dead["pangu.time_at_risk_s"]
+    for metric in (REPAIR_S, "pangu.repair_bytes_per_s"):
+        assert declared_dead[metric] == pytest.approx(undetected[metric], rel=0.1)
+
+
+@MODELS
+def test_requests_between_two_repairs_are_not_during_repair(model):
+    reads = "load=[{kind: read, read_size: 4KiB, start: 5h, limit: 5, arrival: {kind: poisson, rate: 1/s}}]"
+    metrics = measure("repair-time-counts-idle-hours", model, SMALL, reads)
+    assert metrics["pangu.read_latency_s.count"] == 5
+    assert not metrics.get("pangu.repair_read_latency_s.count")
+
+
+@MODELS
+def test_an_outage_leaves_each_chunk_of_two_replicas_with_one_copy(model):
+    outage = "faults=[{kind: process-pause, at: 1m, duration: 100s, target: {machine: r5/m2, role: pangu.chunkserver}}]"
+    metrics = measure("repair-time-counts-idle-hours", model, SMALL, outage, "pangu.replicas=2", "duration=5m")
+    assert metrics["pangu.groups_critical_max_count"] == metrics["pangu.groups_degraded_max_count"] > 10
+    assert metrics["pangu.critical_group_s"] == pytest.approx(100 * metrics["pangu.groups_critical_max_count"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("rows", ["pangu.max_pieces=1000000", "pangu.max_pieces=120000"])
+def test_priority_shortens_the_time_with_one_copy(rows):
+    """A share s of the copies goes to such chunks. Copied first, they wait for s / 2 of the repair on average."""
+    settings = rows, "pangu.heartbeat.timeout=10s"
+    priority = measure("time-with-one-copy-not-measured", *settings, "pangu.repair.order=priority")
+    chunks = priority["pangu.groups_critical_max_count"]
+    wait_s = 10 + chunks / priority["pangu.replicas_repaired_count"] / 2 * priority[REPAIR_S]
+    assert priority["pangu.critical_group_s"] == pytest.approx(chunks * wait_s, rel=0.2)
+    fifo = measure("time-with-one-copy-not-measured", *settings, "pangu.repair.order=fifo")
+    assert fifo["pangu.critical_group_s"] > 5 * priority["pangu.critical_group_s"]
+
+
+@pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
+def test_the_batched_counts_equal_a_scan_of_the_table(redundancy):
+    anywhere = "target: {role: pangu.chunkserver, mode: all}"
+    settings = (
+        "duration=1h",
+        f"pangu={{model: batched, redundancy: {redundancy}, dataset: {{bytes: 3GB}}, heartbeat: {{timeout: 2m}}}}",
+        f"faults=[{{kind: machine-crash, rate: 2/h, duration: 3m, {anywhere}}}, {{kind: disk-fail, rate: 0.1/h, {anywhere}}}]",
+        "load=[{kind: write, file_size: 1MiB, lifetime: 10m, arrival: {kind: poisson, rate: 1/min}}]",
+    )
+    platform = build(load(CASES / "repair-time-counts-idle-hours.yaml", settings))
+    table = platform.batched.cell.table
+
+    def compare() -> None:
+        by_missing = table.by_missing()
+        assert table.counts.degraded_groups == by_missing[1:].sum()
+        assert table.counts.critical_groups == by_missing[2:].sum()
+
+    platform.sim.probes.append(compare)
+    assert platform.run().metrics["pangu.critical_group_s"] > 0
