@@ -69,7 +69,7 @@ def test_cached_locations_send_readers_to_dead_servers_during_the_repair():
 
 def test_weights_do_not_change_the_rise_of_latency_during_repair():
     case = "weighted-rows-raise-repair-latency"
-    before_s = run(case, "faults=[]", "duration=10s").metrics["pangu.read_latency_s.p99"]
+    before_s = run(case, "faults=[]", "duration=1m").metrics["pangu.read_latency_s.p99"]
     single_s = run(case, UNWEIGHTED).metrics["pangu.repair_read_latency_s.p99"]
     weighted_s = run(case).metrics["pangu.repair_read_latency_s.p99"]
     assert weighted_s - before_s == pytest.approx(single_s - before_s, rel=0.2)

@@ -22,7 +22,7 @@ def _open(ends_as: str, what: str, start_s: float) -> dict[str, list[Any]]:
 
 def test_repairs_of_which_none_has_ended_have_a_rate_and_latencies():
     found = _measured(
-        pangu__server_dead={"time_s": [20.0], "server": ["m0"]},
+        pangu__server_dead={"time_s": [20.0], "server": ["m0"], "replicas": [5]},
         run__unfinished=_open("pangu.repair", "", 20.0),
         pangu__operation={
             "time_s": [10.0, 50.0], "start_s": [9.0, 47.0], "op": ["read"] * 2, "ok": [True] * 2, "size_bytes": [1, 1],

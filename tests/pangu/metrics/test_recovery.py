@@ -14,7 +14,7 @@ MODELS = pytest.mark.parametrize("model", ["pangu.model=batched", "pangu.model=e
 
 
 def measure(case: str, *settings: str) -> dict[str, float]:
-    return build(load(CASES / f"{case}.yaml", settings)).run().metrics
+    return build(load(CASES / f"{case}.yaml", ("sweep={}", *settings))).run().metrics
 
 
 @MODELS
@@ -61,10 +61,11 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy):
     settings = (
         "duration=1h",
         f"pangu={{model: batched, redundancy: {redundancy}, dataset: {{bytes: 3GB}}, heartbeat: {{timeout: 2m}}}}",
-        f"faults=[{{kind: machine-crash, rate: 2/h, duration: 3m, {anywhere}}}, {{kind: disk-fail, rate: 0.1/h, {anywhere}}}]",
+        f"faults=[{{kind: machine-crash, rate: 2/h, duration: 3m, {anywhere}}}, "
+        f"{{kind: disk-fail, rate: 0.1/h, {anywhere}}}]",
         "load=[{kind: write, file_size: 1MiB, lifetime: 10m, arrival: {kind: poisson, rate: 1/min}}]",
     )
-    platform = build(load(CASES / "repair-time-counts-idle-hours.yaml", settings))
+    platform = build(load(CASES / "repair-time-counts-idle-hours.yaml", ("sweep={}", *settings)))
     table = platform.batched.cell.table
 
     def compare() -> None:

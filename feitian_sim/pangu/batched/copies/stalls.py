@@ -6,18 +6,22 @@ at the rate of its slowest link, and clients are busy on each link at other time
 
 from __future__ import annotations
 
+from typing import TypeVar
+
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown
 from feitian_sim.hardware.sharing import SPARE_PIECES
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu import repair_limits as limits
+from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.copies.state import TARGET, ClientLoad, Copies, Copy, Leg
-from feitian_sim.pangu.batched.record import Rows
 
 #: Shares of time stay between these, so that neither an idle nor a saturated link divides by zero.
 _MIN_SHARE = 1e-9
 MAX_SHARE = 0.99
 #: The master's command, the target's request to its source, and their replies each cross two NICs.
 _NIC_CROSSINGS = 8
+
+_Ratio = TypeVar("_Ratio", float, Floats)
 
 
 def _compute_overflow(fills: float, drains: float, cycles: float) -> float:
@@ -35,6 +39,18 @@ def _compute_overflow(fills: float, drains: float, cycles: float) -> float:
     return slack * fills / ((fills + slack) * (growth if exponent > 0 else 1 / growth) - fills)
 
 
+@inlined
+def compute_interrupted_ratio(per_piece: _Ratio, return_pieces: _Ratio, use: float) -> _Ratio:
+    """Return the share of a transfer's pieces that follow a small access, and so need the head to return first.
+
+    ``per_piece``: those accesses in the time of a piece. A run of pieces ends with the one in which an access arrives,
+    or with the first if one arrives during the return. Poisson arrivals give 1 + exp(-exponent) use / per_piece pieces.
+    """
+    exponent = per_piece * (return_pieces + 0.5 / use)
+    arrivals = per_piece * (1 + exponent + exponent * exponent / 2)
+    return arrivals / (arrivals + use)
+
+
 def add_stall(copy: Copy, clients: ClientLoad, use: float) -> None:
     """Add the share of time for which a disk's queue stalls a copy, if bulk transfers want the share ``use``.
 
@@ -42,19 +58,24 @@ def add_stall(copy: Copy, clients: ClientLoad, use: float) -> None:
     on its disks add up, except where they overlap by more than that buffer. Bursts are on-off sources with the variance
     of Poisson arrivals, independent between disks. Times are in pieces.
     """
-    per_piece = clients.small_per_piece
     owed = clients.owed_ratio / use
-    returns = min(1.0, per_piece / (use + per_piece / 2)) * clients.return_pieces * use
+    returns = compute_interrupted_ratio(clients.small_per_piece, clients.return_pieces, use) * clients.return_pieces * use
     taken = min(MAX_SHARE, 1 - (1 - clients.queue_ratio) / (1 + returns))
     # The rate at which a burst ends, and with it a stall.
     ends = 2 * (1 - taken) * (1 - taken) * clients.accesses_per_piece / taken
     stalled = _compute_overflow(taken * use, (1 - taken) * (1 - use), ends / use) / use
-    stalled = max(0.0, min(stalled, taken * (1 - owed)))
+    # In a burst it keeps the share of its class, which lengthens the burst.
+    stalled = max(0.0, min(stalled, min(1.0, taken / (1 - clients.owed_ratio)) * (1 - owed)))
     before = copy.stalled_ratio
     # The overlap grows while this disk and an earlier one both stall the copy, and shrinks while neither does.
     overlap = _compute_overflow(before * stalled, (1 - before) * (1 - stalled), ends * (2 - before - stalled))
     copy.stalled_ratio = min(MAX_SHARE, before + stalled - overlap)
     copy.owed_ratio = min(copy.owed_ratio, owed)
+
+
+@inlined
+def _get_leg(copies: Copies, copy: Copy, position: int) -> Leg:
+    return copies.legs[copy.number * copies.settings.max_legs + position]
 
 
 @inlined
@@ -105,15 +126,15 @@ def _estimate_bursts(copies: Copies, leg: Leg, use: float) -> tuple[float, float
     return load / depth, max(0.0, 1 - (1 - depth) / slowdown / use)
 
 
-def _find_worst_bursts(copies: Copies, legs: Rows[Leg], side: int, flow_ns: float) -> tuple[float, float]:
+def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) -> tuple[float, float]:
     """Return the worst :func:`_estimate_bursts` on one side of a flow that takes ``flow_ns`` between bursts.
 
     The links of a side carry much the same flows of clients, so their bursts do not add up.
     """
     worst_time = 0.0
     worst_loss = 0.0
-    for number in range(len(legs)):
-        leg = legs[number]
+    for position in range(copy.leg_count):
+        leg = _get_leg(copies, copy, position)
         if leg.side == side:
             time_ratio, loss = _estimate_bursts(copies, leg, compute_fair_ns(copies, leg) / flow_ns)
             if time_ratio * loss > worst_time * worst_loss:
@@ -122,22 +143,22 @@ def _find_worst_bursts(copies: Copies, legs: Rows[Leg], side: int, flow_ns: floa
     return worst_time, worst_loss
 
 
-def _estimate_beside_flows_ns(copies: Copies, copy: Copy, legs: Rows[Leg], source: int, unloaded_ns: float) -> float:
+def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_ns: float) -> float:
     """Return the time of the flow from ``source`` beside the flows of clients. It takes ``unloaded_ns`` without them."""
-    source_time, source_loss = _find_worst_bursts(copies, legs, source, unloaded_ns)
-    target_time, target_loss = _find_worst_bursts(copies, legs, TARGET, unloaded_ns)
+    source_time, source_loss = _find_worst_bursts(copies, copy, source, unloaded_ns)
+    target_time, target_loss = _find_worst_bursts(copies, copy, TARGET, unloaded_ns)
     if not source_loss and not target_loss:
         return unloaded_ns
     # Between its bursts, it takes what its rivals leave while they have a burst on their other side.
     between_ns = float(copy.min_ns)
-    for number in range(len(legs)):
-        leg = legs[number]
+    for position in range(copy.leg_count):
+        leg = _get_leg(copies, copy, position)
         if leg.side in (source, TARGET):
             rivals_loss = source_time * source_loss if leg.side == TARGET else target_time * target_loss
             freed_ratio = rivals_loss * (1 - 1 / _count_transfers(copies, leg))
             between_ns = max(between_ns, compute_fair_ns(copies, leg) * (1 - freed_ratio))
-    source_time, source_loss = _find_worst_bursts(copies, legs, source, between_ns)
-    target_time, target_loss = _find_worst_bursts(copies, legs, TARGET, between_ns)
+    source_time, source_loss = _find_worst_bursts(copies, copy, source, between_ns)
+    target_time, target_loss = _find_worst_bursts(copies, copy, TARGET, between_ns)
     # While both sides have a burst, only the larger loss counts.
     overlap = source_time * target_time * min(source_loss, target_loss)
     return between_ns / (1 - source_time * source_loss - target_time * target_loss + overlap)
@@ -153,40 +174,40 @@ def _add_use(copies: Copies, leg: Leg, flow_ns: float) -> float:
     return max(at_same_rate, leg.use + (link.use - leg.use) / link.members * copies.progress.transfer_ratio)
 
 
-def estimate_message_wait_ns(copies: Copies, legs: Rows[Leg]) -> float:
+def estimate_message_wait_ns(copies: Copies, copy: Copy) -> float:
     """Return how long the messages of a copy wait for flows of clients, if all NICs are as busy as those of its legs."""
     total_ns = 0.0
     nics = 0
-    for number in range(len(legs)):
-        total_ns += copies.clients[legs[number].own_link].message_wait_ns
-        nics += int(legs[number].limit == limits.NICS)
+    for position in range(copy.leg_count):
+        total_ns += copies.clients[_get_leg(copies, copy, position).own_link].message_wait_ns
+        nics += int(_get_leg(copies, copy, position).limit == limits.NICS)
     return _NIC_CROSSINGS * total_ns / max(1, nics)
 
 
-def compute_stretch(copies: Copies, copy: Copy, legs: Rows[Leg]) -> float:
-    """Return ``Copy.stretch`` for a copy that reads on ``legs``. Each source has a flow, and the slowest decides."""
+def compute_stretch(copies: Copies, copy: Copy) -> float:
+    """Return ``Copy.stretch`` for a copy that has only its reading legs. Its slowest source decides."""
     source = TARGET
     source_ns = 0.0
     slowest_leg_ns = float(copy.min_ns)
-    for number in range(len(legs)):
-        leg = legs[number]
+    for position in range(copy.leg_count):
+        leg = _get_leg(copies, copy, position)
         leg_ns = compute_fair_ns(copies, leg) / copies.links[leg.link].available_ratio
         slowest_leg_ns = max(slowest_leg_ns, leg_ns)
         if leg.side != TARGET and leg_ns > source_ns:
             source = leg.side
             source_ns = leg_ns
     unloaded_ns = float(copy.min_ns)
-    for number in range(len(legs)):
-        if legs[number].side in (source, TARGET):
-            unloaded_ns = max(unloaded_ns, compute_fair_ns(copies, legs[number]))
+    for position in range(copy.leg_count):
+        if _get_leg(copies, copy, position).side in (source, TARGET):
+            unloaded_ns = max(unloaded_ns, compute_fair_ns(copies, _get_leg(copies, copy, position)))
     copy.stalled_ratio = 0.0
     copy.owed_ratio = 1.0
-    for number in range(len(legs)):
-        leg = legs[number]
+    for position in range(copy.leg_count):
+        leg = _get_leg(copies, copy, position)
         clients = copies.clients[leg.own_link]
         if clients.queue_ratio > _MIN_SHARE:
             use = _add_use(copies, leg, unloaded_ns)
             if leg.side in (source, TARGET):
                 add_stall(copy, clients, min(MAX_SHARE, use + clients.flow_ratio))
-    flow_ns = _estimate_beside_flows_ns(copies, copy, legs, source, unloaded_ns)
+    flow_ns = _estimate_beside_flows_ns(copies, copy, source, unloaded_ns)
     return max(1.0, flow_ns / max(1 - copy.stalled_ratio, copy.owed_ratio) / slowest_leg_ns)

@@ -389,9 +389,8 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
     first = get_first_leg(copies, copy)
     copy.stretch = 1.0
     if len(copies.clients):
-        legs = copies.legs[first : first + copy.leg_count]
-        copy.stretch = compute_stretch(copies, copy, legs)
-        wait_ns = estimate_message_wait_ns(copies, legs)
+        copy.stretch = compute_stretch(copies, copy)
+        wait_ns = estimate_message_wait_ns(copies, copy)
         copy.idle_ns += int(wait_ns)
         copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
     for number in range(first, first + copy.leg_count if copy.stretch > 1 else first):

@@ -18,6 +18,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.copies.stalls import compute_interrupted_ratio
 from feitian_sim.pangu.batched.copies.state import DOWN, HEAD, NO_LINK, READ, UP, WRITE, ClientLoad
 
 #: The part of each link is estimated from about this many requests, which gives an error of 7 %.
@@ -194,7 +195,7 @@ class MeanLoad:
         # A copy needs positioning for each piece that follows a small access, as all do on a saturated disk.
         returns = clients["return_pieces"]
         per_piece = work[SMALL_ACCESSES] * self._piece_ns
-        interrupted = np.minimum(1.0, per_piece / (1.0 + per_piece / 2))
+        interrupted = compute_interrupted_ratio(per_piece, returns, use=1.0)
         # Small requests leave the share of the copies' class. Each flow competes by itself.
         ratio = self._class_ratio
         owed = ratio / (1.0 + ratio) / (1.0 + np.minimum(1.0, per_piece / ratio) * returns)
