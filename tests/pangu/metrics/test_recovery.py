@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.scenario import build, load
 from tests.support.paths import TESTS
 
@@ -56,7 +57,7 @@ def test_priority_shortens_the_time_with_one_copy(rows):
 
 
 @pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
-def test_the_batched_counts_equal_a_scan_of_the_table(redundancy):
+def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
     anywhere = "target: {role: pangu.chunkserver, mode: all}"
     settings = (
         "duration=1h",
@@ -65,13 +66,14 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy):
         f"{{kind: disk-fail, rate: 0.1/h, {anywhere}}}]",
         "load=[{kind: write, file_size: 1MiB, lifetime: 10m, arrival: {kind: poisson, rate: 1/min}}]",
     )
-    platform = build(load(CASES / "repair-time-counts-idle-hours.yaml", ("sweep={}", *settings)))
-    table = platform.batched.cell.table
+    by_missing = GroupTable.by_missing
 
-    def compare() -> None:
-        by_missing = table.by_missing()
-        assert table.counts.degraded_groups == by_missing[1:].sum()
-        assert table.counts.critical_groups == by_missing[2:].sum()
+    def compare(table: GroupTable):
+        counts = by_missing(table)
+        assert table.counts.degraded_groups == counts[1:].sum()
+        assert table.counts.critical_groups == counts[2:].sum()
+        return counts
 
-    platform.sim.probes.append(compare)
-    assert platform.run().metrics["pangu.critical_group_s"] > 0
+    # Each sample scans the table.
+    monkeypatch.setattr(GroupTable, "by_missing", compare)
+    assert measure("repair-time-counts-idle-hours", *settings)["pangu.critical_group_s"] > 0
