@@ -103,7 +103,7 @@ def test_legs_end_as_in_a_stepped_processor_sharing_queue(seed, members):
     work_bytes = random.integers(20, 300, count)
     cancels = np.where(random.random(count) < 0.3, starts + work_bytes // 2, -1)
     link = Link.allocate(1, capacity=1 / step_ns, available_ratio=1.0, members=members)[0]
-    legs = Leg.allocate(count, work_bytes=work_bytes, streams=1.0)
+    legs = Leg.allocate(count, work_bytes=work_bytes, streams=1.0, stretch=1.0)
     left_bytes = work_bytes.astype(float)
     ends = np.zeros(count)
     estimates = np.zeros(count)

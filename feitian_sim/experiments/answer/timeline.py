@@ -18,6 +18,7 @@ from feitian_sim.experiments.bottleneck import MAX_ELECTION_S
 from feitian_sim.experiments.results.rollout_history import rollouts_of
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
 from feitian_sim.kernel.number_format import counted, format_seconds
+from feitian_sim.pangu.metrics import recovery
 from feitian_sim.pangu.metrics.moves import summarize_moves
 from feitian_sim.runtime.incident import Incident, Span, first_time, last_time, overall_span, waves
 from feitian_sim.runtime.load_requests import LoadRequests
@@ -264,7 +265,7 @@ def _pangu(incident: Incident) -> Iterator[Span]:
     repairs = incident.after("pangu.repair")
     lost = int(incident.run.last("pangu.survival", "lost") or 0)
     # Lost chunks stay below full redundancy for good, but no repair waits for them.
-    has_only_losses = lost > 0 and lost == incident.run.last("pangu.survival", "under_replicated")
+    has_only_losses = recovery.has_only_losses(incident.run)
     if len(at_risk):
         cause = "until all replicas exist, even if misplaced" if len(misplaced) else "until full redundancy"
         if has_only_losses:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Column, Tables, rows
-from feitian_sim.pangu.facts import REPAIR, AtRisk, MasterReady, Repair, ServerDead
+from feitian_sim.pangu.facts import REPAIR, AtRisk, MasterReady, Repair, ServerDead, Survival
 
 #: The facts by which a master detects a loss.
 DETECTIONS = (ServerDead.kind, "pangu.replicas_lost", "pangu.corruption_found", "pangu.missing_replicas_found")
@@ -38,6 +38,12 @@ def _find_next_s(times_s: Column, from_s: Column) -> Column:
     return next_s
 
 
+def has_only_losses(tables: Tables) -> bool:
+    """Return whether the run ends with lost chunks, and no others below full redundancy. A master may wait for them."""
+    lost = tables.last(Survival.kind, "lost")
+    return bool(lost) and lost == tables.last(Survival.kind, "under_replicated")
+
+
 def find_repair_periods_s(tables: Tables) -> Column:
     """Return the periods from each detection of a loss until no repair waits or runs.
 
@@ -45,7 +51,7 @@ def find_repair_periods_s(tables: Tables) -> Column:
     """
     queued_s = tables.column(Repair.kind, "queued_s")
     ended_s = tables.column(Repair.kind, "time_s")
-    if (unfinished := tables.durations(None, Repair.kind)) is not None:
+    if (unfinished := tables.durations(None, Repair.kind)) is not None and not has_only_losses(tables):
         queued_s = np.append(queued_s, tables.duration_s - unfinished.open.max())
         ended_s = np.append(ended_s, np.inf)
     if not len(queued_s):

@@ -77,3 +77,11 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
     # Each sample scans the table.
     monkeypatch.setattr(GroupTable, "by_missing", compare)
     assert measure("repair-time-counts-idle-hours", *settings)["pangu.critical_group_s"] > 0
+
+
+@MODELS
+def test_lost_chunks_do_not_dilute_the_throughput_of_repair(model):
+    loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: [r3/m2, r4/m2, r5/m2], mode: all}}]"
+    metrics = measure("repair-time-counts-idle-hours", model, SMALL, loss, "pangu.replicas=2")
+    assert metrics["pangu.chunks_lost"] > 0
+    assert metrics["pangu.repaired_bytes"] / metrics["pangu.repair_bytes_per_s"] < 120
