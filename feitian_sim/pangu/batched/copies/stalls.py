@@ -6,6 +6,7 @@ at the rate of its slowest link, and clients are busy on each link at other time
 
 from __future__ import annotations
 
+import math
 from typing import TypeVar
 
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown
@@ -14,6 +15,7 @@ from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched.arrays import Floats
 from feitian_sim.pangu.batched.copies.state import TARGET, ClientLoad, Copies, Copy, Leg
+from feitian_sim.pangu.batched.table.pieces import count_bits
 
 #: Shares of time stay between these, so that neither an idle nor a saturated link divides by zero.
 _MIN_SHARE = 1e-9
@@ -126,13 +128,15 @@ def _estimate_bursts(copies: Copies, leg: Leg, use: float) -> tuple[float, float
     return load / depth, max(0.0, 1 - (1 - depth) / slowdown / use)
 
 
-def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) -> tuple[float, float]:
+def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) -> tuple[float, float, float]:
     """Return the worst :func:`_estimate_bursts` on one side of a flow that takes ``flow_ns`` between bursts.
 
-    The links of a side carry much the same flows of clients, so their bursts do not add up.
+    The third value is the flows of clients that start on that link in a nanosecond. The links of a side carry much the
+    same flows, so their bursts do not add up.
     """
     worst_time = 0.0
     worst_loss = 0.0
+    arrivals_per_ns = 0.0
     for position in range(copy.leg_count):
         leg = _get_leg(copies, copy, position)
         if leg.side == side:
@@ -140,13 +144,15 @@ def _find_worst_bursts(copies: Copies, copy: Copy, side: int, flow_ns: float) ->
             if time_ratio * loss > worst_time * worst_loss:
                 worst_time = time_ratio
                 worst_loss = loss
-    return worst_time, worst_loss
+                clients = copies.clients[leg.own_link]
+                arrivals_per_ns = clients.flow_ratio * copies.links[leg.own_link].capacity / max(1.0, clients.flow_bytes)
+    return worst_time, worst_loss, arrivals_per_ns
 
 
 def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_ns: float) -> float:
     """Return the time of the flow from ``source`` beside the flows of clients. It takes ``unloaded_ns`` without them."""
-    source_time, source_loss = _find_worst_bursts(copies, copy, source, unloaded_ns)
-    target_time, target_loss = _find_worst_bursts(copies, copy, TARGET, unloaded_ns)
+    source_time, source_loss, _ = _find_worst_bursts(copies, copy, source, unloaded_ns)
+    target_time, target_loss, _ = _find_worst_bursts(copies, copy, TARGET, unloaded_ns)
     if not source_loss and not target_loss:
         return unloaded_ns
     # Between its bursts, it takes what its rivals leave while they have a burst on their other side.
@@ -157,11 +163,18 @@ def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_
             rivals_loss = source_time * source_loss if leg.side == TARGET else target_time * target_loss
             freed_ratio = rivals_loss * (1 - 1 / _count_transfers(copies, leg))
             between_ns = max(between_ns, compute_fair_ns(copies, leg) * (1 - freed_ratio))
-    source_time, source_loss = _find_worst_bursts(copies, copy, source, between_ns)
-    target_time, target_loss = _find_worst_bursts(copies, copy, TARGET, between_ns)
+    source_time, source_loss, arrivals_per_ns = _find_worst_bursts(copies, copy, source, between_ns)
+    target_time, target_loss, _ = _find_worst_bursts(copies, copy, TARGET, between_ns)
     # While both sides have a burst, only the larger loss counts.
     overlap = source_time * target_time * min(source_loss, target_loss)
-    return between_ns / (1 - source_time * source_loss - target_time * target_loss + overlap)
+    left_ratio = 1 - source_time * source_loss - target_time * target_loss + overlap
+    mean_ns = between_ns / left_ratio
+    # A rebuild waits for the last of its k flows, which is up to (k - 1) / sqrt(2 k - 1) standard deviations late
+    # (Hartley and David, Ann. Math. Statist. 1954). The clients' flows that each meets are a Poisson count.
+    sources = count_bits(copy.source_mask)
+    meetings = max(1.0, arrivals_per_ns * mean_ns / max(1.0, copy.rounds))
+    deviation_ratio = source_time * source_loss / left_ratio / math.sqrt(meetings)
+    return mean_ns * (1 + deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1))
 
 
 @inlined

@@ -317,7 +317,8 @@ class ClientLoad(Record):
     copy_weight: float
     #: The mean time for which a message waits for a piece of such a flow; 0 on other links than NICs.
     message_wait_ns: float
-    #: What such a flow counts as for the seeks of a disk.
+    #: The size of such a flow, and what it counts as for the seeks of a disk.
+    flow_bytes: float
     seek_streams: float
 
 

@@ -122,7 +122,9 @@ class MeanLoad:
             self._class_ratio = self._network.weights["background"] * _sum_in_order(shares / weights)
             self._flow_share = _sum_in_order(shares * [not demand.is_inline for demand in active])
             streams = [weigh_stream(int(demand.piece_bytes)) for demand in active]
-            self._cell.scheduler.copies.clients["seek_streams"] = _sum_in_order(shares * streams)
+            clients = self._cell.scheduler.copies.clients
+            clients["flow_bytes"] = _sum_in_order(shares * [demand.piece_bytes for demand in active])
+            clients["seek_streams"] = _sum_in_order(shares * streams)
         self.apply()
         return _sum_in_order(work[BUSY_NS, self.heads]) / len(self.heads)
 
