@@ -157,6 +157,9 @@ class RepairPlanner(Component):
         self.limit_at_last_start = 0
         self._live: _Live | None = None
         self._needs_sorting = False
+        # The entries of the queues when none could start. They are scanned again only after a clone has ended, a server
+        # has changed or more are queued, and not for each request of a client.
+        self._stalled_at: int | None = None
         # Servers to avoid for each chunk that is still under-replicated: those of its failed clones, and silent ones.
         self._tried: dict[int, dict[int, None]] = {}
         # For each such chunk, the target of each clone that failed through no known fault of a source.
@@ -310,6 +313,7 @@ class RepairPlanner(Component):
 
     def note_servers(self) -> None:
         """Call this when a server of the view has died or returned, or its number of disks has changed."""
+        self._stalled_at = None
         self._live = None
 
     def _count_live(self) -> _Live:
@@ -453,10 +457,14 @@ class RepairPlanner(Component):
         self._ripen(now_ns)
         if not any(self._queues) or not self.may_start(now_ns) or len(self._running) >= self.limit:
             return None
+        if self._stalled_at == self._count_entries():
+            return None
+        self._stalled_at = None
         if self._needs_sorting:
             self._needs_sorting = False
             self._queues = [deque(sorted(queue)) for queue in self._queues]
         checked = 0
+        waits_for_writer = False
         self._kept, self._awaited = {}, {}
         for left, queue in enumerate(self._queues):
             self._kept.update(self._awaited)
@@ -472,6 +480,7 @@ class RepairPlanner(Component):
                     clone = self._plan(self._choose_piece(chunk), now_ns)
                 else:
                     self._defer(_BEING_WRITTEN)
+                    waits_for_writer = True
                 if clone is None and chunk not in self._blocked:
                     checked += 1
                     skipped.append(chunk)
@@ -482,7 +491,12 @@ class RepairPlanner(Component):
                 self._in_fifo.update(skipped)
             if clone is not None:
                 return clone
+        if self._running and not waits_for_writer:
+            self._stalled_at = self._count_entries()
         return None
+
+    def _count_entries(self) -> int:
+        return sum(map(len, self._queues))
 
     def _choose_piece(self, chunk: int) -> int:
         """Return the chunk, or in place of a piece on a dead server, which may return, a destroyed one of its stripe."""
@@ -504,6 +518,7 @@ class RepairPlanner(Component):
         ``at_fault`` lists the source servers that failed while an erasure-coded fragment was rebuilt.
         """
         clone = self._running.pop(chunk, None)
+        self._stalled_at = None
         if clone is not None:
             for source in clone.sources:
                 self._view.clones_out[source] -= 1
