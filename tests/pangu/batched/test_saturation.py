@@ -59,6 +59,14 @@ def test_repair_on_loaded_disks_takes_as_long_in_both_models():
     assert run("repair-on-loaded-disks").metrics[REPAIR_S] == pytest.approx(explicit_s, rel=0.12)
 
 
+def test_small_writes_wait_as_long_for_copies_that_fill_their_disks():
+    """The head returns to a copy between a write and its sync."""
+    settings = "load=[{kind: write, file_size: 256KiB, start: 13s, clients: 1}]", "duration=21s"
+    metric = "pangu.write_latency_s.mean"
+    explicit_s = run("repair-on-loaded-disks", *settings, "pangu.model=explicit").metrics[metric]
+    assert run("repair-on-loaded-disks", *settings).metrics[metric] == pytest.approx(explicit_s, rel=0.1)
+
+
 def test_cached_locations_send_readers_to_dead_servers_during_the_repair():
     """Each client forgets a timeout after a second, but keeps the locations for a minute."""
     settings = "pangu.client.avoid=1s", "warmup=35s", "duration=55s"

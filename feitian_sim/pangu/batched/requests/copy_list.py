@@ -73,9 +73,13 @@ def _scatter(table: Table, copies: Copies, traffic: Traffic, link: int, disk: in
 
 
 @inlined
-def _compute_allowed_ns(copies: Copies, leg: Leg) -> float:
-    """Return the time of a leg at its fair share beside flows. Small requests stall a transfer, and change no rate."""
-    return compute_fair_ns(copies, leg) / (1 - compute_flow_ratio(copies, leg))
+def _compute_allowed_ns(copies: Copies, copy: Copy, leg: Leg) -> float:
+    """Return the time of a leg's bytes at its fair share beside flows.
+
+    Its own positioning and small requests only pause a transfer, and do not change its rate.
+    """
+    moving_ratio = 1 - copy.rounds * copies.links[leg.link].positioning_bytes / max(1.0, leg.work_bytes)
+    return moving_ratio * compute_fair_ns(copies, leg) / (1 - compute_flow_ratio(copies, leg))
 
 
 def _list_path(
@@ -86,11 +90,11 @@ def _list_path(
     start = first + copy.read_leg_count if source == TARGET else first
     end = first + (copy.leg_count if source == TARGET else copy.read_leg_count)
     slowest = -1
-    slowest_ns = 1.0 if source == TARGET else float(copy.min_ns)
+    slowest_ns = 1.0 if source == TARGET else max(1.0, copy.min_ns - copy.rounds * copies.seek_ns[copy.target_disk])
     second_ns = slowest_ns
     for number in range(start, end):
         if copies.legs[number].side in (source, TARGET):
-            allowed_ns = _compute_allowed_ns(copies, copies.legs[number])
+            allowed_ns = _compute_allowed_ns(copies, copy, copies.legs[number])
             second_ns = max(second_ns, min(slowest_ns, allowed_ns))
             if allowed_ns > slowest_ns:
                 slowest = number

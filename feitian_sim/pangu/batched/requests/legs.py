@@ -26,6 +26,7 @@ from feitian_sim.pangu.batched.requests.state import (
     BACKING_OFF,
     BLOCKED,
     CALL_FAILED,
+    COMMITTING,
     ENDING,
     FLOWING,
     ONLINE,
@@ -147,7 +148,10 @@ def start_leg(
     if not _is_inline(traffic, leg):
         leg.ready_ns = max(leg.ready_ns, now_ns + path_ns)
     release(traffic, leg)
-    return primary_ns + secondaries_ns
+    # One way of one of its two calls passes on the clock, since a disk turns back to its bulk transfers in that pause.
+    has_commit = leg.is_write and data_count(table) == 1 and not leg.is_in_memory
+    leg.commit_ns = (primary_ns + secondaries_ns) // 4 if has_commit else 0
+    return primary_ns + secondaries_ns - leg.commit_ns
 
 
 @inlined
@@ -236,7 +240,10 @@ def continue_leg(table: Table, traffic: Traffic, leg: Leg) -> bool:
         _start_moving(traffic, leg)
     elif state == SENDING and leg.hops_done < leg.hop_count:
         send_message(traffic, leg)
-    elif state == FLOWING and leg.is_write and not leg.is_in_memory:
+    elif state == FLOWING and leg.commit_ns:
+        leg.state = COMMITTING
+        schedule(traffic, leg.number, now_ns + leg.commit_ns)
+    elif state in (FLOWING, COMMITTING) and leg.is_write and not leg.is_in_memory:
         leg.state = ENDING
         leg.ready_ns = now_ns
         for position in range(leg.disk_count):

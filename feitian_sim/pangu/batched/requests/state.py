@@ -28,7 +28,8 @@ WAITED = 1
 CALL_FAILED = 2
 # States of a leg: moving data, serving the master's log, the pause of a closed load's client, and waiting for a timer
 # that also runs between windows.
-POSITIONING, FLOWING, SENDING, ENDING, LOG_SYNCING, LOG_REPLYING, THINKING, BLOCKED, TIMING_OUT, BACKING_OFF = range(10)
+POSITIONING, FLOWING, SENDING, COMMITTING, ENDING, LOG_SYNCING, LOG_REPLYING, THINKING = range(8)
+BLOCKED, TIMING_OUT, BACKING_OFF = range(8, 11)
 # Outcomes, and the sums in a bin: requests simulated, requests represented, and their latency and bytes.
 OK, DEGRADED, UNAVAILABLE, TIMED_OUT, FULL = range(OUTCOMES := 5)
 SIMULATED, COUNT, LATENCY_NS, SIZE_BYTES = range(4)
@@ -231,6 +232,8 @@ class Leg(Record):
     is_write: bool
     #: Whether its data comes from the server's memory, or goes only there.
     is_in_memory: bool
+    #: The time that the commit of a write takes to reach its replicas, which then sync.
+    commit_ns: int
     traffic_class: int
     size_bytes: int
     #: Its rows in ``Traffic.leg_disks`` and ``Traffic.hops``.
