@@ -172,9 +172,11 @@ def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_
     # A rebuild waits for the last of its k flows, which is up to (k - 1) / sqrt(2 k - 1) standard deviations late
     # (Hartley and David, Ann. Math. Statist. 1954). The clients' flows that each meets are a Poisson count.
     sources = count_bits(copy.source_mask)
-    meetings = max(1.0, arrivals_per_ns * mean_ns / max(1.0, copy.rounds))
+    round_ns = mean_ns / max(1.0, copy.rounds)
+    meetings = max(1.0, arrivals_per_ns * round_ns)
     deviation_ratio = source_time * source_loss / left_ratio / math.sqrt(meetings)
-    return mean_ns * (1 + deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1))
+    copy.late_ns = round_ns * deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1)
+    return mean_ns
 
 
 @inlined
@@ -198,7 +200,7 @@ def estimate_message_wait_ns(copies: Copies, copy: Copy) -> float:
 
 
 def compute_stretch(copies: Copies, copy: Copy) -> float:
-    """Return ``Copy.stretch`` for a copy that has only its reading legs. Its slowest source decides."""
+    """Return ``Copy.stretch`` for a copy that has only its reading legs, by its slowest source. Sets ``late_ns``."""
     source = TARGET
     source_ns = 0.0
     slowest_leg_ns = float(copy.min_ns)
@@ -213,6 +215,7 @@ def compute_stretch(copies: Copies, copy: Copy) -> float:
     for position in range(copy.leg_count):
         if _get_leg(copies, copy, position).side in (source, TARGET):
             unloaded_ns = max(unloaded_ns, compute_fair_ns(copies, _get_leg(copies, copy, position)))
+    copy.late_ns = 0.0
     copy.stalled_ratio = 0.0
     copy.owed_ratio = 1.0
     for position in range(copy.leg_count):

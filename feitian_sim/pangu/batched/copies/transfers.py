@@ -390,7 +390,7 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
     copy.stretch = 1.0
     if len(copies.clients):
         copy.stretch = compute_stretch(copies, copy)
-        wait_ns = estimate_message_wait_ns(copies, copy)
+        wait_ns = copy.late_ns + estimate_message_wait_ns(copies, copy)
         copy.idle_ns += int(wait_ns)
         copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
     for number in range(first, first + copy.leg_count if copy.stretch > 1 else first):
