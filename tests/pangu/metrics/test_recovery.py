@@ -85,3 +85,17 @@ def test_lost_chunks_do_not_dilute_the_throughput_of_repair(model):
     metrics = measure("repair-time-counts-idle-hours", model, SMALL, loss, "pangu.replicas=2")
     assert metrics["pangu.chunks_lost"] > 0
     assert metrics["pangu.repaired_bytes"] / metrics["pangu.repair_bytes_per_s"] < 120
+
+
+@pytest.mark.slow
+def test_a_failed_copy_of_a_last_replica_does_not_wait_for_the_whole_repair():
+    """The first copies read from a second server that is silent, and are retried after its death."""
+    settings = (
+        "sweep={}",
+        "cluster={racks: 6, machines_per_rack: 3, machine: {disks: 12, nic: 1Gbit/s}}",
+        "pangu={model: batched, dataset: {bytes: 2TB}, heartbeat: {timeout: 30s}, repair: {per_cluster: 1000}}",
+        "faults=[{kind: machine-loss, at: 10s, target: {machine: r4/m2}}, "
+        "{kind: machine-loss, at: 14s, target: {machine: r5/m2}}]",
+    )
+    repairs = build(load(CASES / "time-with-one-copy-not-measured.yaml", settings)).run().tables.columns("pangu.repair")
+    assert repairs["time_s"][repairs["copies_left"] == 1].max() < 0.5 * repairs["time_s"].max()

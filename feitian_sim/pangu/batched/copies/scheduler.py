@@ -27,7 +27,18 @@ from feitian_sim.pangu.batched.copies.targets import Targets
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.state import BACK, DELAYED, IDLE, PARKED, PLACE_BITS, PLANNED, QUEUES, RETRIED, RIPE
+from feitian_sim.pangu.batched.table.state import (
+    BACK,
+    DEAD,
+    DELAYED,
+    IDLE,
+    PARKED,
+    PLACE_BITS,
+    PLANNED,
+    QUEUES,
+    RETRIED,
+    RIPE,
+)
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 
@@ -437,7 +448,19 @@ class Scheduler:
         if self._backfills is not None:
             self._backfills.has_deferred |= self._backfills.has_moves
         self._queue(np.array([group], dtype=np.int32), BACK)
-        self._run()
+        if self._outranks_batch(group):
+            self._plan_again()
+        else:
+            self._run()
+
+    def _outranks_batch(self, group: int) -> bool:
+        """Return whether a queued group has priority over the last planned repair, behind which it would wait."""
+        planned, _ = self.get_planned(REPAIR)
+        if self._config.order != "priority" or not len(planned):
+            return False
+        table = self._table.arrays
+        missing, missing_of_last = (table.disk_states[table.disks[[group, planned[-1]]]] >= DEAD).sum(axis=1)
+        return bool(missing > missing_of_last)
 
     # Batches
 
