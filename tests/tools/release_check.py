@@ -41,18 +41,18 @@ class Step:
 
 #: The steps that most often lead to a fix come first, since a fix makes earlier results stale.
 STEPS: Mapping[str, Step] = {
-    "wheel": Step(("make", "wheel-smoke"), _CODE, minutes=4),
+    "wheel": Step(("make", "wheel-smoke"), _CODE, minutes=3),
     # A count, unlike a time, gives the same cases everywhere.
-    "fuzz": Step(("make", "fuzz", "ARGS=-n 250"), _TOOLS, minutes=4),
+    "fuzz": Step(("make", "fuzz", "ARGS=-n 250"), _TOOLS, minutes=6),
     "accuracy": Step(("make", "accuracy", "ARGS=-n 72"), _TOOLS, minutes=10),
-    "bottlenecks": Step(("make", "bottlenecks", "ARGS=-n 60"), _TOOLS, minutes=5),
+    "bottlenecks": Step(("make", "bottlenecks", "ARGS=-n 60"), _TOOLS, minutes=3),
     "plans": Step(("make", "plans", "ARGS=-n 12"), _TOOLS, minutes=6),
-    "comparisons": Step(("make", "comparisons", "ARGS=-n 30"), _TOOLS, minutes=5),
+    "comparisons": Step(("make", "comparisons", "ARGS=-n 30"), _TOOLS, minutes=3),
     "checks": Step(("make", "checks", "ARGS=--seeds 10"), _CODE, minutes=15),
     "mutants": Step(
         ("make", "mutants", "ARGS=--known-seeds --no-shrink --resume"), (*_CODE, "tests/tools/mutants"), minutes=17
     ),
-    "examples": Step(("make", "examples"), (*_CODE, "tests/tools/examples.py"), needs_data=True, minutes=66),
+    "examples": Step(("make", "examples"), (*_CODE, "tests/tools/examples.py"), needs_data=True, minutes=68),
     "determinism": Step(("make", "determinism"), (*_CODE, "tests/tools/determinism"), minutes=2),
     "validate": Step(("make", "validate"), (*_CODE, "tests/tools/validations.py"), needs_data=True, minutes=25),
     "bench": Step(("make", "bench"), (*_CODE, "tests/tools/benchmarks"), needs_data=True, minutes=20),
