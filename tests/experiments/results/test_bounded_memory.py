@@ -150,7 +150,11 @@ def _peak_bytes(work: Callable[[], object]) -> int:
 @pytest.mark.parametrize(
     ("text", "kind"), [(READS, "pangu.operation"), (TABLE_READS, "ots.operation")], ids=["pangu", "ots"]
 )
-def test_metrics_summary_and_figures_take_under_50_bytes_a_request(text: str, kind: str, tmp_path: Path) -> None:
+def test_metrics_summary_and_figures_take_under_50_bytes_a_request(
+    text: str, kind: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # These tables stand for ones that are too long to be held.
+    monkeypatch.setattr(columns, "_MAX_HELD_ROWS", columns.BLOCK_ROWS)
     loaded = load_text(text)
     name, windows = loaded.scenario.load[0].name, np.arange(101.0)
 
