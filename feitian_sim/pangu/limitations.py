@@ -43,11 +43,6 @@ def _writes_small_files_to_busy_disks(run: MeasuredRun) -> bool:
     return has_small_pieces and not run.has_only_ssds and run.utilization("disk") > BUSY
 
 
-def _count_failures(run: MeasuredRun) -> float:
-    # The disks of a lost machine count as failed, too.
-    return run.value("hardware.machine_crashes_count") or run.value("hardware.disks_failed_count")
-
-
 def _stops_above_the_minimum(run: MeasuredRun) -> bool:
     pangu = run.scenario.pangu
     servers = run.scenario.cluster.server_count - run.value("hardware.machine_crashes_count")
@@ -89,9 +84,6 @@ def _rebuilds_several_pieces(run: MeasuredRun) -> bool:
         return False
     # Over a long run, pieces that are lost one after the other also outnumber the stripes that are degraded at once.
     is_one_incident = run.duration_s <= _MAX_INCIDENT_S
-    if run.scenario.is_batched:
-        # It does not count degraded stripes.
-        return is_one_incident and _count_failures(run) > 1
     has_more_pieces = is_one_incident and run.value("pangu.replicas_repaired_count") > 1.1 * stripes
     return has_more_pieces or run.value("pangu.groups_critical_max_count") > stripes / 4
 
