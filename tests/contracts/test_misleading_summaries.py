@@ -122,4 +122,4 @@ def test_check_says_that_its_faults_end_before_the_database_starts(tmp_path: Pat
 
 
 def test_run_warns_of_a_load_that_had_no_time_for_a_request():
-    assert any("rds-rows completed nothing" in warning for warning in _run("duration=8s", text=_RDS).warnings)
+    assert any("rds-rows completed nothing" in warning for warning in _run("duration=8.5s", text=_RDS).warnings)
