@@ -174,8 +174,9 @@ def _estimate_beside_flows_ns(copies: Copies, copy: Copy, source: int, unloaded_
     sources = count_bits(copy.source_mask)
     round_ns = mean_ns / max(1.0, copy.rounds)
     meetings = max(1.0, arrivals_per_ns * round_ns)
-    deviation_ratio = source_time * source_loss / left_ratio / math.sqrt(meetings)
-    copy.late_ns = round_ns * deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1)
+    # Near saturation, the time in a processor-sharing queue is exponential: its deviation equals its mean.
+    deviation_ratio = min(1.0, source_time * source_loss / left_ratio / math.sqrt(meetings))
+    copy.late_ratio = deviation_ratio * (sources - 1) / math.sqrt(2 * sources - 1)
     return mean_ns
 
 
@@ -200,7 +201,7 @@ def estimate_message_wait_ns(copies: Copies, copy: Copy) -> float:
 
 
 def compute_stretch(copies: Copies, copy: Copy) -> float:
-    """Return ``Copy.stretch`` for a copy that has only its reading legs, by its slowest source. Sets ``late_ns``."""
+    """Return ``Copy.stretch`` for a copy that has only its reading legs, and set its ``late_ratio``."""
     source = TARGET
     source_ns = 0.0
     slowest_leg_ns = float(copy.min_ns)
@@ -215,7 +216,6 @@ def compute_stretch(copies: Copies, copy: Copy) -> float:
     for position in range(copy.leg_count):
         if _get_leg(copies, copy, position).side in (source, TARGET):
             unloaded_ns = max(unloaded_ns, compute_fair_ns(copies, _get_leg(copies, copy, position)))
-    copy.late_ns = 0.0
     copy.stalled_ratio = 0.0
     copy.owed_ratio = 1.0
     for position in range(copy.leg_count):

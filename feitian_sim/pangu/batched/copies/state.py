@@ -207,8 +207,8 @@ class Copy(Record):
     busiest_limit: int
     #: The factor by which its reads take longer, because clients stall it on each link at other times.
     stretch: float
-    #: How long a round then waits for its last source. The others have freed their links.
-    late_ns: float
+    #: The share of that time for which it then waits for its last source. The others have freed their links.
+    late_ratio: float
     #: The share of the time for which small requests stall it, and the share of its rate that they leave at least.
     stalled_ratio: float
     owed_ratio: float

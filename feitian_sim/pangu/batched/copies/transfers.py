@@ -388,9 +388,10 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
     copy.read_leg_count = copy.leg_count
     first = get_first_leg(copies, copy)
     copy.stretch = 1.0
+    copy.late_ratio = 0.0
     if len(copies.clients):
         copy.stretch = compute_stretch(copies, copy)
-        wait_ns = copy.late_ns + estimate_message_wait_ns(copies, copy)
+        wait_ns = estimate_message_wait_ns(copies, copy)
         copy.idle_ns += int(wait_ns)
         copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
     for number in range(first, first + copy.leg_count if copy.stretch > 1 else first):
@@ -452,6 +453,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
 def start_write(table: Table, copies: Copies, copy: Copy) -> None:
     """Start writing a piece that has been read and decoded, and name the bottleneck again."""
     copy.phase = WRITING
+    copy.late_ratio = 0.0
     copy.transfer_start_ns = get_link_time_ns(copies)
     copy.remaining = 1.0
     copy.rounds = 1.0
@@ -504,6 +506,7 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     first = get_first_leg(copies, copy)
     for number in range(first, first + copy.leg_count):
         transfer_ns = max(transfer_ns, _estimate_leg_ns(copies, copy, number))
+    transfer_ns += int(copy.late_ratio * transfer_ns)
     copy.transfer_end_ns = copy.transfer_start_ns + transfer_ns
     if copy.phase == READING:
         return copy.transfer_end_ns + copy.decode_ns - copies.settings.lead_ns
