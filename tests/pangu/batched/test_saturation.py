@@ -61,8 +61,14 @@ def test_repair_on_loaded_disks_takes_as_long_in_both_models():
 
 def test_small_writes_wait_as_long_for_copies_that_fill_their_disks():
     """The head returns to a copy between a write and its sync."""
-    settings = "load=[{kind: write, file_size: 256KiB, start: 13s, clients: 1}]", "duration=21s"
-    settings += ("cluster.machine.disks=2", "pangu.repair.per_server=1", "pangu.replicas=2", "pangu.dataset.bytes=16GiB")
+    settings = (
+        "duration=19s",
+        "cluster={racks: 6, machines_per_rack: 3, machine: {disks: 2}, clients: {machines: 8}}",
+        # Each copy fills one disk of the backup tier, where each write has a replica.
+        "pangu.placement=tiered",
+        "pangu.dataset.bytes=40GB",
+        "load=[{kind: write, file_size: 256KiB, start: 13s, clients: 7}]",
+    )
     metric = "pangu.write_latency_s.mean"
     explicit_s = run("repair-on-loaded-disks", *settings, "pangu.model=explicit").metrics[metric]
     assert run("repair-on-loaded-disks", *settings).metrics[metric] == pytest.approx(explicit_s, rel=0.1)

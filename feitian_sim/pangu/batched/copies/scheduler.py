@@ -449,9 +449,19 @@ class Scheduler:
             self._backfills.has_deferred |= self._backfills.has_moves
         self._queue(np.array([group], dtype=np.int32), BACK)
         if self._outranks_batch(group):
+            self._plan_first()
+        self._run()
+
+    def _plan_first(self) -> None:
+        """Plan the most urgent queued repair, and put it before the batch."""
+        lane = self.lanes[REPAIR]
+        earlier = lane.end - lane.next
+        if earlier == self.copies.planned_groups.shape[1]:
             self._plan_again()
-        else:
-            self._run()
+            return
+        self._plan_repairs(max_count=1)
+        for planned in self.get_planned(REPAIR)[0], self.copies.planned_targets[REPAIR, lane.next : lane.end]:
+            planned[:] = np.roll(planned, len(planned) - earlier, axis=0)
 
     def _outranks_batch(self, group: int) -> bool:
         """Return whether a queued group has priority over the last planned repair, behind which it would wait."""
@@ -464,13 +474,13 @@ class Scheduler:
 
     # Batches
 
-    def _most_urgent(self) -> Numbers:
+    def _most_urgent(self, max_count: int) -> Numbers:
         """Dequeue the next batch of chunks or stripes to repair, by priority, and mark them as planned."""
         if self._needs_sorting:
             self._queues = [deque([np.sort(np.concatenate(queue))] if queue else ()) for queue in self._queues]
             self._needs_sorting = False
         parts = [np.zeros(0, dtype=np.int32)]
-        wanted = BATCH
+        wanted = max_count
         for place, queue in enumerate(self._queues, start=1):
             while queue and wanted > 0:
                 groups = queue.popleft()
@@ -479,7 +489,7 @@ class Scheduler:
                 taken = groups[:wanted].copy()
                 parts.append(taken[: table_loops.shift(self._table.arrays, taken, place, PLANNED)])
                 wanted -= len(parts[-1])
-            if wanted < BATCH:
+            if wanted < max_count:
                 # After their first piece these groups may still be more urgent than the next queue's.
                 wanted = min(wanted, 2 * self.lanes[REPAIR].max_active)
         return np.concatenate(parts)
@@ -501,8 +511,8 @@ class Scheduler:
         view.clones_in[:] = copies.incoming_repairs
         view.clones_out[:] = copies.taken_slots[REPAIR]
 
-    def _plan_repairs(self) -> None:
-        groups = self._most_urgent()
+    def _plan_repairs(self, max_count: int = BATCH) -> None:
+        groups = self._most_urgent(max_count)
         if len(groups):
             holders, found = self.described(groups, np.full(len(groups), -2))
             counts = found[:, 0]
