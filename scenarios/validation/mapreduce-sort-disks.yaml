@@ -69,6 +69,3 @@ validation:
       published: 891s
       tolerance: 10%
       source: section 5.3
-      known_gap:
-        simulated: 761.6s
-        reason: the minute that it takes to start the program on all machines is not simulated, nor are stragglers
