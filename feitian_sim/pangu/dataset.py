@@ -20,6 +20,7 @@ from feitian_sim.pangu.placement.disks import disks_by_rank
 from feitian_sim.pangu.placement.initial_fill import deal_to_groups, disk_targets, match_fill, stated_groups
 from feitian_sim.pangu.placement.leveling import level
 from feitian_sim.pangu.placement.policy import DISKS_FULL, PlacementImpossible, PlacementPolicy, Servers, chosen_many
+from feitian_sim.pangu.placement.shared_layout import choose_dataset_policy
 from feitian_sim.pangu.redundancy import Redundancy
 
 Ints = npt.NDArray[np.int64]
@@ -128,7 +129,8 @@ def preloaded(policy: PlacementPolicy, view: ClusterView, config: PanguConfig, s
         return view.disk_list.server[deal_to_groups(*stated, sizes)].astype(np.int32)
     sizes = round_up(sizes, config.allocation_unit)
     try:
-        rows = chosen_many(policy, view, len(sizes), config.scheme.width, stream, sizes)
+        placer = choose_dataset_policy(policy, view, config.scheme.width, stream, sizes)
+        rows = chosen_many(placer, view, len(sizes), config.scheme.width, stream, sizes)
     except PlacementImpossible as error:
         empty = view.copy()
         empty.used_bytes[:] = 0

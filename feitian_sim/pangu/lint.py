@@ -25,6 +25,8 @@ from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.pangu.spread_lint import (
     can_lose,
+    default_rule_keeps_own_methods,
+    own_methods_are_called,
     power_domains_are_not_zones,
     racks_are_to_spare,
     rule_can_be_kept,
@@ -282,6 +284,20 @@ def warn_of_uncoded_blocks(scenario: LintContext, subject: str) -> Iterator[Prob
         )
 
 
+def detector_receives_heartbeats(scenario: LintContext) -> Iterator[Problem]:
+    """Reject elided heartbeats if the failure detector needs each of them."""
+    pangu = scenario.config(PanguConfig)
+    if pangu is None or pangu.model == "batched" or not pangu.heartbeat.elide:
+        return
+    detector = scenario.create_policy("pangu.heartbeat.detector")
+    if detector is not None and detector.observes_heartbeats:
+        yield scenario.problem(
+            ("pangu", "heartbeat", "detector"),
+            f"{type(detector).__name__}.heartbeat needs every heartbeat as a message: "
+            "state pangu.heartbeat.elide: false, so that all variants share it",
+        )
+
+
 def options_have_an_effect(scenario: LintContext) -> Iterator[Problem]:
     """Warning: a key differs from its default, but the rest of Pangu's settings makes it ineffective."""
     pangu = scenario.config(PanguConfig)
@@ -336,6 +352,8 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
 
 ERRORS: tuple[LintRule, ...] = (
     rule_can_be_kept,
+    detector_receives_heartbeats,
+    default_rule_keeps_own_methods,
     added_kind_exists,
     dataset_fits,
     page_cache_fits,
@@ -344,6 +362,7 @@ ERRORS: tuple[LintRule, ...] = (
 )
 WARNINGS: tuple[LintRule, ...] = (
     racks_are_to_spare,
+    own_methods_are_called,
     rule_survives_a_domain,
     power_domains_are_not_zones,
     fill_is_reproduced,

@@ -91,6 +91,54 @@ def rule_can_be_kept(scenario: LintContext) -> Iterator[Problem]:
                 return
 
 
+def default_rule_keeps_own_methods(scenario: LintContext) -> Iterator[Problem]:
+    """Reject a spread rule that the user never stated, if it would bypass a method of the user's policy."""
+    pangu = scenario.config(PanguConfig)
+    if pangu is None or pangu.spread is not None or not scenario.is_valid(*_READS):
+        return
+    policy = _policy(scenario)
+    bypassed = _list_bypassed_methods(policy)
+    if not bypassed or not policy.spreads_over or "spreads_over" in policy.overridden:
+        return
+    if (rule := rule_of(scenario, pangu, pangu.scheme)) is not None:
+        yield scenario.problem(
+            ("pangu", "placement"),
+            f"on this cluster {type(policy).__name__} inherits the spread rule {rule}, which replaces its "
+            f"{' and '.join(bypassed)}: state pangu.spread, so that all variants share the rule, or set "
+            "`spreads_over = ()` in the class to run without it",
+        )
+
+
+def own_methods_are_called(scenario: LintContext) -> Iterator[Problem]:
+    """Warn of the decisions that a stated spread rule or a backfill takes from the user's policy."""
+    pangu = scenario.config(PanguConfig)
+    if pangu is None or not scenario.is_valid(*_READS):
+        return
+    policy = _policy(scenario)
+    name = type(policy).__name__
+    if pangu.spread is not None and (bypassed := _list_bypassed_methods(policy)):
+        message = f"pangu.spread replaces {' and '.join(bypassed)} of {name}; under a rule, the method chooser decides"
+        yield scenario.problem(("pangu", "placement"), message)
+    elif policy.has_custom_rule and policy.backfills and "backfills" not in policy.overridden:
+        yield scenario.problem(
+            ("pangu", "placement"),
+            f"{name} repairs by placement groups, as its parent does, so it does not choose the targets of their "
+            "repairs: override the property backfills with False to change that",
+        )
+
+
+def _list_bypassed_methods(policy: PlacementPolicy) -> list[str]:
+    """Return the user's methods whose decisions are lost under a spread rule."""
+    own = policy.overridden
+    bypassed = ["satisfied"]
+    if "chooser" not in own:
+        if type(policy).chooser is not PlacementPolicy.chooser:
+            bypassed += ["next_server", "place", "place_many"]
+        elif own.isdisjoint(("next_server", "place")):
+            bypassed.append("place_many")
+    return [name for name in bypassed if name in own]
+
+
 def _find_user_of_replicas(scenario: LintContext, pangu: PanguConfig) -> str | None:
     """Return the end of an error that says why data is replicated; None if all of it is coded on write."""
     if pangu.code is None:
@@ -217,7 +265,7 @@ def racks_are_to_spare(scenario: LintContext) -> Iterator[Problem]:
             f"chunk can have "
             f"its {pieces} on different racks; add a rack",
         )
-    elif racks < width and "rack" not in _policy(scenario).even_levels and not scenario.cluster.zone_names:
+    elif racks < width and "rack" not in _policy(scenario).spreads_over and not scenario.cluster.zone_names:
         # The other policies get the most even spread, which has a warning of its own.
         yield scenario.problem(
             ("cluster", "racks"),

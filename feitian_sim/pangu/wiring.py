@@ -130,8 +130,7 @@ class PanguCell:
         beat = config.heartbeat
         times = BeatTimes(sim, beat.every, beat.scan)
         self._active_master = ActiveMaster(sim, datacenter, self.masters, self.disk_use, times, beat.every)
-        elide = beat.elide and not self._new_detector().observes_heartbeats
-        self.heartbeats = Heartbeats(sim, times, self._active_master, context.machines(MASTER_ROLE), elide=elide)
+        self.heartbeats = Heartbeats(sim, times, self._active_master, context.machines(MASTER_ROLE), elide=beat.elide)
         datacenter.on_change(self.heartbeats.review)
         #: The cell's processes, the masters first.
         self.daemons: list[Daemon] = self._hosted()

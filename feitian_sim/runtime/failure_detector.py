@@ -48,7 +48,7 @@ class DetectionPolicy(StrictModel):
         """Set up the state for this many servers, which send a heartbeat every ``every_ns``. Optional."""
 
     def heartbeat(self, arrival: HeartbeatArrival) -> None:
-        """Record a heartbeat. Optional. If it is defined, every heartbeat is simulated as a message."""
+        """Record a heartbeat. Optional. It needs ``pangu.heartbeat.elide: false``."""
 
     def returned(self, server: int, silence_ns: int) -> None:
         """Record that a server that was declared dead has registered again after ``silence_ns``. Optional."""

@@ -411,10 +411,17 @@ def _apply_disk_fill(partial_scenario: PartialScenario) -> list[Problem]:
             return [partial_scenario.problem(key, f"{detail['loc'][0]}: {format_value_error(detail)}")]
         except ValueError as error:
             return [partial_scenario.problem(key, str(error))]
-        if not is_kept or policy.has_custom_rule:
+        if not is_kept:
             return []
         stated = () if isinstance(pangu.dataset.filled_by, str) else pangu.dataset.filled_by
         is_kept &= cause.model_dump(include={"kind", *stated}).items() <= policy.model_dump().items()
+        if is_kept and policy.has_custom_rule and cluster.initial_fill is not None:
+            message = (
+                f"{type(policy).__name__} chooses its own servers, so it cannot have caused the listed fill, "
+                "which its parent keeps. So that all variants share one start, state pangu.dataset.filled_by: null to "
+                "keep that fill, or name a policy that you do not compare to place the data afresh"
+            )
+            return [partial_scenario.problem(key, message)]
     if is_kept:
         cluster.keep_disk_fill()
     return []

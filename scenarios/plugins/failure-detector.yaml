@@ -18,7 +18,7 @@ cluster:
 
 pangu:
   dataset: {bytes: 5GB, file_size: 64MiB}
-  heartbeat: {timeout: 30s, detector: "phi_accrual.py:PhiDetector"}
+  heartbeat: {elide: false, timeout: 30s, detector: "phi_accrual.py:PhiDetector"}
 
 faults:
   - kind: process-pause

@@ -86,13 +86,6 @@ def test_wrappers_have_the_groups_of_their_policy(kind, rebalancer):
     assert wrapped.has_fixed_groups is (kind != "random")
 
 
-@pytest.mark.parametrize(("attribute", "levels"), [("", ()), ("spreads_over = ('zone',)", ("zone",))])
-def test_a_custom_rule_gets_only_the_even_spread_that_it_states(tmp_path, attribute, levels):
-    body = f"def next_server(self, *arguments): return super().next_server(*arguments)\n    {attribute}"
-    reference = write_subclass(tmp_path, POLICIES["rack-spread"], body)
-    assert load_with(tmp_path, f"pangu.placement={reference}").create_policy("pangu.placement").even_levels == levels
-
-
 def test_lint_neither_executes_an_untrusted_policy_nor_guesses_its_attributes(tmp_path):
     reference = write_subclass(tmp_path, POLICIES["rack-spread"], "raise SystemExit")
     with trusting(Trust.READ):
@@ -106,3 +99,10 @@ def test_an_empty_subclass_of_majority_is_a_majority():
         pass
 
     assert Quorums(Own()).is_majority
+
+
+def test_an_own_choice_of_servers_does_not_silently_drop_the_listed_fill(tmp_path):
+    body = "def place(self, *arguments, **keywords): return super().place(*arguments, **keywords)"
+    placement = f"pangu.placement={write_subclass(tmp_path, POLICIES['crush'], body)}"
+    with pytest.raises(ScenarioProblems, match=r"state pangu\.dataset\.filled_by: null"):
+        load_with(tmp_path, FILLS, "pangu.dataset.filled_by=crush", placement)

@@ -18,8 +18,6 @@ from feitian_sim.pangu.placement.policy import (
     Ints,
     Sampling,
     Servers,
-    free_servers,
-    on_other_domains,
 )
 from feitian_sim.pangu.placement.rule import SpreadRule
 
@@ -64,8 +62,7 @@ class AvailableSpacePlacement(DistinctRacksPlacement):
         relaxed: bool,
     ) -> int:
         """Sample two servers on racks that the chunk does not use yet, and return one, favoring the emptier."""
-        free = free_servers(view, chosen, exclude, size_bytes)
-        free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
+        free = self._find_candidates(view, chosen, exclude, size_bytes, relaxed)
         first, second = (int(stream.choice(free)) for _ in range(2))
         gap = float(view.used_ratio()[first] - view.used_ratio()[second])
         emptier = stream.uniform() < self.preference

@@ -47,5 +47,5 @@ class CrushPlacement(HashedGroupsPlacement):
 
     @property
     def backfills(self) -> bool:
-        """True, unless a subclass chooses its servers in another way."""
-        return not self.has_custom_rule
+        """True: a placement group is the unit of repair."""
+        return True

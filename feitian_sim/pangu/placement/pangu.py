@@ -56,7 +56,7 @@ class PanguPlacement(PlacementPolicy):
         relaxed: bool,
     ) -> int:
         """Choose the least full of ``sample`` random servers on racks and power domains the chunk does not use."""
-        free = view.candidates(exclude, size_bytes, apart_from=chosen)
+        free = view.candidates(exclude, size_bytes, apart_from=() if self._is_under_rule else chosen)
         if not len(free):
             free = free_servers(view, chosen, exclude, size_bytes)
             free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)

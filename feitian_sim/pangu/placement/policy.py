@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
+from pydantic import PrivateAttr
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Stream, StrictModel
 from feitian_sim.kernel.number_format import counted
@@ -152,10 +153,13 @@ class PlacementPolicy(StrictModel):
     blocks_below_minimum: ClassVar[bool] = False
     #: Whether it takes no account of racks, so that lint does not ask for more of them.
     ignores_racks: ClassVar[bool] = False
-    #: The levels over which it spreads most evenly if there are zones or too few racks; see :attr:`even_levels`.
+    #: The levels over which it spreads most evenly if there are zones or too few racks.
     spreads_over: ClassVar[tuple[str, ...]] = ()
     #: Why the policy's design cannot keep a spread rule, and the remedy; empty if it can.
     keeps_no_rule: ClassVar[str] = ""
+
+    #: Whether a spread rule replaces the policy's own, so that the chunk's other servers do not restrict its choice.
+    _is_under_rule: bool = PrivateAttr(default=False)
 
     def __init_subclass__(cls, **options: Any) -> None:
         """Keep a user's subclass from inheriting a bulk method that would ignore its own rule."""
@@ -165,15 +169,17 @@ class PlacementPolicy(StrictModel):
             cls.place_many = PlacementPolicy.place_many  # type: ignore[method-assign]
 
     @property
-    def has_custom_rule(self) -> bool:
-        """Whether a user's class defines how servers are chosen, instead of inheriting that from a built-in policy."""
-        return any(name in vars(kind) for kind in _user_classes(self) for name in (*_RULES, "satisfied"))
+    def overridden(self) -> set[str]:
+        """The names that a user's classes define, instead of inheriting them from a built-in policy."""
+        names = {name for kind in _user_classes(self) for name in vars(kind)}
+        if type(self).place_many is PlacementPolicy.place_many:
+            names.discard("place_many")
+        return names
 
     @property
-    def even_levels(self) -> tuple[str, ...]:
-        """The levels of the spread rule that it gets by default: ``spreads_over``, unless a custom rule inherits that."""
-        is_restated = any("spreads_over" in vars(kind) for kind in _user_classes(self))
-        return self.spreads_over if is_restated or not self.has_custom_rule else ()
+    def has_custom_rule(self) -> bool:
+        """Whether a user's class defines how servers are chosen, instead of inheriting that from a built-in policy."""
+        return not self.overridden.isdisjoint((*_RULES, "satisfied"))
 
     @property
     def rule(self) -> SpreadRule | None:
@@ -195,7 +201,9 @@ class PlacementPolicy(StrictModel):
 
     def given(self, rule: SpreadRule) -> PlacementPolicy:
         """Return the copy of this policy that will choose under ``rule``. Optional, for policies with fixed groups."""
-        return self.model_copy(deep=True)
+        policy = self.model_copy(deep=True)
+        policy._is_under_rule = True
+        return policy
 
     def for_stripes(self) -> PlacementPolicy:
         """Return the policy that will place stripes, whose pieces are not interchangeable. Optional."""
@@ -208,13 +216,11 @@ class PlacementPolicy(StrictModel):
 
         Optional: the default calls ``place`` for one server at a time, with all others excluded.
         """
-        # The rule replaces that of a policy that only samples, so the chunk's other servers do not matter to it.
-        alone = is_vectorised(self, "sampling", "place", "next_server") and (how := self.sampling()) and not how.pairs
 
         def choose(legal: Ints, so_far: Sequence[int]) -> int:
             barred = np.ones(view.count, dtype=np.bool_)
             barred[legal] = False
-            beside = [] if alone else [server for server in dict.fromkeys(so_far) if barred[server]]
+            beside = [server for server in dict.fromkeys(so_far) if barred[server]]
             exclude = np.flatnonzero(barred).tolist()
             (server,) = chosen(
                 self, view, 1, stream, writer=writer, exclude=exclude, existing=beside, size_bytes=size_bytes
@@ -350,11 +356,16 @@ class PlacementPolicy(StrictModel):
 
 def find_repair_choice(policy: PlacementPolicy) -> RepairChoice:
     """Return ``policy.describe_repair()`` without the parts that a user's subclass has replaced."""
-    own = {name for kind in _user_classes(policy) for name in vars(kind)}
+    own = policy.overridden
     choice = RepairChoice() if "satisfied" in own else policy.describe_repair()
     if own.isdisjoint(("place", "next_server", "chooser", "repair_many")):
         return choice
     return choice._replace(sampling=None, prefers_planned="repair_many" in own)
+
+
+def find_built_in_class(policy: PlacementPolicy) -> type[PlacementPolicy]:
+    """Return the class of a policy, or its first built-in base if it is a user's."""
+    return next(filter(_is_built_in, type(policy).__mro__))
 
 
 def _is_built_in(kind: type) -> bool:
@@ -382,8 +393,13 @@ class DistinctRacksPlacement(PlacementPolicy):
         relaxed: bool,
     ) -> int:
         """Choose a random free server on a rack that the chunk does not use yet."""
+        return int(stream.choice(self._find_candidates(view, chosen, exclude, size_bytes, relaxed)))
+
+    def _find_candidates(
+        self, view: ClusterView, chosen: Sequence[int], exclude: Sequence[int], size_bytes: int, relaxed: bool
+    ) -> Ints:
         free = free_servers(view, chosen, exclude, size_bytes)
-        return int(stream.choice(on_other_domains(view, free, chosen, view.rack, "racks", relaxed)))
+        return free if self._is_under_rule else on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
         """Return whether all ``servers`` are on different racks."""

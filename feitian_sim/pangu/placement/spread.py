@@ -62,7 +62,7 @@ def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, sc
     """Return the rule for ``scheme`` on all servers with disks, dead or alive; None if the policy keeps its own.
 
     A stated rule (``pangu.spread``) is for ``config.scheme``. In a coded cell, the replicas of new data get its limits in
-    proportion, rounded up. Without one, a policy with ``even_levels`` gets the most even rule if there are zones or too
+    proportion, rounded up. Without one, a policy with ``spreads_over`` gets the most even rule if there are zones or too
     few racks, and any policy does if there are fewer machines than the pieces of a stripe.
     """
     width = scheme.width
@@ -75,7 +75,7 @@ def rule_for(policy: PlacementPolicy, config: PanguConfig, view: ClusterView, sc
         scaled = {level: -(-limit * width // config.code.width) for level, limit in stated.limits.items()}
         return SpreadRule(even=True).tightened(view, width, scaled | {"machine": 1})
     has_disks = view.capacity_bytes > 0
-    own = policy.even_levels
+    own = policy.spreads_over
     zoned = len(np.unique(view.zone[has_disks])) > 1
     too_small = ("rack" in own and len(np.unique(view.rack[has_disks])) < width) or (
         scheme.is_code and has_disks.sum() < width
@@ -199,7 +199,7 @@ class _UnderRule(PlacementWrapper):
                 block_rows=1 << 20,
                 one=one,
             )
-        if is_vectorised(inner, "sampling", "place", "next_server") and (sampling := inner.sampling()):
+        if is_vectorised(inner, "sampling", "place", "next_server", "chooser") and (sampling := inner.sampling()):
             return place_by_rule(rule, sampling, view, replicas, stream, sizes, one)
 
         def draw(filling: ClusterView, rows: int, size_bytes: int) -> Ints:
@@ -235,7 +235,9 @@ class _UnderRule(PlacementWrapper):
         return self._rule.holds(view, rows)
 
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
-        if is_vectorised(self._inner, "sampling", "place", "next_server") and (sampling := self._inner.sampling()):
+        if is_vectorised(self._inner, "sampling", "place", "next_server", "chooser") and (
+            sampling := self._inner.sampling()
+        ):
             return repair_by_rule(self._rule, sampling, view, free, holders, stream)
         if self.describe_repair().sampling is None:
             return super().repair_many(view, free, holders, stream)

@@ -18,8 +18,6 @@ from feitian_sim.pangu.placement.policy import (
     Ints,
     Sampling,
     Servers,
-    free_servers,
-    on_other_domains,
 )
 from feitian_sim.pangu.placement.rule import SpreadRule
 
@@ -59,8 +57,7 @@ class TwoChoicesPlacement(DistinctRacksPlacement):
         relaxed: bool,
     ) -> int:
         """Choose the least full of ``choices`` random servers on racks that the chunk does not use yet."""
-        free = free_servers(view, chosen, exclude, size_bytes)
-        free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
+        free = self._find_candidates(view, chosen, exclude, size_bytes, relaxed)
         drawn = free[(stream.uniforms(self.choices) * len(free)).astype(np.int64)]
         # The first drawn of equally full ones: with the lowest index, all chunks would go to the same server.
         return int(drawn[int(np.argmin(view.used_ratio()[drawn]))])

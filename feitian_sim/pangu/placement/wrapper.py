@@ -18,6 +18,17 @@ class PlacementWrapper(PlacementPolicy):
     _inner: PlacementPolicy = PrivateAttr()
 
     @property
+    def inner(self) -> PlacementPolicy:
+        """The policy whose choices are restricted."""
+        return self._inner
+
+    def with_inner(self, inner: PlacementPolicy) -> PlacementWrapper:
+        """Return a copy that restricts ``inner`` instead."""
+        wrapper = self.model_copy()
+        wrapper._inner = inner
+        return wrapper
+
+    @property
     def has_fixed_groups(self) -> bool:  # type: ignore[override]
         """Whether the inner policy has fixed groups."""
         return self._inner.has_fixed_groups

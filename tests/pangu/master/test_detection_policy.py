@@ -19,7 +19,7 @@ _SMALL = ["cluster.machines_per_rack=1", "pangu.dataset.bytes=200MB", "pangu.hea
 
 @pytest.mark.parametrize(("threshold", "deviations"), [(3, 3.090), (8, 5.612)])
 def test_phi_detects_a_punctual_server_at_the_normal_quantile(threshold: int, deviations: float) -> None:
-    """Intervals of 3 s have the minimum deviation of 0.1 s. ``heartbeat.elide`` has its default."""
+    """Intervals of 3 s have the minimum deviation of 0.1 s."""
     settings = [
         f'pangu.heartbeat.detector={{kind: "phi_accrual.py:PhiDetector", threshold: {threshold}}}',
         "duration=50s",
