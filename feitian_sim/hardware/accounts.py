@@ -131,6 +131,7 @@ class MachineAccount:
         "_settled_ns",
         "_sim",
         "collect",
+        "collect_latencies",
         "flows",
         "jobs",
         "messages",
@@ -165,6 +166,8 @@ class MachineAccount:
         self._settled_ns = -1
         #: In a batched model: brings the counters of the disks and the NIC up to date.
         self.collect: Callable[[], object] | None = None
+        #: The same for the requests and latencies of the disks.
+        self.collect_latencies: Callable[[], object] | None = None
 
     def process(self, role: str) -> ProcessAccount:
         """Return a role's usage counters; the empty role collects work that belongs to no local process."""

@@ -29,6 +29,7 @@ class Controller(CustomLoad):
 
     It runs from ``start`` to ``stop`` on a client machine. Its queries and commands are messages, which are repeated
     until a leader answers. Each run has a new object; its attributes for state must start with ``_``.
+    A command or gauge that a batched model does not have raises ScenarioError.
     """
 
     needs_pacing: ClassVar[bool] = False
@@ -59,6 +60,7 @@ class Controller(CustomLoad):
         name = str(self.name)
         self._context = context
         self._owner = context.sim.owner(f"load.{name}")
+        self._missing_facts: set[str] = set()
         self._pangu = context.cells.find_named("pangu")
         self._pangu_operator = None if self._pangu is None else self._pangu.operator
         self._shennong = context.cells.find_named("shennong")
@@ -116,6 +118,7 @@ class Controller(CustomLoad):
 
         The highest comes first; those without samples are absent. The gauge must be in ``shennong.analysis.metrics``.
         """
+        self._check_support(metric)
         kept = _require(self._shennong, "shennong").config.analysis.metrics
         if metric not in kept:
             raise ScenarioError(f"add {metric} to shennong.analysis.metrics, which has {', '.join(kept)}")
@@ -133,8 +136,11 @@ class Controller(CustomLoad):
 
         ``feitian explain KIND`` lists the fields. Times that its table has in ``_s`` are here in ``_ns``.
         """
+        self._check_support(kind)
         if kind not in (kinds := sorted({getattr(each, "kind", "") for each in Fact.__subclasses__()})):
             raise ScenarioError(f"this scenario has no facts of the kind {kind!r}{suggestion(kind, kinds)}")
+        self._missing_facts.add(kind)
+        self._context.sim.facts.subscribe(kind, lambda *_: self._missing_facts.discard(kind))
         self._context.sim.facts.subscribe(kind, lambda _, fact: self._owner.call_later(0, callback, fact))
 
     # Commands. They return at once.
@@ -152,6 +158,7 @@ class Controller(CustomLoad):
         self._order("add", machines)
 
     def _order(self, action: Literal["add", "drain", "decommission"], names: tuple[str, ...]) -> None:
+        self._check_support(action)
         operator = self._context.cells.find_named("dayu") or _require(self._pangu_operator, "pangu")
         machines = [self._context.datacenter.machine(name) for name in names]
         for name in names:
@@ -161,6 +168,7 @@ class Controller(CustomLoad):
 
     def take_out(self, disk: str) -> None:
         """Stop using a disk at once, such as ``r0/m1/d2``. It counts as failed, and repair restores its data."""
+        self._check_support("take_out")
         self._context.datacenter.disk(disk).fail(f"taken out by {self.name}")
 
     def set_replicas(self, path: str, count: int) -> Event:
@@ -170,6 +178,7 @@ class Controller(CustomLoad):
         ``hot: {above: 1000000}`` there are no others. Yield the result to get the master's error, or ""; if you do not,
         an error ends the run.
         """
+        self._check_support("set_replicas")
         answered = self._context.sim.event()
 
         def report(error: str) -> None:
@@ -183,13 +192,19 @@ class Controller(CustomLoad):
     @property
     def nuwa_servers(self) -> dict[str, bool]:
         """The machines of Nuwa's members, in the order of their numbers, and whether each leads."""
+        self._check_support("nuwa_servers")
         nuwa = _require(self._context.cells.find_named("nuwa"), "nuwa")
         return {server.machine.name: server.leads for server in nuwa.servers}
 
     def resign_leader(self) -> None:
         """Make Nuwa's leader step down. The member whose ``election_timer`` has the shortest timeout succeeds it."""
+        self._check_support("resign_leader")
         if (leader := _require(self._context.cells.find_named("nuwa"), "nuwa").leader) is not None:
             leader.log.resign()
+
+    def _check_support(self, name: str) -> None:
+        if message := self._context.unsupported.get(name):
+            raise ScenarioError(message)
 
 
 def _require(part: Any, section: str) -> Any:
@@ -207,6 +222,11 @@ class RunningController:
     def setup(self, context: LoadContext) -> None:
         """Attach the controller."""
         self._controller.attach(context)
+
+    @property
+    def missing_facts(self) -> list[str]:
+        """The kinds of facts that the controller follows and has not received."""
+        return sorted(self._controller._missing_facts)
 
     def start(self) -> None:
         """Do nothing: its start is scheduled."""

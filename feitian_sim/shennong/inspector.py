@@ -237,8 +237,10 @@ class Inspector:
 
     def reader(self, metric: str) -> Reader:
         """Create a reader that yields one value per entity in :meth:`subjects`, counting from now."""
-        collect = self._account.collect
-        if collect is None or metric not in _OF_TRANSFERS:
+        collect = self._account.collect if metric in _OF_TRANSFERS else None
+        if metric == "disk.latency_s":
+            collect = self._account.collect_latencies
+        if collect is None:
             return self._create_reader(metric)
         collect()
         return _Collected(collect, self._create_reader(metric))

@@ -9,26 +9,11 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, suggestion
 from feitian_sim.shennong.alarms import silencers
 from feitian_sim.shennong.config import ShennongConfig
-from feitian_sim.shennong.metric_catalogue import METRICS
+from feitian_sim.shennong.metric_catalogue import METRICS, list_unbatched
 from feitian_sim.shennong.rules.rule import RuleOptions
 from feitian_sim.shennong.rules.threshold import ThresholdRule
 
 RULES_PATH: KeyPath = ("shennong", "rules")
-#: Metrics of single requests, messages and processes' memory.
-_UNBATCHED = (
-    "disk.latency_s",
-    "disk.waiting_s",
-    "disk.errors_count",
-    "machine.cpu_wait_s",
-    "machine.resent_ratio",
-    "machine.memory_used_ratio",
-    "process.answer_s",
-    "process.failed_answers_ratio",
-    "process.failed_calls_ratio",
-    "process.memory_bytes",
-    "process.disk_bytes_per_s",
-    "process.sent_bytes_per_s",
-)
 #: Metrics that are never above 1.
 _SHARES = tuple(name for name in METRICS if name.endswith("_ratio") and name != "machine.slowdown_ratio")
 
@@ -65,9 +50,10 @@ def rules_are_fed(scenario: LintContext) -> Iterator[Problem]:
     models = [
         f"{name}.model" for name, config in scenario.sections().items() if getattr(config, "model", "") == "batched"
     ]
+    unmeasured = list_unbatched([load.kind for _, load in scenario.items("load")])
     for place, rule in enumerate(valid_rules(scenario) if models else ()):
-        if rule.metric in _UNBATCHED:
-            message = f"the batched models do not measure {rule.metric}: set {' and '.join(models)} to explicit"
+        if rule.metric in unmeasured:
+            message = f"the batched models do not measure {rule.metric} here: set {' and '.join(models)} to explicit"
             yield scenario.problem((*RULES_PATH, place, "metric"), message)
 
 

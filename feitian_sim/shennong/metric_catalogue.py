@@ -7,7 +7,7 @@ name (``pangu.chunks_at_risk_count``); their subject is the process.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Literal
@@ -102,6 +102,25 @@ _ALL = (
 
 #: All metrics by name.
 METRICS: Mapping[str, MonitoredMetric] = MappingProxyType({metric.name: metric for metric in _ALL})
+#: Metrics of single requests, messages and processes' memory.
+_UNBATCHED = (
+    "disk.waiting_s",
+    "disk.errors_count",
+    "machine.cpu_wait_s",
+    "machine.resent_ratio",
+    "machine.memory_used_ratio",
+    "process.answer_s",
+    "process.failed_answers_ratio",
+    "process.failed_calls_ratio",
+    "process.memory_bytes",
+    "process.disk_bytes_per_s",
+    "process.sent_bytes_per_s",
+)
+
+
+def list_unbatched(load_kinds: Collection[str]) -> tuple[str, ...]:
+    """Return the metrics that the batched models do not measure. Only reads and writes pass the queues of their disks."""
+    return _UNBATCHED if "read" in load_kinds or "write" in load_kinds else ("disk.latency_s", *_UNBATCHED)
 
 
 def subject_of(metric: str) -> Of:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, Protocol, TypeVar, runtime_checkable
@@ -33,6 +33,8 @@ class LoadContext:
     data_dirs: Sequence[Path] = ()
     #: The end of the run, where it is known.
     duration_ns: int | None = None
+    #: The error message for each command, gauge and kind of fact that the run's models cannot give a controller.
+    unsupported: Mapping[str, str] = field(default_factory=dict)
     _shared: dict[type[Any], Any] = field(default_factory=dict)
 
     def __post_init__(self) -> None:

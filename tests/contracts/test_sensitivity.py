@@ -125,7 +125,8 @@ REPAIR = (
 )
 LOSS = "faults: [{kind: machine-loss, at: 2s, target: {machine: r3/m1}}]\n"
 DRAIN = "operations: [{kind: machine-drain, at: 2s, target: {machine: r3/m1}}]\n"
-BATCHED = {"latency": "the batched model has no messages, and says so", "cpu": "the batched model has no CPUs"}
+REJECTED = "the model rejects the fault that slows it"
+BATCHED = {"latency": "the batched model has no messages, and says so", "cpu": REJECTED}
 
 
 def loading(platform: str, kind: str, options: str, measure: Measure, **cells: Any) -> tuple[str, Row]:
@@ -244,7 +245,8 @@ def test_every_kind_of_load_has_a_row():
 def test_a_row_responds_to_the_resources_that_it_uses(name: str, tmp_path: Path):
     row = MATRIX[name]
     usual = result_of(row, [], tmp_path)
-    ratios = {resource: result_of(row, settings, tmp_path) / usual for resource, settings in SLOWER.items()}
+    slower = {resource: settings for resource, settings in SLOWER.items() if getattr(row, resource) != REJECTED}
+    ratios = {resource: result_of(row, settings, tmp_path) / usual for resource, settings in slower.items()}
     wrong = {
         resource: ratio
         for resource, ratio in ratios.items()

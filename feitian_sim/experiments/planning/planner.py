@@ -50,7 +50,8 @@ from feitian_sim.kernel.units import format_frequency
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
-from feitian_sim.scenario.lint.plugin_limits import find_unbatched
+from feitian_sim.scenario.lint.model_support import check_plannable
+from feitian_sim.scenario.lint.plugin_limits import find_unassessed, find_unbatched
 from feitian_sim.scenario.resolved import resolved_data, resolved_yaml
 
 RECOMMENDED = "recommended"
@@ -107,8 +108,12 @@ def _check_inputs(study: Study) -> None:
             "40%/year}}, or search one key with --find KEY=LOW..HIGH"
         )
     for today in study.variants.values():
-        if problems := list(find_unbatched(today.scenario, today.policies)):
+        if problems := [
+            *find_unbatched(today.scenario, today.policies),
+            *find_unassessed(today.scenario, today.policies),
+        ]:
             raise ScenarioProblems(problems)
+        check_plannable(today.scenario)
         # Both raise for wrong input, which must not wait for the end of the search.
         purchase.check_writes(today)
         for kind in alternatives.list_kinds(today):

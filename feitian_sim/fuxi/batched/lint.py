@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
+from typing import Any
 
 from feitian_sim.fuxi.batched.limits import REMEDY
 from feitian_sim.fuxi.config import FuxiConfig
@@ -11,6 +12,7 @@ from feitian_sim.fuxi.ports import JOB_KINDS, TUBO_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.runtime.lint import KeyPath, LintContext, Problem
+from feitian_sim.workloads.custom import is_controller
 from feitian_sim.workloads.traces.reading import estimate_instances
 
 #: The faults that stop machines, slow them down or cut them off.
@@ -38,26 +40,49 @@ _SLOW_S = 120
 
 def list_omitted(scenario: LintContext) -> Iterator[tuple[KeyPath, str]]:
     """Yield the parts of a scenario that the batched model does not have."""
+    yield from _list_omitted_sections(scenario)
+    loads, faults, operations = ([item for _, item in scenario.items(key)] for key in ("load", "faults", "operations"))
+    yield from list_omitted_items(loads, faults, operations, scenario.sections())
+
+
+def _list_neighbors(*, has_shennong: bool) -> tuple[str, ...]:
+    """Return the subsystems that can run beside the batched model."""
+    return ("pangu", "shennong", "nuwa", "zhongkui") if has_shennong else ("pangu",)
+
+
+def _list_omitted_sections(scenario: LintContext) -> Iterator[tuple[KeyPath, str]]:
     written = scenario.source.data
-    has_pangu = written.get("pangu") is not None
-    others = ("pangu", "shennong", "nuwa", "zhongkui") if written.get("shennong") is not None else ("pangu",)
-    faults = FAULTS + DATA_FAULTS * has_pangu
+    others = _list_neighbors(has_shennong=written.get("shennong") is not None)
     for name in scenario.sections():
         if name not in ("fuxi", *others) and written.get(name) is not None:
             yield (name,), f"runs only beside pangu and shennong, not {name}"
-    for key, what in (("check", "messages to check"), ("operations", "operations")):
-        if written.get(key) not in (None, []):
-            yield (key,), f"has no {what}"
-    for path, load in scenario.items("load"):
-        if load.kind not in (*JOB_KINDS, "read", "write"):
+    if written.get("check") is not None:
+        yield ("check",), "has no messages to check"
+
+
+def list_omitted_items(
+    loads: Sequence[Any], faults: Sequence[Any], operations: Sequence[Any], sections: Collection[str]
+) -> Iterator[tuple[KeyPath, str]]:
+    """Yield the items that the batched model cannot run beside the subsystems ``sections``, each with the reason."""
+    others = _list_neighbors(has_shennong="shennong" in sections)
+    kinds = FAULTS + DATA_FAULTS * ("pangu" in sections)
+    for index in range(len(operations)):
+        yield ("operations", index), "has no operations"
+    for index, load in enumerate(loads):
+        path = "load", index
+        if is_controller(load):
+            if getattr(load, "spares", None):
+                yield (*path, "spares"), "has no operations, so a controller cannot add spares"
+        elif load.kind not in (*JOB_KINDS, "read", "write"):
             yield path, f"has no services, and no load {load.kind} (it has {', '.join(JOB_KINDS)}, read and write)"
         elif getattr(load, "resubmit_after", None) is not None:
             yield (*path, "resubmit_after"), "does not keep the outcomes of jobs"
-    for path, fault in scenario.items("faults"):
+    for index, fault in enumerate(faults):
+        path = "faults", index
         target = getattr(fault, "target", None)
         role = getattr(target, "named_role", None) or TUBO_ROLE
-        if fault.kind not in faults:
-            yield path, f"has no fault {fault.kind} (it has {', '.join(faults)})"
+        if fault.kind not in kinds:
+            yield path, f"has no fault {fault.kind} (it has {', '.join(kinds)})"
         elif not role.startswith((TUBO_ROLE, *others)) or getattr(target, "busy", False):
             yield (*path, "target"), f"has no master failover, and no processes but {TUBO_ROLE} to aim a fault at"
         elif fault.when is not None and fault.when.message is not None:
@@ -65,10 +90,10 @@ def list_omitted(scenario: LintContext) -> Iterator[tuple[KeyPath, str]]:
 
 
 def batched_has_everything(scenario: LintContext) -> Iterator[Problem]:
-    """Reject what the batched model leaves out."""
+    """Reject the sections that the batched model leaves out. A general rule applies :func:`list_omitted_items`."""
     fuxi = scenario.config(FuxiConfig)
     if fuxi is not None and fuxi.is_batched:
-        for path, what in list_omitted(scenario):
+        for path, what in _list_omitted_sections(scenario):
             yield scenario.problem(path, f"Fuxi's batched model {what}: {REMEDY}")
         pangu = scenario.config(PanguConfig)
         if pangu is not None and pangu.model != "batched":

@@ -231,6 +231,11 @@ class BatchedCell:
         """Return nothing: the master of this model is always available."""
         return ()
 
+    @property
+    def operator(self) -> BatchedCell:
+        """What executes operators' commands: the cell itself, since it has no messages."""
+        return self
+
     def order(self, machines: Sequence[Machine], action: Action) -> None:
         """Request that machines be added, drained or decommissioned."""
         self.balancing.wake()

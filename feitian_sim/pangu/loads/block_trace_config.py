@@ -7,7 +7,7 @@ from typing import Annotated, Literal
 from pydantic import BeforeValidator, Field
 
 from feitian_sim.kernel import Duration, Size, written
-from feitian_sim.workloads.lint import DataFile, LoadScope
+from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import MAX_IN_FLIGHT, Load
 from feitian_sim.workloads.traces.block_io import BLOCK_FORMATS
 from feitian_sim.workloads.traces.window import TraceWindow
@@ -59,12 +59,6 @@ class BlockTraceLoad(Load):
         description="Limit of unfinished requests, above which arrivals are dropped with a warning (count); default "
         f"{MAX_IN_FLIGHT}. Source: chosen; it bounds memory in an overload.",
     )
-
-    def problems(self, scope: LoadScope) -> list[str]:
-        """See :class:`Load`."""
-        if "pangu" in scope.configs and scope.configs["pangu"].model == "batched":
-            return ["the batched model has no random access files to replay a block trace on: set pangu.model: explicit"]
-        return []
 
     def data_files(self) -> list[DataFile]:
         """See :class:`Load`."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Any
 
 from feitian_sim.fuxi.ports import JOB_KINDS
@@ -16,6 +17,7 @@ from feitian_sim.runtime.lint import Position, Problem, dotted
 from feitian_sim.runtime.option_lint import changed_keys
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.workloads.custom import is_controller
 
 # Bytes at the peak of a run, measured: of a process with its libraries, and of a disk.
 _PROCESS_BYTES = 500 << 20
@@ -171,17 +173,33 @@ def list_simulated(scenario: Scenario) -> dict[str, Any]:
     return {name: config for name, config in configs.items() if name in names}
 
 
+def list_simulated_faults(subsystems: Collection[str]) -> tuple[str, ...]:
+    """Return the kinds of faults that have their effect in a batched run of these subsystems."""
+    return (*_SIMULATED, "machine-slow") if "fuxi" in subsystems else _SIMULATED
+
+
+def simulates_role(role: str, subsystems: Collection[str]) -> bool:
+    """Return whether the processes of a role do any work in a batched run of these subsystems."""
+    subsystem = role.partition(".")[0]
+    return role == "pangu.chunkserver" if subsystem == "pangu" else subsystem in subsystems
+
+
 def list_driven_loads(scenario: Scenario) -> list[str]:
-    """Return the names of the loads that run as objects of their own: all, or beside batched Pangu only jobs."""
+    """Return the names of the loads that run as objects of their own: all, or on batched Pangu jobs and controllers."""
     loads = zip(load_names(scenario.load), scenario.load, strict=True)
     kinds = JOB_KINDS if "fuxi" in list_simulated(scenario) else ()
-    return [name for name, load in loads if not scenario.is_batched or getattr(load, "kind", "") in kinds]
+    return [
+        name
+        for name, load in loads
+        if not scenario.is_batched or is_controller(load) or getattr(load, "kind", "") in kinds
+    ]
 
 
 def left_out(scenario: Scenario, *, is_alone: bool = False) -> tuple[str, ...]:
     """Describe the parts of a scenario that the batched model ignores, in one sentence per category.
 
-    ``is_alone``: whether Pangu runs without Fuxi and Shennong, as in an assessment of durability.
+    ``is_alone``: whether Pangu runs without Fuxi and Shennong, as in an assessment of durability. Only that leaves out
+    loads and faults: a run rejects them (:mod:`.model_support`).
     """
     assert scenario.pangu is not None, "only Pangu has a batched model"
     # An explicit scenario is asked what it would lose.
@@ -189,8 +207,7 @@ def left_out(scenario: Scenario, *, is_alone: bool = False) -> tuple[str, ...]:
     scenario = scenario.model_copy(update={"pangu": pangu})
     beside = [name for name in list_simulated(scenario) if name != "pangu" and not is_alone]
     running = [*simulated_loads(scenario), *(() if is_alone else list_driven_loads(scenario))]
-    kinds = [fault.kind for fault in scenario.faults if fault.kind not in _SIMULATED]
-    kinds = [kind for kind in kinds if kind != "machine-slow" or "fuxi" not in beside]
+    kinds = [fault.kind for fault in scenario.faults if fault.kind not in list_simulated_faults(beside)]
     targets = [getattr(fault, "target", None) for fault in scenario.faults]
     named = [getattr(target, key, None) for target in targets for key in ("role", "leader", "follower")]
     others = [
@@ -198,19 +215,18 @@ def left_out(scenario: Scenario, *, is_alone: bool = False) -> tuple[str, ...]:
         for subsystem in scenario.subsystems
         if subsystem.name in scenario.configured() and not subsystem.automatic
     ]
-    has_jobs = "fuxi" in others and not is_alone
+    loads = zip(load_names(scenario.load), scenario.load, strict=True)
+    has_loads = any(name in running and not is_controller(load) for name, load in loads)
     parts: dict[str, list[Any]] = {
-        "these loads, since it runs only read and write loads" + ", and jobs with fuxi.model: batched" * has_jobs: [
+        "these loads, since it runs only read and write loads": [
             name for name in load_names(scenario.load) if name not in running
         ],
         "the other subsystems": [name for name in others if name not in ("pangu", "nuwa", *beside)],
         "these faults": kinds,
         "the servers of these roles, so that a fault stops nothing but their machines": [
-            role
-            for role in named
-            if role not in (None, "pangu.chunkserver") and str(role).partition(".")[0] not in beside
+            role for role in named if role is not None and not simulates_role(role, beside)
         ],
-        "these keys": _ignored_keys(scenario, pangu, has_loads=bool(running), has_nuwa="nuwa" in beside),
+        "these keys": _ignored_keys(scenario, pangu, has_loads=has_loads, has_nuwa="nuwa" in beside),
     }
     return tuple(
         f"the batched model leaves out {what}: {', '.join(dict.fromkeys(map(str, found)))}"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Collection, Iterable, Iterator
 
 from feitian_sim.pangu.batched.table.weights import choose_weight
@@ -14,18 +13,17 @@ from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.components import list_replaced
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.workloads.custom import is_controller
 
 #: The keys whose plug-ins change durability, so that a study in the batched model cannot leave them out.
-DURABILITY_KEYS = ("pangu.heartbeat.detector", "pangu.redundancy", "pangu.coding.repair_plan", "faults")
-#: Why the batched model cannot run the plug-in at a key, or in an item of a list.
+DURABILITY_KEYS = ("pangu.heartbeat.detector", "pangu.redundancy", "pangu.coding.repair_plan")
+#: Why the batched model cannot run the plug-in at a key. For loads and faults, see :mod:`.model_support`.
 _EXPLICIT_ONLY = {
     "pangu.client.replica_selection": "it chooses replicas in a compiled loop",
     "pangu.heartbeat.detector": "it has no heartbeat messages",
     "pangu.redundancy": "its compiled loops know only the built-in codes",
     "pangu.coding.repair_plan": "it sends all data of a repair straight to the target",
     "pangu.log.quorums": "its masters commit by majority in a compiled loop",
-    "load": "it has no client processes",
-    "faults": "it knows the effects of built-in faults only",
 }
 #: CPU seconds to place one piece through Python, as a constant and per server: without and with a spread rule. Measured
 #: with the policy of docs/tutorials/own-policy.md on 100 and 2,000 servers.
@@ -40,10 +38,22 @@ def find_unbatched(
     reasons = {key: _EXPLICIT_ONLY[key] for key in keys}
     reasons |= {part.key: kind.explicit_only for kind, part in list_replaced(scenario, parts)}
     for part in parts:
-        if reason := reasons.get(re.sub(r"\[\d+\]$", "", part.key)):
+        if reason := reasons.get(part.key):
             message = (
                 f"the batched model cannot run {part.reference}, because {reason}: simulate it with "
                 f"`feitian run` and pangu.model: explicit, or leave {part.key} out"
+            )
+            yield Problem(part.position, message, part.key)
+
+
+def find_unassessed(scenario: Scenario, parts: Iterable[OwnPart]) -> Iterator[Problem]:
+    """Yield an error for each controller and custom fault, whose effects an estimate of durability cannot include."""
+    controllers = [f"load[{index}]" for index, load in enumerate(scenario.load) if is_controller(load)]
+    for part in parts:
+        if part.key in controllers or part.key.startswith("faults["):
+            message = (
+                f"the batched model cannot run {part.reference} in a plan or an estimate of durability: simulate it with "
+                f"`feitian run`, or leave {part.key} out"
             )
             yield Problem(part.position, message, part.key)
 

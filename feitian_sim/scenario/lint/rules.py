@@ -32,6 +32,7 @@ from feitian_sim.scenario.lint.ineffective_options import options_have_an_effect
 from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.locations import clients_have_machines, first_leaders_have_machines
 from feitian_sim.scenario.lint.members import members_can_change
+from feitian_sim.scenario.lint.model_support import models_run_everything
 from feitian_sim.scenario.lint.run_time import fewer_rows_would_rebalance_faster, runs_end_soon
 from feitian_sim.scenario.lint.sizes import (
     drawn_sizes_are_within_limits,
@@ -273,15 +274,7 @@ def triggers_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
     own = [subsystem.name for subsystem in partial_scenario.scenario.subsystems if subsystem not in SUBSYSTEMS]
     for path, fault in partial_scenario.items("faults"):
         failing = When(message=fault.message) if isinstance(fault, RpcFailure) else None
-        if (
-            partial_scenario.is_valid(("pangu",))
-            and partial_scenario.scenario.is_batched
-            and (fault.when or fault.intercepts_replies or failing)
-        ):
-            yield partial_scenario.problem(
-                path, "the batched model has no messages and few facts: set pangu.model: explicit"
-            )
-        elif fault.when is not None and (message := name_problem(fault.when, own)):
+        if fault.when is not None and (message := name_problem(fault.when, own)):
             yield partial_scenario.problem((*path, "when", fault.when.key), message)
         elif failing is not None and (message := name_problem(failing, own)):
             yield partial_scenario.problem((*path, "message"), message)
@@ -577,6 +570,7 @@ CHECKS: tuple[Check, ...] = (
     initial_data_fits,
     targets_exist,
     triggers_exist,
+    models_run_everything,
     operations_make_sense,
     members_can_change,
     _if_configured("fuxi", "feitian_sim.scenario.lint.quota_groups:ERRORS"),

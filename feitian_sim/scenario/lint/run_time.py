@@ -19,6 +19,7 @@ from feitian_sim.scenario.lint.expected_repairs import PER_PLACEMENT_S, PER_REPA
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import machines_added_later
+from feitian_sim.workloads.custom import is_controller
 
 _SLOW_S = 600
 #: Orders of magnitude in the explicit model, in CPU seconds: to read from one chunk, to write one, to build a server.
@@ -80,7 +81,8 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
     scenario = partial_scenario.scenario
     sections = {name: config for name in ("pangu", "fuxi") if (config := getattr(scenario, name)) is not None}
     faster = {name: config.model_copy(update={"model": "batched"}) for name, config in sections.items()}
-    if any(getattr(fault, "when", None) for fault in scenario.faults):
+    # The commands that a controller needs are known only when it runs.
+    if any(getattr(fault, "when", None) for fault in scenario.faults) or any(map(is_controller, scenario.load)):
         return []
     if "pangu" in sections and left_out(scenario.model_copy(update=faster)):
         return []

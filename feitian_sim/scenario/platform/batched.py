@@ -17,7 +17,6 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.faults import wiring as faults
-from feitian_sim.faults.custom import FaultReference
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.hardware import Daemon, DataCenter
@@ -42,6 +41,7 @@ from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.batched.table.weights import choose_weight
+from feitian_sim.pangu.loads.batched.disk_latencies import DiskLatencies
 from feitian_sim.pangu.loads.batched.mean_load import MeanLoad
 from feitian_sim.pangu.loads.batched.request_hardware import demands
 from feitian_sim.pangu.loads.batched.request_progress import RequestProgress
@@ -53,11 +53,11 @@ from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.components import create_replacements
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
-from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unbatched
+from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.platform.warmup import find_busy_start_ns
 from feitian_sim.scenario.plugins import blaming
-from feitian_sim.scenario.roles import MASTER_ROLE, roles
+from feitian_sim.scenario.roles import MASTER_ROLE, list_spares, roles
 
 #: Groups that are put on their disks in one step.
 _BLOCK = 1 << 18
@@ -151,14 +151,12 @@ class BatchedRuns:
         if problems := list(find_unbatched(loaded.scenario, loaded.policies, DURABILITY_KEYS)):
             raise ScenarioProblems(problems)
         is_observed = datacenter is not None
+        if not is_observed and (problems := list(find_unassessed(scenario, loaded.policies))):
+            raise ScenarioProblems(problems)
         is_shared = is_observed and scenario.shares_layout
         check_memory(scenario, tables, is_assessed=is_assessed)
         # A bad trace is rejected before minutes are spent on the dataset.
         for fault in scenario.faults:
-            if isinstance(fault, FaultReference):
-                raise ScenarioError(
-                    f"{loaded.path}: this needs the batched model, which cannot run {fault.kind}: leave it out"
-                )
             if (trace := getattr(fault, "trace", None)) is not None:
                 found = loaded.base_dir, loaded.data_dirs, scenario.duration
                 read_trace(trace, fault.unit, scenario.cluster, *found, ends=fault.ends)
@@ -170,15 +168,20 @@ class BatchedRuns:
         self._loads = simulated_loads(scenario)
         #: The clients of the observed run, if it has loads.
         self.requests: Requests | None = None
+        self._disk_latencies: DiskLatencies | None = None
         #: What measures the observed run's hardware; None without loads and jobs.
         self.utilization: Utilization | None = None
         #: The processes of the observed run that a fault can reach.
         self.daemons: list[Daemon] = []
+        #: For the targets of faults: what returns the machine of the observed run's leading master, by its role.
+        self.leaders: dict[str, Callable[[], str]] = {}
         sim = Simulation(scenario.seed, run) if datacenter is None else datacenter.sim
         with no_collection(), blaming(tuple(part.own for part in loaded.policies)):
             #: The hardware on which the dataset was placed.
             self.datacenter = datacenter or DataCenter(sim, scenario.cluster)
-            self.planned = operations.prepare(sim, self.datacenter, scenario.operations, self._roles)
+            self.planned = operations.prepare(
+                sim, self.datacenter, scenario.operations, self._roles, list_spares(scenario)
+            )
             self._rebalancer: Rebalancer = self._own("pangu.rebalance") or rebalancer_from(config.rebalance)
             chosen = self._own("pangu.placement") or placement_from(config.placement)
             servers = ClusterView.of(self.datacenter.machines)
@@ -222,6 +225,7 @@ class BatchedRuns:
             sim.emit(surveyed_fact)
         cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
         self._observed = cell
+        self.leaders[MASTER_ROLE] = lambda: cell.leader.name
         if "fuxi" in beside:
             cell.serve_jobs(self.layout)
         self._capacity_check = CapacityCheck(self.datacenter, cell)
@@ -248,12 +252,15 @@ class BatchedRuns:
             for daemon in idle:
                 if daemon.role == MASTER_ROLE:
                     accounts.export_numbers(daemon)
+            if self.requests is not None:
+                self._disk_latencies = DiskLatencies(self.datacenter, cell, self.requests, scenario.shennong.inspect)
         return cell
 
     def list_warnings(self) -> Iterator[str]:
         """At the end of the :meth:`observed` run, yield what it has met that this model does not represent."""
         cell = self._observed
         yield from self.requests.warnings if self.requests else ()
+        yield from self._disk_latencies.list_warnings() if self._disk_latencies else ()
         if cell.had_no_quorum:
             yield (
                 "a majority of Pangu's masters was down, cut off or without its log, which stops repairs and lookups; "

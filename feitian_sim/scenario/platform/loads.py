@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,19 +23,30 @@ def set_up(
     duration_ns: int | None = None,
     kinds: Sequence[LoadKind] = KINDS,
     only: Collection[str] | None = None,
+    unsupported: Mapping[str, str] | None = None,
 ) -> list[RunningLoad]:
     """Set up and return all workloads. The caller must ``start()`` each, and ``check()`` it after the run.
 
     ``duration_ns`` is the end of the run: a trace that starts later is rejected. Raises ScenarioError for bad input
     files. An object of no known workload kind is run unchanged as a user-defined workload, if it has ``setup``, ``start``
-    and ``check``. ``only``: the names of the loads to set up; by default all.
+    and ``check``. ``only``: the names of the loads to set up; by default all. ``unsupported``: see :class:`LoadContext`.
     """
-    context = LoadContext(cells, base_dir, data_dirs, duration_ns)
+    context = LoadContext(cells, base_dir, data_dirs, duration_ns, unsupported or {})
     named = [(name, load) for name, load in zip(load_names(loads), loads, strict=True) if only is None or name in only]
     running = [_running(load, name, kinds) for name, load in named]
     for load, (_, config) in zip(running, named, strict=True):
         load.setup(context.place_clients(getattr(config, "clients_on", None)))
     return running
+
+
+def warn_of_missing_facts(loads: Sequence[RunningLoad]) -> Iterator[str]:
+    """After a batched run, yield a warning for each kind of fact that a controller has followed in vain."""
+    for load in loads:
+        for kind in getattr(load, "missing_facts", ()):
+            yield (
+                f"a controller follows {kind}, but the run had no such fact. The batched models emit fewer kinds of "
+                "facts: check a small copy of the scenario with the explicit models"
+            )
 
 
 def _running(load: Any, name: str, kinds: Sequence[LoadKind]) -> RunningLoad:

@@ -67,10 +67,10 @@ from feitian_sim.scenario.lint.batched_limits import (
     describe_differences,
     list_driven_loads,
     list_simulated,
-    simulated_loads,
     tables_of_run,
 )
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.lint.model_support import check_support, list_batched, list_controller_limits
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.load_kinds import KINDS, load_kinds
 from feitian_sim.scenario.metrics import library
@@ -226,6 +226,7 @@ class Platform:
         self._arguments = _Arguments(run, event_hash, tables, observers)
         if loaded.scenario.is_batched and loaded.scenario.check is not None:
             raise ScenarioError("check: the batched model has no messages to check; set pangu.model: explicit")
+        check_support(loaded.scenario)
         self._build(loaded, _Observers() if loaded.scenario.is_batched else observers)
 
     @property
@@ -334,7 +335,6 @@ class Platform:
     def _start_loads(self) -> None:
         loaded = self._loaded
         scenario = loaded.scenario
-        driven = list_driven_loads(scenario)
         self.loads = workloads.set_up(
             self.context,
             instantiate(scenario.load, loaded.policies),
@@ -342,16 +342,13 @@ class Platform:
             loaded.base_dir,
             scenario.duration,
             scenario.known_load_kinds,
-            only=driven,
+            only=list_driven_loads(scenario),
+            unsupported=list_controller_limits(scenario),
         )
-        running = [*driven, *simulated_loads(scenario)]
-        loads = {
-            name: load for name, load in zip(load_names(scenario.load), scenario.load, strict=True) if name in running
-        }
-        self._has_all_loads = len(loads) == len(scenario.load)
         if self.batched is not None:
             self._utilization = self.batched.utilization
-        loads = {name: load for name, load in loads.items() if not is_controller(load)}
+        named = zip(load_names(scenario.load), scenario.load, strict=True)
+        loads = {name: load for name, load in named if not is_controller(load)}
         self._follow_loads(loads, self.context.at_load_stop, self.context.driven_loads)
         if self._utilization is not None:
             self.context.at_setup_end.append(self._utilization.end_setup)
@@ -374,7 +371,7 @@ class Platform:
             loaded.data_dirs,
             loaded.base_dir,
             duration_ns=scenario.duration,
-            leaders=self.context.leaders,
+            leaders={**self.context.leaders, **self.batched.leaders} if self.batched else self.context.leaders,
             applications=self.context.applications,
             standbys=self.context.standbys,
             guest_finders=self.context.guest_finders,
@@ -508,7 +505,6 @@ class Platform:
         for trigger in trigger_facts(scenario.load, tables):
             self.sim.emit(trigger)
         digests = self.sim.facts.digest(), self.sim.event_digest()
-        loads = scenario.load if self._has_all_loads else ()
         kinds = load_kinds(scenario.used)
         return RunResult(
             self.facts,
@@ -517,7 +513,7 @@ class Platform:
             scenario.measured,
             self.sim.ended_because,
             self.left_out,
-            loads,
+            scenario.load,
             kinds,
             violation,
         )
@@ -591,6 +587,8 @@ class Platform:
             self.checker.finish(sim.now)
         if self.batched is not None:
             self.left_out += tuple(self.batched.list_warnings())
+        if list_batched(scenario):
+            self.left_out += tuple(workloads.warn_of_missing_facts(self.loads))
         for kind, part in list_replaced(scenario, self._loaded.policies):
             if not sim.plugins.created[kind.base]:
                 self.left_out += (f"{part.reference} had no effect: nothing in this run needed a {kind.name}",)

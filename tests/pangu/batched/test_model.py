@@ -533,11 +533,8 @@ def test_a_dataset_beyond_the_memory_is_rejected_with_the_figure(model, size, ph
 
 
 def test_what_has_no_effect_is_said():
-    load = {"kind": "append", "clients": 2, "record_size": "4KiB"}
-    fault = {"kind": "clock-skew", "at": "1s", "offset": "1s", "target": {"leader": "pangu.master"}}
-    text = " ".join(build(loaded({}, load=[load], faults=[fault])).run().warnings)
-    assert "these loads" in text
-    assert "clock-skew" in text
+    fault = {"kind": "machine-crash", "at": "1s", "duration": "1s", "target": {"leader": "pangu.master"}}
+    text = " ".join(build(loaded({}, faults=[fault])).run().warnings)
     assert "pangu.master" in text
 
 

@@ -141,12 +141,11 @@ def test_clients_slow_a_repair_in_windows_and_in_durability_runs_and_are_named_a
     assert np.argmax(outcome.limit_durations_s) == CLIENTS
 
 
-def test_start_stop_and_limit_bound_a_load_and_other_loads_are_named_as_left_out():
+def test_start_stop_and_limit_bound_a_load_and_unread_keys_are_named_as_left_out():
     load = [reads(10, arrival="constant", name="a", start="50s", stop="150s"), reads(10, name="b", limit=70)]
-    append = {"kind": "append", "record_size": "1KiB", "clients": 2}
-    ran = run([*load, append], {"coding": {"delay": "1s"}, "client": {"avoid": "1s"}})
+    ran = run(load, {"coding": {"delay": "1s"}, "client": {"avoid": "1s"}})
     assert (count(ran, load="a"), count(ran, load="b")) == (999, 70)
-    assert [warning.rpartition(": ")[2] for warning in ran.left_out] == ["append", "pangu.coding.delay"]
+    assert [warning.rpartition(": ")[2] for warning in ran.left_out] == ["pangu.coding.delay"]
 
 
 @pytest.mark.parametrize(

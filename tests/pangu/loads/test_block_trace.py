@@ -161,7 +161,7 @@ def test_requests_without_a_file_are_dropped_with_a_warning(setting: str, warnin
 @pytest.mark.parametrize(
     ("setting", "message"),
     [
-        ("pangu={model: batched, dataset: {bytes: 1GB}}", "no random access files .* set pangu.model: explicit"),
+        ("pangu={model: batched, dataset: {bytes: 1GB}}", "cannot run block-trace.* set pangu.model: explicit"),
         ("load[0].block_size=1000B", "blocks must divide a chunk"),
         ("load[0].window={start: 2m}", "no request can be used of 6 rows .* requests arrive from 0s to 1m"),
         ("load[0].window={start: 10s}", "has no request in the run: .* Write window.start: 1m"),

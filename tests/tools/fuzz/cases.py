@@ -23,6 +23,7 @@ from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.runtime.lint import Problem, ScenarioProblems, dotted
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.invariants import known_ids
+from feitian_sim.scenario.lint.batched_limits import list_simulated_faults
 from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.shennong.metric_catalogue import METRICS
@@ -195,6 +196,8 @@ def cases(draw: st.DrawFn, *, quick: bool = False) -> Case:
     _add_references(values, scenario)
     scenario["load"] = [values.required(kinds("load")[load["kind"]], ("load", 0), load) for load in loads]
     fault_kinds = _several(values, "faults", (0, 0, 1, 1, 2, 3))
+    if is_batched:
+        fault_kinds = [values.pick(list_simulated_faults(["pangu"])) for _ in fault_kinds]
     if values.references["zone"] and values.chance(40):
         fault_kinds.append(values.pick(("zone-loss", "zone-partition")))
     scenario["faults"] = [_fault(values, kind) for kind in fault_kinds]

@@ -172,6 +172,8 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
     disk.bulk_accesses += int(access.is_bulk)
     disk.virtual_ns = access.rank
     disk.free_ns = now_ns + wait_ns + lead_ns + transfer_ns
+    disk.served += 1
+    disk.latency_ns += disk.free_ns - access.since_ns
     if traffic.settings.has_sharing and not traffic.models[disk.model].has_head:
         link.free_ns = now_ns + work_ns
     return now_ns + wait_ns + lead_ns

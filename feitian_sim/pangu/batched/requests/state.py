@@ -346,6 +346,9 @@ class Disk(Record):
     work_ns: int
     accesses: int
     bulk_accesses: int
+    #: Since monitoring last collected them: the accesses that were served, and the sum of their times with waiting.
+    served: int
+    latency_ns: int
     #: The transfer time of the write-backs in the queue.
     cached_ns: int
     #: A further link for the direction that is slower than the head.

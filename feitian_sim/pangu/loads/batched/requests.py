@@ -205,16 +205,16 @@ class Requests:
         cell.scheduler.has_clients = True
         cell.before_change.append(self._emit)
         cell.after_change.append(self._note_change)
-        cell.after_review.append(self._end_segment)
+        cell.after_review.append(self.end_segment)
         cell.scheduler.before_run.append(self._watch_copies)
         cell.scheduler.after_run.append(self._watch_end_of_copies)
         if cell.jobs is not None:
-            cell.jobs.on_turn.append(self._end_segment)
+            cell.jobs.on_turn.append(self.end_segment)
         for kind in ("faults.started", "faults.ended"):
             # Not every fault changes the cell: a slow disk only changes the speed of its links.
             sim.facts.subscribe(kind, lambda *_: sim.call_with_priority(LATE, 0, self._change))
         if datacenter.config.variation is not None:
-            datacenter.network.on_speed_change += [self._end_segment, self.hardware.note_cpus]
+            datacenter.network.on_speed_change += [self.end_segment, self.hardware.note_cpus]
         sim.facts.subscribe(Busiest, self._note_busiest)
         sim.probes.append(self._sample)
         sim.final_probes.append(self._finish)
@@ -451,7 +451,7 @@ class Requests:
             self._sim.call_at(time_ns, self._cut, cuts)
 
     def _cut(self, cuts: Iterator[int]) -> None:
-        self._end_segment()
+        self.end_segment()
         self._expect_loads()
         self._cut_at_next(cuts)
 
@@ -555,9 +555,10 @@ class Requests:
         if groups is not None and (out_ns := groups.find_next_out_ns(self._sim.now)) is not None:
             delays_ns.append(out_ns - self._sim.now)
         if delays_ns:
-            self._tick = self._sim.timer(min(delays_ns), self._end_segment)
+            self._tick = self._sim.timer(min(delays_ns), self.end_segment)
 
-    def _end_segment(self) -> None:
+    def end_segment(self) -> None:
+        """Simulate the requests up to now, and start the next segment."""
         self._catch_up()
         running = self._count_bulk()
         now_ns = self._sim.now
@@ -593,7 +594,7 @@ class Requests:
     # Facts
 
     def _sample(self) -> None:
-        self._end_segment()
+        self.end_segment()
         self._emit()
         if self._sim.now == self._busy_start_ns:
             self.utilization.reset()
