@@ -49,10 +49,7 @@ class Group:
         return self._numbers.get(address)
 
     def is_cut_off(self, machine: Machine, network: Network) -> bool:
-        """Whether the network keeps a machine from exchanging messages with a majority of the running members.
-
-        With other quorums: whether it misses some, and the rest can neither sustain the leader nor elect another.
-        """
+        """Whether a machine cannot reach some running members, and the rest can neither sustain nor elect a leader."""
         reached = [
             number
             for number, member in self.running.items()
@@ -60,8 +57,6 @@ class Group:
         ]
         if len(reached) == len(self.running):
             return False
-        if self.quorums.is_majority:
-            return 2 * len(reached) <= len(self.running)
         members = max(self.running.values(), key=lambda member: member.applied).replica.members
         has_leader = any(self.running[number].is_leader for number in reached) or self.quorums.can_elect(reached, members)
         return not (has_leader and self.quorums.can_commit(reached, members))
