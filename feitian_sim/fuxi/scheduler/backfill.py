@@ -214,6 +214,9 @@ class Backfill:
         if head is not None and self._gangs:
             self._backfill_gangs(head, moves, now_ns)
         self._granting.resume(moves)
+        if self.holder is not None and not self.holder.wanted:
+            # It was served on machines that its new reservation released. The next cycle cancels that reservation.
+            self._cycle_ns = now_ns
 
     def _first(self) -> Unit | None:
         gang = self._tree.first(GANG) if self._gangs else None
