@@ -17,7 +17,7 @@ class AbsenceRule(Rule):
     has passed, so that an alarm inherited from the previous monitor keeps firing.
     """
 
-    kind: Literal["absence"]
+    kind: Literal["absence"] = "absence"
 
     @property
     def unit(self) -> str:

@@ -24,7 +24,7 @@ class AccrualRule(Rule):
     """Accrual failure detector: the score is phi, the negative decimal logarithm of the probability that the next sample
     comes even later."""
 
-    kind: Literal["accrual"]
+    kind: Literal["accrual"] = "accrual"
     window: int = Field(
         default=1000,
         ge=2,

@@ -25,7 +25,7 @@ class BaselineRule(ComparisonRule):
     deviations.
     """
 
-    kind: Literal["baseline"]
+    kind: Literal["baseline"] = "baseline"
     window: int = Field(
         default=1000,
         ge=2,

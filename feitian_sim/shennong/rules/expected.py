@@ -32,7 +32,7 @@ _RIDGE = 1e-9
 class ExpectedRule(WindowedRule):
     """Scores each value by its ratio to the value that a regression over the peers predicts at the same load."""
 
-    kind: Literal["expected"]
+    kind: Literal["expected"] = "expected"
     load: str = Field(
         description="The metric on which the value depends: of the same subjects, or of their machines.",
         examples=["disk.bytes_per_s"],

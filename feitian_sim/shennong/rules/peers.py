@@ -22,7 +22,7 @@ class PeersRule(ComparisonRule, WindowedRule):
     Peers are the watched processes of the same role, or disks or machines, on the same kind of machine.
     """
 
-    kind: Literal["peers"]
+    kind: Literal["peers"] = "peers"
     measure: Literal["ratio", "distance"] = Field(
         default="ratio",
         description="The score (no unit); default ratio: the value over the median. distance: from the median, "

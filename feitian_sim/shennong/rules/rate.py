@@ -17,7 +17,7 @@ _PER_SECOND = {"B": "B/s", "": "per_s", "ratio": "per_s"}
 class RateRule(Rule):
     """Rate of change: the score is the difference between two consecutive samples, per second."""
 
-    kind: Literal["rate"]
+    kind: Literal["rate"] = "rate"
     window: Duration | None = Field(
         default=None,
         gt=0,

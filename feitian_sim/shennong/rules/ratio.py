@@ -14,7 +14,7 @@ from feitian_sim.shennong.rules.windows import WindowedRule
 class RatioRule(WindowedRule):
     """Ratio of two metrics: the score is ``metric`` divided by ``over``."""
 
-    kind: Literal["ratio"]
+    kind: Literal["ratio"] = "ratio"
     over: str = Field(
         description="The metric by which the first is divided: of the same subjects, or of their machines.",
         examples=["machine.memory_used_ratio"],

@@ -11,7 +11,7 @@ from feitian_sim.shennong.rules.windows import WindowedRule
 class ThresholdRule(WindowedRule):
     """Threshold: the score is the value of the metric, in its unit."""
 
-    kind: Literal["threshold"]
+    kind: Literal["threshold"] = "threshold"
 
     @property
     def unit(self) -> str:
