@@ -13,6 +13,7 @@ from feitian_sim.fuxi.config.services import ServiceConfig
 from feitian_sim.fuxi.job.description import InputConfig, JobDescription, OutputConfig, TaskConfig
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
+from feitian_sim.fuxi.progress import TRACK_INSTANCES
 from feitian_sim.fuxi.resources import (
     CPU,
     GPU,
@@ -391,6 +392,20 @@ def _duration_of(trace_format: str) -> str:
     return FORMATS[trace_format].duration_of
 
 
+def components_see_instances(scenario: LintContext) -> Iterator[Problem]:
+    """Reject an overridden method that needs ``track_instances``. Turning that on for one variant would bias a study."""
+    fuxi = scenario.config(FuxiConfig)
+    if fuxi is None or fuxi.jobs.track_instances or not scenario.is_valid(("fuxi",)):
+        return
+    methods = [("dispatcher", "keeps_worker"), ("dispatcher", "choose_instance"), ("speculator", "choose")]
+    if fuxi.is_batched:
+        methods.append(("speculator", "record_result"))
+    for component, method in methods:
+        if scenario.is_overridden(component, method):
+            message = f"{method} needs JobMasters that track every instance, which changes the timing of jobs"
+            yield scenario.problem(("components", component), f"{message}: {TRACK_INSTANCES}")
+
+
 def _reclaims_nothing(schedule: ScheduleConfig, scenario: LintContext) -> bool:
     fairness = scenario.create_policy("fuxi.schedule.fairness")
     return not schedule.reclaims or (fairness is not None and fairness.parties == "nothing")
@@ -437,6 +452,7 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
          "without checkpoint_every"),
     Rule(TaskConfig, "checkpoint_every", _ends_before_checkpoint, "on instances that end within this time: lower it"),
     Rule(JobConfig, "backoff_max", lambda jobs, _: not jobs.backoff, "while backoff is 0s"),
+    Rule(JobConfig, "batch", lambda jobs, _: jobs.track_instances, "while track_instances is true"),
     Rule(OutputConfig, "path", lambda output, _: output.to != "pangu", "on local output: set to: pangu"),
     Rule(HotspotConfig, "split_above move_above imbalance merge_below", lambda hot, _: hot.kind == "leave-alone",
          "with kind: leave-alone"),
@@ -450,6 +466,7 @@ ERRORS: tuple[LintRule, ...] = (
     packages_are_somewhere,
     sized_inputs_have_a_dataset,
     gangs_fit,
+    components_see_instances,
     batched.batched_has_everything,
 )
 WARNINGS: tuple[LintRule, ...] = (

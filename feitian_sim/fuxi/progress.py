@@ -9,6 +9,9 @@ from feitian_sim.fuxi.resources import MILLICORES, Vector
 from feitian_sim.kernel import record
 from feitian_sim.kernel.portable_math import plain_sum
 
+#: The remedy for a component that needs more than JobMasters do by default.
+TRACK_INSTANCES = "set fuxi.jobs.track_instances: true in the scenario, so that all variants share it"
+
 
 @record
 class TaskProgress:

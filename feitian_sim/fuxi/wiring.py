@@ -29,7 +29,7 @@ from feitian_sim.fuxi.packages.pangu_source import package_path
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, FIRST_CLIENT_PORT, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.config import fairness_from
-from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler, needs_progress
+from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
 from feitian_sim.fuxi.service.application import ServiceApplication
 from feitian_sim.fuxi.service.shared import ServiceCell
 from feitian_sim.fuxi.trace_facts import MachinesStatus
@@ -148,7 +148,7 @@ class FuxiCell:
         jobs = JobApplication(context.datacenter, config.jobs, capacities, context.programs)
         self.contents = jobs.cell.files
         fairness = self._policies["fairness"] or fairness_from(config.schedule.fairness)
-        jobs.cell.reports_progress = needs_progress(fairness)
+        jobs.cell.reports_progress = config.jobs.track_instances or fairness.needs_progress
         return {
             "job": jobs,
             "service": ServiceApplication(self.services, capacities),
@@ -226,6 +226,7 @@ class FuxiCell:
             self.config.resources.dimensions,
             self.config.schedule,
             stream=self._sim.stream("fuxi.scheduler"),
+            has_reports=self.config.jobs.track_instances,
             **self._policies,
         )
 

@@ -126,6 +126,9 @@ class LintContext(Protocol):
     def create_policy(self, key: str) -> Any:
         """Return a new object of the policy at ``key``; None if it is invalid, or a user's class that is not trusted."""
 
+    def is_overridden(self, component: str, method: str) -> bool:
+        """Return whether the trusted class at ``components.<component>`` overrides ``method``."""
+
     def data_file(self, name: str) -> Path:
         """The path of a data file. Raises ScenarioError if it is missing."""
 

@@ -104,6 +104,11 @@ class PartialScenario:
         """Return a new object of the policy at ``key``; None if it is invalid, or a user's class that is not trusted."""
         return create_policy(self.scenario, self.policies, key)
 
+    def is_overridden(self, component: str, method: str) -> bool:
+        """Return whether the trusted class at ``components.<component>`` overrides ``method``."""
+        replacement = next((part.own.made for part in self.policies if part.key == f"components.{component}"), object)
+        return sum(method in vars(base) for base in replacement.__mro__) > 1
+
     def data_file(self, name: str) -> Path:
         """The path of a data file. Raises ScenarioError if it is missing."""
         return find_data_file(name, self.base_dir, self.data_dirs)

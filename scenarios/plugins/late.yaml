@@ -7,7 +7,7 @@ description: >-
 duration: 15m
 
 cluster: {racks: 4, machines_per_rack: 5, machine: {cores: 2}}
-fuxi: {model: batched}
+fuxi: {model: batched, jobs: {track_instances: true}}
 load:
   - {kind: fuxi-jobs, clients: 1, limit: 1, jobs: [{name: j, tasks: {t: {instances: 38, time: {kind: uniform, low: 50s, high: 70s}, resources: {cpu: 1, memory: 2GiB}}}}]}
 faults:

@@ -7,7 +7,12 @@ description: >-
 duration: 20m
 
 cluster: {racks: 2, machines_per_rack: 5, machine: {cores: 16, memory: 64GiB}}
-fuxi: {model: batched, resources: {reserved_memory: 0B}, application_master: {cores: 0, memory: 0B}, schedule: {fairness: drf, backfill: greedy}}
+fuxi:
+  model: batched
+  resources: {reserved_memory: 0B}
+  application_master: {cores: 0, memory: 0B}
+  jobs: {track_instances: true}
+  schedule: {fairness: drf, backfill: greedy, reclaims: false}   # reclaimed workers would bypass the matcher
 load:
   - {kind: fuxi-jobs, name: c, clients: 4, limit: 4, jobs: [{name: c, tasks: {t: {instances: 75, time: {kind: uniform, low: 40s, high: 80s}, resources: {cpu: 4, memory: 4GiB}}}}]}
   - {kind: fuxi-jobs, name: m, clients: 4, limit: 4, jobs: [{name: m, tasks: {t: {instances: 75, time: {kind: uniform, low: 40s, high: 80s}, resources: {cpu: 1, memory: 16GiB}}}}]}

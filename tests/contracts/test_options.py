@@ -154,6 +154,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].jobs[0].job.tasks.t.checkpoint_cost", *_task("checkpoint_cost: 1s")),
     ("load[0].jobs[0].job.tasks.t.checkpoint_every", *_task("time: 10s, checkpoint_every: 10s")),
     ("fuxi.jobs.backoff_max", "fuxi={jobs: {backoff_max: 1m}}"),
+    ("fuxi.jobs.batch", "fuxi={jobs: {track_instances: true, batch: 1m}}"),
     ("load[0].jobs[0].job.tasks.t.output.path", *_task("output: {path: /out}")),
     ("ots.hot.split_above", "fuxi={}", "ots={hot: {kind: leave-alone, split_above: 7/s}}"),
     ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),

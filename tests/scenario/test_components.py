@@ -29,7 +29,7 @@ JOBS = """
 name: jobs
 duration: 2m
 cluster: {racks: 3, machines_per_rack: 1, machine: {cores: 2}}
-fuxi: {model: batched, application_master: {cores: 0}, schedule: {adjust_every: 5s}}
+fuxi: {model: batched, application_master: {cores: 0}, jobs: {track_instances: true}, schedule: {adjust_every: 5s}}
 load:
   - {kind: fuxi-jobs, clients: 1, limit: 1, jobs: [{name: low, tasks: {work: {instances: 6, time: 40s, resources: {cpu: 1}}}}]}
   - {kind: fuxi-jobs, clients: 1, limit: 1, start: 10s, jobs: [{name: high, priority: 5, tasks: {work: {instances: 1, time: 5s}}}]}

@@ -34,6 +34,8 @@ from feitian_sim.fuxi.ports import MASTER_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.progress import JobProgress
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.allocations import MASTER
+from feitian_sim.fuxi.scheduler.matching import Matcher
+from feitian_sim.fuxi.scheduler.preemption import Preemption
 from feitian_sim.fuxi.scheduler.scheduler import AccessDenied, Move, Place, Scheduler
 from feitian_sim.fuxi.shortage import shortages
 from feitian_sim.fuxi.tubo.launcher import draw_process_ns
@@ -91,6 +93,8 @@ class BatchedFuxi:
             config.resources.dimensions,
             config.schedule,
             stream=sim.stream("fuxi.scheduler"),
+            # Reports cost no simulated time here, so they are skipped only if nothing can read them.
+            has_reports=Matcher.is_overridden() or Preemption.is_overridden(),
             **create_policies(context),
         )
         self.needs_progress = self._scheduler.needs_progress
@@ -291,7 +295,7 @@ class BatchedFuxi:
         if job.runner is not None:
             self._expand(job).resume()
             return
-        if self._has_fixed_starts and is_uniform(job.plan):
+        if self._has_fixed_starts and not self.job_config.track_instances and is_uniform(job.plan):
             job.runner = UniformJob(self, job.plan)
         else:
             try:

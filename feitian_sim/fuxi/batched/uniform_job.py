@@ -25,7 +25,6 @@ from feitian_sim.fuxi.job.facts import (
     TaskStarted,
 )
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan
-from feitian_sim.fuxi.job.task_components import Dispatcher, Speculator
 from feitian_sim.fuxi.job.task_master import change_request, count_workers
 from feitian_sim.fuxi.progress import JobProgress
 
@@ -42,7 +41,7 @@ def is_uniform(plan: JobPlan) -> bool:
         has_streams = any(edge.stream for edge in task.edges)
         if has_streams or task.failure_ratio or task.fixed_ns is None or task.checkpoints is not None:
             return False
-    return not (moves_data(plan) or Dispatcher.is_overridden() or Speculator.is_overridden())
+    return not moves_data(plan)
 
 
 class UniformTask:

@@ -140,6 +140,13 @@ class JobConfig(StrictModel):
         "location, or whose output is read while their task runs, are assigned one by one; 0s: all are; default 30s. "
         "Source: own assumption; for the half Hummel et al., Factoring, CACM 1992.",
     )
+    track_instances: bool = Field(
+        default=False,
+        description="Whether a JobMaster assigns every instance by itself, polls its workers for their progress every "
+        "backup.check_every, and reports the remaining work to the scheduler. Some methods of components need this. It "
+        "changes the timing of jobs, so all variants should share it; default false. Source: own choice; Hadoop's tasks "
+        "report every 3 s.",
+    )
     worker_idle: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
         default=written("0s"),
         description="How long a worker without an instance is kept, in time units; default 0s, it is given back at "

@@ -15,7 +15,7 @@ class JobCell:
 
     def __init__(self, datacenter: DataCenter, config: JobConfig) -> None:
         self.config = config
-        #: Whether JobMasters report their remaining work, because the fairness policy reads it.
+        #: Whether JobMasters report their remaining work to the scheduler.
         self.reports_progress = False
         self.outputs = LocalOutputs(datacenter)
         self.shuffles = Shuffles(datacenter, self.outputs, config.shuffle)

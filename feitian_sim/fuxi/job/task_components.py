@@ -102,7 +102,7 @@ class TaskComponent(Component):
 class Speculator(TaskComponent):
     """Chooses the instances of a task that get a backup instance (speculative execution). The first to finish wins.
 
-    With your own ``choose``, the JobMaster asks its workers for their progress every ``fuxi.jobs.backup.check_every``.
+    Your own ``choose`` needs ``fuxi.jobs.track_instances``, and so does ``record_result`` in the batched model.
     Gangs, and tasks whose backups are switched off, get none.
     """
 
@@ -121,7 +121,10 @@ class Speculator(TaskComponent):
 
 
 class Dispatcher(TaskComponent):
-    """Decides what a free worker of a task does next. With your own methods, workers get one instance at a time."""
+    """Decides what a free worker of a task does next.
+
+    Your own ``keeps_worker`` or ``choose_instance`` needs ``fuxi.jobs.track_instances``.
+    """
 
     overridable = ("keeps_worker", "choose_instance", "rank_for_eviction")
 

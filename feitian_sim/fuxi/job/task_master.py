@@ -127,10 +127,10 @@ class TaskMaster:
         self.is_streamed = False
         self.speculator = Speculator.create(job, plan, sizes, self.table, self.waiting, config.backup)
         #: Whether its workers must report their progress.
-        self.needs_reports = self._backup and Speculator.is_overridden("choose")
+        self.needs_reports = self._backup and config.track_instances
         self.dispatcher = Dispatcher.create(job, plan, sizes, self.table, self.waiting, config.backup)
         #: Whether the dispatcher must see every assignment.
-        self.asks_dispatcher = Dispatcher.is_overridden()
+        self.asks_dispatcher = config.track_instances
 
     @property
     def is_done(self) -> bool:
@@ -275,7 +275,7 @@ class TaskMaster:
         table, waiting = self.table, self.waiting
         if table.finished < len(self.workers) or waiting.has_places or self.is_streamed or self.plan.is_gang:
             return {}
-        if self.asks_dispatcher or self.needs_reports:
+        if self.asks_dispatcher:
             return {}
         mean_ns = table.finished_ns // table.finished
         # Workers that are granted later find no work in the batches of others. So while some may come, a batch is at
@@ -398,7 +398,7 @@ class TaskMaster:
         return found
 
     def _ask_speculator(self, now_ns: int) -> Iterable[int]:
-        if not self.needs_reports:
+        if not Speculator.is_overridden("choose"):
             return self.speculator.choose([], now_ns)
         running = {
             worker.instance: RunningInstance(

@@ -72,7 +72,8 @@ class App:
     is_service: bool = False
     #: Whether its master counts against the limit (:mod:`.master_limit`).
     is_admitted: bool = False
-    #: As last reported, if a policy or a component reads it.
+    #: Whether jobs report their progress to this scheduler, and the last report.
+    has_reports: bool = False
     progress: JobProgress | None = None
 
 

@@ -9,14 +9,16 @@ Three events trigger grants:
   order of precedence.
 
 While gangs wait or a reservation exists, :mod:`.backfill` decides when these steps run.
+
+A user's matcher reviews the grants of these same steps one worker at a time, so one that agrees changes nothing.
 """
 
 from __future__ import annotations
 
-from feitian_sim.fuxi.scheduler.allocations import ELASTIC, MASTER, Accounting, Machine, Moves, Unit, total
+from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Moves, Unit, total
 from feitian_sim.fuxi.scheduler.delay_scheduling import DelayScheduling
-from feitian_sim.fuxi.scheduler.free_index import FreeIndex
-from feitian_sim.fuxi.scheduler.locality_tree import MACHINE, RACK, LocalityTree
+from feitian_sim.fuxi.scheduler.free_index import FreeIndex, Shape
+from feitian_sim.fuxi.scheduler.locality_tree import MACHINE, RACK, LocalityTree, can_grant
 from feitian_sim.fuxi.scheduler.machine_choice import MachineChoice, chosen
 from feitian_sim.fuxi.scheduler.matching import Matcher, describe_machine, describe_request
 from feitian_sim.fuxi.scheduler.quota import Group
@@ -43,8 +45,9 @@ class Granting:
         self._delay = delay
         self.stream = stream
         self._matcher = Matcher.create()
-        #: Whether the matcher sees every grant. Otherwise the locality tree finds the first request without a scan.
-        self.asks_matcher = Matcher.is_overridden()
+        self._asks_matcher = Matcher.is_overridden()
+        #: The machines that the matcher has left free in this round of offers, as bits; None outside such a round.
+        self._declined: int | None = None
         self.latest = -1
         self.held = False
         self._several_groups = several
@@ -111,6 +114,12 @@ class Granting:
         self.run(moves)
         self.serve_all(moves)
 
+    def serve_arrival(self, unit: Unit, moves: Moves) -> None:
+        """As :meth:`serve`, but the matcher may give the resources to other requests, or leave them free."""
+        self._declined = 0 if self._asks_matcher else None
+        self.serve(unit, moves)
+        self._declined = None
+
     def serve(self, unit: Unit, moves: Moves, limit: int | None = None) -> int:
         """Grant free resources to ``unit``, at most ``limit`` times, and return the number of grants.
 
@@ -124,7 +133,7 @@ class Granting:
         if maximum <= 0:
             return 0
         avoid = unit.avoid
-        candidates = self.index.with_room(unit.shape) & ~avoid
+        candidates = self._find_room(unit.shape) & ~avoid
         if not candidates:
             return 0
         left = maximum
@@ -137,7 +146,7 @@ class Granting:
                     return maximum
         if unit.avoid != avoid:
             # It waits for the other machines that it prefers, or does not wait any more.
-            candidates = self.index.with_room(unit.shape) & ~unit.avoid
+            candidates = self._find_room(unit.shape) & ~unit.avoid
         for rack in list(unit.preferred_racks):
             here = min(left, unit.preferred_racks[rack])
             while here and candidates & self._rack_masks[rack]:
@@ -160,43 +169,50 @@ class Granting:
     def serve_all(self, moves: Moves, group: Group | None = None, before: Unit | None = None) -> None:
         """Grant free resources to the waiting requests in scheduling order; only to those that precede ``before``."""
         tree = self._tree
-        if self.asks_matcher and before is None:
-            for waiting in sorted(tree.waiting_in(ELASTIC), key=tree.precedence):
-                self.offer_machines(waiting, moves)
-            return
-        while (unit := tree.best_anywhere(self.index.with_room, self._accounting.totals, group)) is not None:
+        is_reviewed = self._asks_matcher and before is None
+        self._declined = 0 if is_reviewed else None
+        with_room = self._find_room if is_reviewed else self.index.with_room
+        while (unit := tree.best_anywhere(with_room, self._accounting.totals, group)) is not None:
             if before is not None and tree.precedence(before) < tree.precedence(unit):
-                return
-            if not self.serve_turn(unit, moves):
+                break
+            if not self.serve_turn(unit, moves) and not is_reviewed:
                 raise AssertionError(f"{unit.app.name}/{unit.number} was not placed although a machine has room")
+        self._declined = None
 
-    def offer_machines(self, unit: Unit, moves: Moves) -> None:
-        """Offer the machines with room for a waiting ``unit`` to the matcher, until it is served or all are declined."""
-        declined = 0
-        while unit.wanted and (candidates := self.index.with_room(unit.shape) & ~unit.avoid & ~declined):
-            self.latest = chosen(self._choice, self, candidates & unit.preferred_mask or candidates, unit.shape)
-            machine = self._accounting.machines[self.latest]
-            if not self._offer(machine, moves):
-                declined |= 1 << machine.index
-            self._accounting.show(machine)
+    def _find_room(self, shape: Shape) -> int:
+        """Return the machines that have room for ``shape`` and that the matcher has not declined, as bits."""
+        machines = self.index.with_room(shape)
+        return machines & ~self._declined if self._declined else machines
 
-    def _offer(self, machine: Machine, moves: Moves) -> bool:
-        """Make the one grant on ``machine`` that the matcher chooses, and return whether there is one."""
-        units = self._tree.list_eligible(machine)
-        if not units:
-            return False
-        unit = next((unit for unit in units if unit.number == MASTER), None)
-        if unit is None:
-            requests = [describe_request(unit, machine) for unit in units]
-            request = self._matcher.choose(describe_machine(machine), list(requests))
-            if request is None:
+    def _offer(self, unit: Unit, machine: Machine, count: int, moves: Moves) -> bool:
+        """Propose ``count`` grants to the matcher, and make those that it chooses. Return False if it declines.
+
+        This ends early if other requests take the room or the quota that ``unit`` needs.
+        """
+        while count and can_grant(unit, machine):
+            winner = unit if unit.number == MASTER else self._ask_matcher(unit, machine)
+            if winner is None:
                 return False
-            if request not in requests:
-                raise invalid_result(self._matcher, "choose", request, "one of the requests that it was given, or None")
-            unit = units[requests.index(request)]
-        self.grant(unit, machine, 1, moves)
-        self._tree.settle(unit)
+            self.grant(winner, machine, 1, moves)
+            if winner is unit:
+                count -= 1
+            else:
+                self._tree.settle(winner)
+        if count and unit.group.maximum is not None:
+            unit.group.capped = True
         return True
+
+    def _ask_matcher(self, proposed: Unit, machine: Machine) -> Unit | None:
+        """Return the request that gets one worker on ``machine``. The matcher cannot keep a master from free room."""
+        rivals = self._tree.list_rivals(proposed, machine)
+        units = [proposed, *(unit for unit in rivals if unit.number != MASTER)]
+        requests = [describe_request(unit, machine) for unit in units]
+        request = self._matcher.choose(describe_machine(machine), list(requests))
+        if request is None:
+            return next((unit for unit in rivals if unit.number == MASTER), None)
+        if request not in requests:
+            raise invalid_result(self._matcher, "choose", request, "one of the requests that it was given, or None")
+        return units[requests.index(request)]
 
     def grant(self, unit: Unit, machine: Machine, count: int, moves: Moves) -> None:
         """Grant ``unit`` the resources for ``count`` processes on ``machine``, and record that in ``moves``."""
@@ -238,20 +254,31 @@ class Granting:
         machine = self._accounting.machines[index]
         fit = machine.fit(unit.shape, self.index.free(index))
         count = min(maximum, fit)
-        self.grant(unit, machine, count, moves)
+        if self._declined is None:
+            self.grant(unit, machine, count, moves)
+            is_exhausted = count == fit
+        else:
+            wanted = unit.wanted
+            is_declined = not self._offer(unit, machine, count, moves)
+            if is_declined:
+                self._declined |= self.index.bits[index]
+            count = wanted - unit.wanted
+            is_exhausted = count == fit or is_declined or not can_grant(unit, machine)
         self._accounting.show(machine)
-        return (candidates ^ self.index.bits[index] if count == fit else candidates), left - count
+        return (candidates ^ self.index.bits[index] if is_exhausted else candidates), left - count
 
     def _fill(self, machine: Machine, moves: Moves) -> None:
         if machine.up and not machine.closed and not self.held:
             if machine.claims:
                 self._grant_reserved(machine, moves)
             bit = self.index.bits[machine.index]
-            while self.asks_matcher and self._offer(machine, moves):
-                pass
-            while not self.asks_matcher and (found := self._tree.best_for(machine, bit)) is not None:
+            while (found := self._tree.best_for(machine, bit)) is not None:
                 unit, level = found
-                self.grant(unit, machine, self._portion(unit, machine, level), moves)
+                count = self._portion(unit, machine, level)
+                if not self._asks_matcher:
+                    self.grant(unit, machine, count, moves)
+                elif not self._offer(unit, machine, count, moves):
+                    break
                 if not unit.wanted:
                     self._tree.settle(unit)
         self._accounting.show(machine)

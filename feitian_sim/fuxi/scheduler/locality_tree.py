@@ -33,6 +33,12 @@ class Queue:
     wait_queues: dict[tuple[Group, Party | None], WaitQueue] = field(default_factory=dict)
 
 
+def can_grant(unit: Unit, machine: Machine) -> bool:
+    """Return whether ``machine`` and the quota of ``unit`` have room for one more of its processes."""
+    room = unit.group.room(unit.shape)
+    return (room is None or room > 0) and machine.fit(unit.shape, machine.open_free()) > 0
+
+
 class LocalityTree:
     """The queues of all machines and racks and of the cluster."""
 
@@ -109,20 +115,20 @@ class LocalityTree:
                 return found
         return self._best_for(machine, bit, free, self._allowed)
 
-    def list_eligible(self, machine: Machine) -> list[Unit]:
-        """Return the requests that fit on ``machine`` and are first by quota and priority, in scheduling order."""
-        free = machine.open_free()
-        fitting = [
+    def list_rivals(self, first: Unit, machine: Machine) -> list[Unit]:
+        """Return the other requests that fit on ``machine`` and equal ``first`` by quota and priority, in order."""
+        rank = self.precedence(first)[:2]
+        rivals = [
             unit
             for unit in self.waiting_in(ELASTIC)
-            if unit.wanted and not unit.avoid >> machine.index & 1 and unit.shape.fit(self._allowed(unit.group, free))
+            if unit is not first and unit.wanted and not unit.avoid >> machine.index & 1
+            if can_grant(unit, machine) and self.precedence(unit)[:2] == rank
         ]
-        fitting.sort(key=self.precedence)
-        eligible = [unit for unit in fitting if self.precedence(unit)[:2] == self.precedence(fitting[0])[:2]]
-        eligible.sort(
+        rivals.sort(key=self.precedence)
+        rivals.sort(
             key=lambda unit: (machine.index not in unit.preferred_machines, machine.rack not in unit.preferred_racks)
         )
-        return eligible
+        return rivals
 
     def best_anywhere(
         self, with_room: Callable[[Shape], int], maximum: Sequence[int], group: Group | None, queue: int = ELASTIC

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-from feitian_sim.fuxi.progress import JobProgress
+from feitian_sim.fuxi.progress import TRACK_INSTANCES, JobProgress
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.allocations import MASTER, Machine, Unit, total
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.components import Component
 
 
@@ -36,8 +36,19 @@ class Request:
     granted_s: float
     #: Whether it prefers this machine or its rack, because its input is there.
     locality: Literal["machine", "rack", "any"]
-    #: The job's task graph and remaining work, as last reported; None for a service.
-    job: JobProgress | None
+    _job: JobProgress | None
+    _lacks_reports: bool
+
+    @property
+    def job(self) -> JobProgress | None:
+        """The job's task graph and remaining work, as last reported; None for a service.
+
+        In the explicit model, reports are messages. Raises ScenarioError if the scenario has none: see
+        ``fuxi.jobs.track_instances``.
+        """
+        if self._lacks_reports:
+            raise ScenarioError(f"Request.job needs progress reports, which are further messages: {TRACK_INSTANCES}")
+        return self._job
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,14 +69,14 @@ class Matcher(Component):
 
     It is asked when resources become free, and when a request arrives; ``fuxi.schedule.machine_choice`` then says which
     machine is offered first. Quotas, priorities, application masters and gangs are handled before it, and while a gang
-    waits, backfilling may bypass it. With your own ``choose``, no worker is reclaimed for fairness. A job keeps a worker
-    for its next instance unless the ``dispatcher`` returns it.
+    waits, backfilling may bypass it. So do workers that are reclaimed for fairness, unless ``fuxi.schedule.reclaims``
+    is false. A job keeps a worker for its next instance unless the ``dispatcher`` returns it.
     """
 
     overridable = ("choose",)
 
     def choose(self, offer: Offer, requests: list[Request]) -> Request | None:
-        """Return the request that gets one worker. All ``requests`` fit, and are in the built-in order.
+        """Return the request that gets one worker. All ``requests`` fit, and the built-in choice is the first.
 
         None leaves the resources free until this machine or a request changes.
         """
@@ -89,7 +100,8 @@ def describe_request(unit: Unit, machine: Machine) -> Request:
         waits_since_s=unit.since_ns / SECOND,
         granted_s=unit.granted_ns / SECOND,
         locality="machine" if machine.index in unit.preferred_machines else in_rack,
-        job=unit.app.progress,
+        _job=unit.app.progress,
+        _lacks_reports=not (unit.app.has_reports or unit.app.is_service),
     )
 
 

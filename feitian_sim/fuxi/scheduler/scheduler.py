@@ -42,23 +42,17 @@ from feitian_sim.fuxi.scheduler.inspection import SchedulerView, check_accountin
 from feitian_sim.fuxi.scheduler.locality_tree import LocalityTree
 from feitian_sim.fuxi.scheduler.machine_choice import MachineChoice
 from feitian_sim.fuxi.scheduler.master_limit import MasterLimit
-from feitian_sim.fuxi.scheduler.matching import Matcher
 from feitian_sim.fuxi.scheduler.preemption import Preemption
 from feitian_sim.fuxi.scheduler.quota import DEFAULT, AccessDenied, Group, groups_of
 from feitian_sim.fuxi.scheduler.reclaiming import reclaim
 from feitian_sim.fuxi.scheduler.victim_choice import PreemptionPolicy
 from feitian_sim.kernel import SECOND, SimulatedError, Stream, noop
 
-__all__ = ["AccessDenied", "Move", "Place", "Scheduler", "UnitRejected", "needs_progress"]
+__all__ = ["AccessDenied", "Move", "Place", "Scheduler", "UnitRejected"]
 
 
 class UnitRejected(SimulatedError):
     """A resource request has no valid resource vector, or conflicts with its earlier definition."""
-
-
-def needs_progress(fairness: FairnessPolicy) -> bool:
-    """Return whether JobMasters must report their progress to a scheduler with this policy."""
-    return fairness.needs_progress or Matcher.is_overridden() or Preemption.is_overridden()
 
 
 class Scheduler:
@@ -66,6 +60,7 @@ class Scheduler:
 
     ``fairness``, ``machine_choice``, ``preemption``: custom policy objects that override those named in ``config``.
     ``stream``: the random stream for randomized policies.
+    ``has_reports``: whether jobs report their progress even if the fairness policy does not read it.
     """
 
     def __init__(
@@ -78,6 +73,7 @@ class Scheduler:
         fairness: FairnessPolicy | None = None,
         machine_choice: MachineChoice | None = None,
         preemption: PreemptionPolicy | None = None,
+        has_reports: bool = False,
     ) -> None:
         config = config or ScheduleConfig()
         self.places = tuple(machines)
@@ -100,12 +96,12 @@ class Scheduler:
         #: For checkers: called with the moves of each round of preemption, before anything is granted.
         self.on_preempted: Callable[[Moves], object] = noop
         #: Whether :meth:`reclaim` can have an effect.
-        self.reclaims = config.reclaims and self._fairness.parties != "nothing" and not self._granting.asks_matcher
+        self.reclaims = config.reclaims and self._fairness.parties != "nothing"
         self._apps: dict[str, App] = {}
         self._parties: dict[str, Party] = {}
         self._submissions = 0
-        #: Whether the fairness policy or a component needs :meth:`report`.
-        self.needs_progress = needs_progress(self._fairness)
+        #: Whether the caller must pass the progress of jobs to :meth:`report`.
+        self.needs_progress = has_reports or self._fairness.needs_progress
         self._compares = self._fairness.parties
         self._ages = AgeClock()
         # The priorities that requests have had.
@@ -497,11 +493,8 @@ class Scheduler:
             return
         if unit.is_gang:
             self._backfill.start_if_fits(unit, moves)
-        elif self._granting.asks_matcher:
-            self._tree.settle(unit)
-            self._granting.offer_machines(unit, moves)
         else:
-            self._granting.serve(unit, moves)
+            self._granting.serve_arrival(unit, moves)
 
     def _make_gang(self, unit: Unit, gang: Gang) -> None:
         if not unit.is_gang:
@@ -621,6 +614,7 @@ class Scheduler:
             return known
         self._submissions += 1
         context = App(app, user, group, self._party(app, user, group, submitted_ns), submitted_ns, self._submissions)
+        context.has_reports = self.needs_progress
         self._apps[app] = context
         return context
 
