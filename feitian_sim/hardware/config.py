@@ -23,7 +23,7 @@ from feitian_sim.hardware.power.models import MachinePower
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import VARIATIONS, VariationConfig, VariationPreset
 from feitian_sim.kernel import Bandwidth, Size, StrictModel
-from feitian_sim.kernel.presets import PRESET
+from feitian_sim.kernel.merge import PRESET, merge
 from feitian_sim.kernel.setting_marks import Acts
 
 __all__ = [
@@ -598,9 +598,6 @@ def _completed(kind: Any, common: dict[str, Any]) -> Any:
     own = kind.get("machine", {}) if isinstance(kind, dict) else None
     if not isinstance(own, dict):
         return kind
-    if isinstance(own.get("power"), dict):
-        own = {**own, "power": {**common["power"], **own["power"]}}
-    if isinstance(own.get("disk"), dict) and PRESET not in own["disk"]:
-        disk = {PRESET: common["disk"]} if isinstance(common["disk"], str) else common["disk"]
-        own = {**own, "disk": {**disk, **own["disk"]}}
-    return {**kind, "machine": {**common, **own}}
+    if isinstance(own.get("disk"), dict) and isinstance(common["disk"], str):
+        common = common | {"disk": {PRESET: common["disk"]}}
+    return {**kind, "machine": merge(common, own)}

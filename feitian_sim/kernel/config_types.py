@@ -24,6 +24,7 @@ from pydantic import (
 )
 
 from feitian_sim.kernel import units
+from feitian_sim.kernel.merge import merge
 
 Policy = TypeVar("Policy", bound=BaseModel)
 
@@ -106,13 +107,16 @@ def parsed_default(model: type[BaseModel], name: str) -> object:
     return parsed
 
 
-def merge_settings(default: Any, given: Any) -> Any:
-    """Merge mappings key by key, as ``extends`` does. Any other value, or one of another kind, replaces its default."""
-    if not isinstance(default, dict) or not isinstance(given, dict):
-        return given
-    if "kind" in given and given["kind"] != default.get("kind"):
-        return given
-    return default | {key: merge_settings(default.get(key), value) for key, value in given.items()}
+def keep_defaults(create_default: Callable[[], BaseModel]) -> BeforeValidator:
+    """Annotate a section whose default differs from that of its model, so that stating one key keeps the others."""
+
+    def complete(given: Any) -> Any:
+        if not isinstance(given, dict):
+            return given
+        default = create_default().model_dump(mode="json", exclude_defaults=True)
+        return merge(default, given)
+
+    return BeforeValidator(complete)
 
 
 def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:

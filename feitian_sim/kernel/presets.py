@@ -7,7 +7,7 @@ from typing import Any
 
 from pydantic import Field
 
-PRESET = "preset"
+from feitian_sim.kernel.merge import PRESET, merge
 
 
 def declare_preset() -> Any:
@@ -31,4 +31,4 @@ def expand_preset(keys: Any, presets: Mapping[str, Any]) -> Any:
         return keys
     preset = presets[name]
     values = preset if isinstance(preset, Mapping) else preset.model_dump(mode="json")
-    return {**values, **keys, PRESET: None}
+    return merge({**values, PRESET: name}, keys) | {PRESET: None}

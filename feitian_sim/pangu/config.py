@@ -22,6 +22,7 @@ from pydantic import (
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, Stream, StrictModel, written
+from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
 from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
@@ -633,7 +634,9 @@ class PanguConfig(StrictModel):
         "3. Source: requirement P7 in docs/explanation/systems/pangu.md.",
     )
     first_leader: FirstLeader = None
-    log: MasterLogConfig = Field(default_factory=_master_log, description="The masters' replicated log.")
+    log: Annotated[MasterLogConfig, keep_defaults(_master_log)] = Field(
+        default_factory=_master_log, description="The masters' replicated log."
+    )
     election: MasterElectionConfig = Field(
         default_factory=MasterElectionConfig, description="Choosing the active master."
     )
@@ -763,14 +766,6 @@ class PanguConfig(StrictModel):
         default=written("64B"),
         description="What a chunk takes in the master's snapshot, in size units; default 64B. Source: GFS, sec. 2.6.1.",
     )
-
-    @field_validator("log", mode="before")
-    @classmethod
-    def _keeps_log_defaults(cls, given: Any) -> Any:
-        """Merge the given ``log`` keys over the masters' defaults, so that unset keys keep those defaults."""
-        if not isinstance(given, dict):
-            return given
-        return {**_master_log().model_dump(mode="json", exclude_defaults=True), **given}
 
     @field_validator("redundancy")
     @classmethod

@@ -8,7 +8,7 @@ from pydantic import Field, StringConstraints
 
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
-from feitian_sim.kernel.config_types import merge_settings
+from feitian_sim.kernel.merge import merge
 from feitian_sim.kernel.setting_marks import Acts
 
 Model = TypeVar("Model", bound=StrictModel)
@@ -106,7 +106,7 @@ def with_parameters(config: Model, release: Release | None) -> Model:
     if release is None or not release.parameters:
         return config
     before = config.model_dump(mode="json")
-    changed = type(config).model_validate(merge_settings(before, dict(release.parameters)))
+    changed = type(config).model_validate(merge(before, dict(release.parameters)))
     after = changed.model_dump(mode="json")
     # Unchanged values keep the user's classes that are bound to them.
     return changed.model_copy(update={name: getattr(config, name) for name in before if before[name] == after[name]})

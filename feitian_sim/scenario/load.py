@@ -7,7 +7,6 @@ import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
@@ -22,7 +21,7 @@ from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.pangu.loads.client_demand import count_client_machines
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.process_lock import exclusive
-from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Position, Problem, ScenarioProblems, in_order
+from feitian_sim.runtime.lint import DICT_NAME, Position, Problem, ScenarioProblems, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
@@ -42,9 +41,8 @@ from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scena
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
-from feitian_sim.scenario.source.overrides import apply, key_path, put
+from feitian_sim.scenario.source.overrides import apply, key_path, order_settings, put
 from feitian_sim.scenario.source.parse import parse
-from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.sweep import axes_are_valid, with_valid_axes
@@ -236,16 +234,9 @@ def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenar
 def settings_written(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> dict[str, Any]:
     """Return a copy of the scenario's plain data with these dotted keys set, as ``--set`` would."""
     source = Source(copy.deepcopy(dict(loaded.data)))
-    for key, value in settings:
-        put(source, key_path(key) or (), copy.deepcopy(value), partial(_default_at, type(loaded.scenario)))
+    for path, value in order_settings((key_path(key) or (key,), value) for key, value in settings):
+        put(source, path, copy.deepcopy(value), type(loaded.scenario))
     return source.data
-
-
-def _default_at(model: type[Scenario], path: KeyPath, name: str | None) -> Any:
-    return copy.deepcopy(_cached_default_at(model, path, name))
-
-
-_cached_default_at = cache(default_at)
 
 
 def data_dirs(given: Iterable[str | Path]) -> tuple[Path, ...]:
@@ -274,10 +265,10 @@ def _with_options(
     seed: int | None,
     runs: int | None,
 ) -> list[Problem]:
-    problems = problems + apply(source, overrides, partial(default_at, model))
+    problems = problems + apply(source, overrides, model)
     for key, value in (("seed", seed), ("runs", runs)):
         if value is not None:
-            put(source, (key,), value)
+            put(source, (key,), value, model)
     return problems
 
 

@@ -21,7 +21,9 @@ from ruamel.yaml import YAML
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.config_types import FileOrKeys
+from feitian_sim.kernel.merge import KIND, PRESET
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.source.overrides import format_replacement
 
 _HASH_DIGITS = 8
 #: A key that can be a part of a dotted path.
@@ -75,14 +77,22 @@ def _settings(key: str, old: Any, new: Any) -> Iterator[str]:
     text = json.dumps(new, ensure_ascii=False)
     if text == json.dumps(old, ensure_ascii=False):
         return
-    if isinstance(old, dict) and isinstance(new, dict) and list(old) == list(new) and all(map(_NAME.fullmatch, new)):
+    if isinstance(old, dict) and isinstance(new, dict) and _can_set_by_key(old, new):
         for name in new:
             yield from _settings(f"{key}.{name}", old[name], new[name])
     elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         for index, items in enumerate(zip(old, new, strict=True)):
             yield from _settings(f"{key}[{index}]", *items)
     else:
-        yield f"{key}={text}"
+        if isinstance(old, dict) and isinstance(new, str):
+            # A repeated name would keep its options.
+            yield f"{key}=null"
+        yield format_replacement(key, new)
+
+
+def _can_set_by_key(old: dict[str, Any], new: dict[str, Any]) -> bool:
+    is_same_kind = all(old.get(key) == new.get(key) for key in (KIND, PRESET))
+    return is_same_kind and list(old) == list(new) and all(map(_NAME.fullmatch, new))
 
 
 def _pruned(value: Any, dumped: Any) -> Any:

@@ -11,6 +11,7 @@ from typing import Any
 from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue
 from pydantic_core import core_schema
 
+from feitian_sim.kernel.merge import REPLACE
 from feitian_sim.scenario.model import platform_model
 from feitian_sim.scenario.source.extends import PRESETS
 
@@ -58,6 +59,9 @@ def scenario_schema() -> dict[str, Any]:
     schema["patternProperties"] = {"^x-": {"description": "A place for anchors; ignored otherwise."}}
     # A file that extends another may leave out the keys that the base file sets.
     schema.pop("required", None)
+    for section in schema["$defs"].values():
+        if "properties" in section:
+            section["patternProperties"] = {f"^{REPLACE}$": {"type": "boolean"}}
     _tidy(schema)
     return schema
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import copy
 from collections.abc import Iterator, Mapping
-from functools import partial
 from itertools import chain
 from typing import Any
 
@@ -16,7 +15,6 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.source.overrides import key_path, put
-from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 #: Maximum number of values of an axis that are checked: each takes a full validation.
@@ -117,7 +115,7 @@ def _axis(
         )
         trial.data.pop("sweep", None)
         try:
-            put(trial, path, copy.deepcopy(value), partial(default_at, model))
+            put(trial, path, copy.deepcopy(value), model)
         except ScenarioProblems as error:
             yield partial_scenario.problem((*section, key), error.problems[0].message, at_key=True)
             return

@@ -14,4 +14,4 @@ check:
     # With these syncs, a slowed disk outlasts the election timeout.
     cluster.machine.disk:
       - ssd-1tb
-      - {write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 4ms, half_duplex: false}
+      - {preset: hdd-2tb, write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 4ms, half_duplex: false}

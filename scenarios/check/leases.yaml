@@ -39,4 +39,4 @@ check:
     # With slow syncs, reads arrive between an election and the first entry of the new leader.
     cluster.machine.disk:
       - ssd-1tb
-      - {write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 4ms, half_duplex: false}
+      - {preset: hdd-2tb, write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 4ms, half_duplex: false}

@@ -20,4 +20,4 @@ load:
 
 sweep:
   nuwa.servers: [3, 5, 9]
-  "load[0].ratios": [{get: 1}, {get: 0.9, put: 0.1}, {get: 0.5, put: 0.5}, {put: 1}]
+  "load[0].ratios": [{get: 1}, {get: 0.9, put: 0.1}, {get: 0.5, put: 0.5}, {get: 0, put: 1}]

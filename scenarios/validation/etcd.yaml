@@ -50,7 +50,7 @@ validation:
     - quantity: linearizable reads of 1 client
       class: prediction
       metric: nuwa.reads_per_s
-      given: {"load[0].ratios": {linearizable_read: 1}, duration: 1s}
+      given: {"load[0].ratios": {get: 0, linearizable_read: 1}, duration: 1s}
       published: 1353
       tolerance: 25%
       source: table of reads
@@ -61,7 +61,7 @@ validation:
     - quantity: linearizable reads of 1,000 clients
       class: prediction
       metric: nuwa.reads_per_s
-      given: {"load[0].ratios": {linearizable_read: 1}, "load[0].clients": 100, "load[0].outstanding": 10}
+      given: {"load[0].ratios": {get: 0, linearizable_read: 1}, "load[0].clients": 100, "load[0].outstanding": 10}
       published: 141578
       tolerance: 25%
       source: table of reads
@@ -73,14 +73,14 @@ validation:
     - quantity: writes of 1 client
       class: prediction
       metric: nuwa.writes_per_s
-      given: {"load[0].ratios": {put: 1}, duration: 1s}
+      given: {"load[0].ratios": {get: 0, put: 1}, duration: 1s}
       published: 583
       tolerance: 25%
       source: table of writes
     - quantity: writes of 1,000 clients
       class: prediction
       metric: nuwa.writes_per_s
-      given: {"load[0].ratios": {put: 1}, "load[0].clients": 100, "load[0].outstanding": 10}
+      given: {"load[0].ratios": {get: 0, put: 1}, "load[0].clients": 100, "load[0].outstanding": 10}
       published: 50104
       tolerance: 25%
       source: table of writes
@@ -92,7 +92,7 @@ validation:
     - quantity: writes of 1,000 clients, all sent to the leader
       class: prediction
       metric: nuwa.writes_per_s
-      given: {"load[0].ratios": {put: 1}, "load[0].outstanding": 1000}
+      given: {"load[0].ratios": {get: 0, put: 1}, "load[0].outstanding": 1000}
       published: 44341
       tolerance: 25%
       source: table of writes

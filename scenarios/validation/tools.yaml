@@ -41,7 +41,7 @@ validation:
         pangu.dataset.bytes: 1MiB
         pangu.scrub: "{every: 168h}"
         faults: "[{kind: disk-sector-error, distribution: {kind: exponential, mean: 9259h}, target: {disk: r0/m0/d0}}, {kind: disk-fail, rate: 0.01%/year, target: {disk: r1/m0/d0}}]"
-        durability: "{horizon: 100year, repair: {time: 1s, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 100year, repair: {time: 1s, assume_spares: true}}"
       published: "9.017631494e-05"
       source: "1-(ttl/T)(1-exp(-T/ttl)) time-average over scrub interval T; times the 0.01 failures of the disk with the other copy"
     - quantity: "SimEDC disk weibull P fail 10y"
@@ -55,7 +55,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 64MiB
         faults: "[{kind: disk-fail, distribution: {kind: weibull, shape: 1.12, scale: 87600h}, replace_after: null, target: {disk: r0/m0/d0}}]"
-        durability: "{horizon: 87600h}"
+        durability: "{_replace: true, horizon: 87600h}"
       published: "0.6321205588"
       source: "1-exp(-(t/eta)^beta), as the loss of data without redundancy"
     - quantity: "SimEDC disk weibull AFR year1"
@@ -69,7 +69,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 64MiB
         faults: "[{kind: disk-fail, distribution: {kind: weibull, shape: 1.12, scale: 87600h}, replace_after: null, target: {disk: r0/m0/d0}}]"
-        durability: "{horizon: 8760h}"
+        durability: "{_replace: true, horizon: 8760h}"
       published: "0.07305195141"
       source: "1-exp(-(t/eta)^beta), as the loss of data without redundancy"
     - quantity: "Backblaze annual loss prob (n=20, d=17, afr=0.00405, days=6.5)"
@@ -82,7 +82,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 17MiB
         faults: "[{kind: rack-power-loss, every: 6.5d, duration: 1s, machine_loss_probability: 7.2120687e-05, target: {rack: r0}}]"
-        durability: "{horizon: 364d, repair: {time: 1s, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 364d, repair: {time: 1s, assume_spares: true}}"
       published: "7.353799499e-12"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=20, d=17, afr=0.00405, days=6.5), each shard replaced that long after its failure"
@@ -95,7 +95,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 17MiB
         faults: "[{kind: disk-fail, rate: 0.405277%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 6.5d, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 100year, repair: {time: 6.5d, assume_spares: true}}"
       published: "2.941519800e-11"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25)"
@@ -108,7 +108,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 1MiB
         faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, machine_loss_probability: 2.7396885e-05, target: {rack: r0}}]"
-        durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "3.002316097e-11"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25), each shard replaced that long after its failure"
@@ -121,7 +121,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 1MiB
         faults: "[{kind: disk-fail, rate: 4.00274%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 0.25d, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 100year, repair: {time: 0.25d, assume_spares: true}}"
       published: "9.006948291e-11"
       source: "3 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25)"
@@ -134,7 +134,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, machine_loss_probability: 2.7396885e-05, target: {rack: r0}}]"
-        durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "2.713969170e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25), each shard replaced that long after its failure"
@@ -147,7 +147,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: disk-fail, rate: 4.00274%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 0.25d, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 100year, repair: {time: 0.25d, assume_spares: true}}"
       published: "1.085587668e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0)"
@@ -160,7 +160,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: rack-power-loss, every: 1.0d, duration: 1s, machine_loss_probability: 4.1095046e-05, target: {rack: r0}}]"
-        durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "3.434509650e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0), each shard replaced that long after its failure"
@@ -173,7 +173,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: disk-fail, rate: 1.50103%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 1.0d, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 100year, repair: {time: 1.0d, assume_spares: true}}"
       published: "1.373803860e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "SimEDC PDL 10y intended model (bw_MBps=4)"
@@ -185,7 +185,7 @@ validation:
         pangu.placement: rack-spread
         pangu.dataset.bytes: 13107MiB
         faults: "[{kind: disk-fail, rate: 18.45%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 87600h, repair: {time: 196605s, order: serial, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 87600h, repair: {time: 196605s, order: serial, assume_spares: true}}"
       published: "0.024667"
       tolerance: {absolute: 0.012}
       source: "an independent simulation of SimEDC's model: 1,500 runs, standard error 0.004"
@@ -256,7 +256,7 @@ validation:
         pangu.placement: rack-spread
         pangu.dataset.bytes: 13107MiB
         faults: "[{kind: disk-fail, rate: 18.45%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 87600h, repair: {time: 78642s, order: serial, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 87600h, repair: {time: 78642s, order: serial, assume_spares: true}}"
       published: "0.004082647246"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "SimEDC PDL 10y leading order (bw_MBps=40)"
@@ -268,7 +268,7 @@ validation:
         pangu.placement: rack-spread
         pangu.dataset.bytes: 13107MiB
         faults: "[{kind: disk-fail, rate: 18.45%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 87600h, repair: {time: 19660s, order: serial, assume_spares: true}}"
+        durability: "{_replace: true, horizon: 87600h, repair: {time: 19660s, order: serial, assume_spares: true}}"
       published: "0.0002551654529"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "mlec sim 7+3 nines 2 concurrent (j=2)"

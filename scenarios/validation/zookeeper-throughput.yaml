@@ -43,22 +43,22 @@ validation:
     - {quantity: reads with 7 servers, class: prediction, metric: nuwa.reads_per_s, given: {nuwa.servers: 7}, published: 257000, tolerance: 20%, source: "ATC 2010, table 1"}
     - {quantity: reads with 9 servers, class: prediction, metric: nuwa.reads_per_s, given: {nuwa.servers: 9}, published: 296000, tolerance: 20%, source: "ATC 2010, table 1"}
     - {quantity: reads with 13 servers, class: prediction, metric: nuwa.reads_per_s, given: {nuwa.servers: 13}, published: 460000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 3 servers, class: calibrated, metric: nuwa.writes_per_s, given: {"load[0].ratios": {put: 1}}, published: 21000, tolerance: 5%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 5 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 5, "load[0].ratios": {put: 1}}, published: 18000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 7 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 7, "load[0].ratios": {put: 1}}, published: 14000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 9 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 9, "load[0].ratios": {put: 1}}, published: 12000, tolerance: 20%, source: "ATC 2010, table 1"}
-    - {quantity: writes with 13 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 13, "load[0].ratios": {put: 1}}, published: 8000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 3 servers, class: calibrated, metric: nuwa.writes_per_s, given: {"load[0].ratios": {get: 0, put: 1}}, published: 21000, tolerance: 5%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 5 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 5, "load[0].ratios": {get: 0, put: 1}}, published: 18000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 7 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 7, "load[0].ratios": {get: 0, put: 1}}, published: 14000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 9 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 9, "load[0].ratios": {get: 0, put: 1}}, published: 12000, tolerance: 20%, source: "ATC 2010, table 1"}
+    - {quantity: writes with 13 servers, class: prediction, metric: nuwa.writes_per_s, given: {nuwa.servers: 13, "load[0].ratios": {get: 0, put: 1}}, published: 8000, tolerance: 20%, source: "ATC 2010, table 1"}
     - quantity: creates and deletes of 1 worker with 3 servers
       class: calibrated
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 3, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
+      given: {nuwa.servers: 3, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
       published: 1552
       tolerance: 10%
       source: ATC 2010, table 2, twice 776 creates
     - quantity: creates and deletes of 10 workers with 3 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 3, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
+      given: {nuwa.servers: 3, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
       published: 4148
       tolerance: 25%
       source: ATC 2010, table 2, twice 2,074 creates
@@ -71,7 +71,7 @@ validation:
     - quantity: creates and deletes of 20 workers with 3 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 3, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
+      given: {nuwa.servers: 3, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
       published: 5480
       tolerance: 25%
       source: ATC 2010, table 2, twice 2,740 creates
@@ -79,14 +79,14 @@ validation:
     - quantity: creates and deletes of 1 worker with 5 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 5, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
+      given: {nuwa.servers: 5, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
       published: 1496
       tolerance: 25%
       source: ATC 2010, table 2, twice 748 creates
     - quantity: creates and deletes of 10 workers with 5 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 5, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
+      given: {nuwa.servers: 5, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
       published: 3664
       tolerance: 25%
       source: ATC 2010, table 2, twice 1,832 creates
@@ -94,7 +94,7 @@ validation:
     - quantity: creates and deletes of 20 workers with 5 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 5, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
+      given: {nuwa.servers: 5, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
       published: 4672
       tolerance: 25%
       source: ATC 2010, table 2, twice 2,336 creates
@@ -102,14 +102,14 @@ validation:
     - quantity: creates and deletes of 1 worker with 7 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 7, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
+      given: {nuwa.servers: 7, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
       published: 1516
       tolerance: 25%
       source: ATC 2010, table 2, twice 758 creates
     - quantity: creates and deletes of 10 workers with 7 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 7, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
+      given: {nuwa.servers: 7, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
       published: 3144
       tolerance: 25%
       source: ATC 2010, table 2, twice 1,572 creates
@@ -117,7 +117,7 @@ validation:
     - quantity: creates and deletes of 20 workers with 7 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 7, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
+      given: {nuwa.servers: 7, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
       published: 3868
       tolerance: 25%
       source: ATC 2010, table 2, twice 1,934 creates
@@ -125,14 +125,14 @@ validation:
     - quantity: creates and deletes of 1 worker with 9 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 9, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
+      given: {nuwa.servers: 9, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 1}}
       published: 1422
       tolerance: 25%
       source: ATC 2010, table 2, twice 711 creates
     - quantity: creates and deletes of 10 workers with 9 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 9, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
+      given: {nuwa.servers: 9, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 10}}
       published: 3080
       tolerance: 25%
       source: ATC 2010, table 2, twice 1,540 creates
@@ -141,7 +141,7 @@ validation:
     - quantity: creates and deletes of 20 workers with 9 servers
       class: prediction
       metric: nuwa.writes_per_s
-      given: {nuwa.servers: 9, "load[0]": {kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
+      given: {nuwa.servers: 9, "load[0]": {_replace: true, kind: nuwa, ratios: {create: 1}, delete_created: true, clients: 20}}
       published: 3780
       tolerance: 25%
       source: ATC 2010, table 2, twice 1,890 creates
@@ -151,7 +151,7 @@ validation:
       class: calibrated
       metric: nuwa.write_pause_s
       given:
-        "load[0]": {kind: nuwa, name: clients, ratios: {put: 1}, arrival: {kind: poisson, rate: 2000/s}, sessions: 50}
+        "load[0]": {_replace: true, kind: nuwa, name: clients, ratios: {put: 1}, arrival: {kind: poisson, rate: 2000/s}, sessions: 50}
         faults: [{kind: process-kill, at: 600ms, target: {leader: nuwa.server}}]
         nuwa.servers: 5
       published: 200ms

@@ -105,7 +105,7 @@ def test_too_little_memory_is_said_before_the_faults_are_checked(answer, monkeyp
 @pytest.mark.slow
 def test_repairs_that_run_most_of_the_time_give_no_figure(answer):
     # Without the rejection both rare-event methods lie nearly three times below 250 simulated years of such a cell.
-    cluster = "cluster={racks: 12, machines_per_rack: 1, machine: {disks: 1, disk: hdd-2tb}}"
+    cluster = "cluster={_replace: true, racks: 12, machines_per_rack: 1, machine: {disks: 1, disk: hdd-2tb}}"
     faults = f"faults=[{{kind: disk-fail, rate: 3/year, replace_after: 2d, {ALL}}}]"
     _, reported = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s", code=ExitCode.REJECTED)
     assert "failures wait for each other" in reported
@@ -152,7 +152,12 @@ def test_a_fault_that_no_method_follows_makes_the_answer_a_bound(answer):
 
 @pytest.mark.slow
 def test_repairs_without_room_make_the_answer_a_bound(answer):
-    full = ("--set", "cluster={racks: 3, machines_per_rack: 1, machine: {disks: 2, disk: hdd-2tb}}", "--runs", "2")
+    full = (
+        "--set",
+        "cluster={_replace: true, racks: 3, machines_per_rack: 1, machine: {disks: 2, disk: hdd-2tb}}",
+        "--runs",
+        "2",
+    )
     document, _ = answer(
         *full, "--set", "faults=[{kind: machine-loss, at: 1h, target: {machine: r0/m0}}]", "--horizon", "4h"
     )

@@ -39,7 +39,11 @@ def test_a_longer_run_has_the_same_rates_and_bottleneck(kind: str, settings: lis
 def test_the_set_up_of_a_load_does_not_dilute_its_rate(mix: str, tmp_path: Path):
     """One client that thinks for 100 ms between requests follows the interactive response time law."""
     result = build(
-        load_row(MATRIX["online"], [f"load[0].mix={mix}", "load[0].file_size=64KiB", "duration=8s"], tmp_path)
+        load_row(
+            MATRIX["online"],
+            ["load[0].mix={_replace: true}", f"load[0].mix={mix}", "load[0].file_size=64KiB", "duration=8s"],
+            tmp_path,
+        )
     ).run()
     operations = result.tables.settled("pangu.operation", load="online")
     latency_s = (operations["time_s"] - operations["start_s"]).mean()

@@ -116,11 +116,11 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     (
         "load[0].write_size",
         "load=[{kind: write, clients: 1, file_size: 1MB, write_size: 1kB}]",
-        "pangu={redundancy: rs-6-3, coding: {on_write: true}}",
+        "pangu={_replace: true, redundancy: rs-6-3, coding: {on_write: true}}",
     ),
     ("pangu.repair.disk_share", "pangu.repair={per_cluster: 5, disk_share: 10%}"),
     ("pangu.repair.object_size", "pangu.repair.object_size=4MiB"),
-    ("pangu.survey", "pangu={survey: {}}"),
+    ("pangu.survey", "pangu={_replace: true, survey: {}}"),
     ("pangu.share_layout", "pangu.share_layout=true"),
     ("pangu.rebalance.bandwidth", "pangu.rebalance={kind: lazy, bandwidth: 1MB/s}"),
     ("load[0].popularity", "pangu.dataset.bytes=1GB", "load=[{kind: read, clients: 1, popularity: zipf}]"),
@@ -243,7 +243,7 @@ REPAIR = (
     "faults=[{kind: machine-loss, at: 1s, target: {machine: r9/m1}}]", "load=[{kind: read, clients: 16}]",
 )  # fmt: skip
 CODING = (
-    "duration=20s", "pangu={redundancy: rs-6-3, coding: {delay: 1s}}",
+    "duration=20s", "pangu={_replace: true, redundancy: rs-6-3, coding: {delay: 1s}}",
     "load=[{kind: write, clients: 2, file_size: 384MiB, limit: 2}]",
 )  # fmt: skip
 LONG_JOB = ("duration=20s", *_task("time: 1m"))

@@ -27,7 +27,7 @@ pangu:
 faults: [{kind: disk-fail, at: 1s, target: {disk: r1/m1/d0}}]
 """
 MACHINES = "rack,fill\n" + "".join(f"r{rack},{fill}%\n" for rack in range(4) for fill in (25, 50))
-FILLS = "cluster={machine_list: {file: machines.csv}, machine: {disks: 2, disk: {capacity: 2GB}}}"
+FILLS = "cluster={_replace: true, machine_list: {file: machines.csv}, machine: {disks: 2, disk: {capacity: 2GB}}}"
 GROWTH = "operations=[{kind: machine-add, at: 1s, target: {machine: r3/m1}}]"
 #: Each setting of a key reaches other decisions about its policy.
 SETTINGS = {

@@ -42,7 +42,7 @@ def test_backup_instances_shorten_a_job_on_slow_machines(scenarios: Path, tmp_pa
     for enabled in ("true", "false"):
         done = feitian_sim.run(
             scenarios / "fuxi" / "stragglers.yaml",
-            overrides={"fuxi.jobs.backup.enabled": enabled, "sweep": {}, "runs": 3},
+            overrides={"fuxi.jobs.backup.enabled": enabled, "sweep": {"_replace": True}, "runs": 3},
             output=tmp_path / enabled,
         )
         times[enabled] = list(done.intervals["fuxi.job_completion_s.mean"])

@@ -76,14 +76,14 @@ def test_a_drain_reads_within_the_zone_while_it_can(model):
 
 @both_models
 def test_a_drain_keeps_the_other_servers_even(model):
-    cluster = "cluster={racks: 10, machines_per_rack: 1, machine: {disks: 1, disk: {capacity: 60GB}}}"
+    cluster = "cluster={_replace: true, racks: 10, machines_per_rack: 1, machine: {disks: 1, disk: {capacity: 60GB}}}"
     metrics = run(DRAIN.replace("r3/m1", "r9/m0"), model, cluster, "pangu.dataset.bytes=160GB").metrics
     assert metrics["pangu.used_max_ratio"] == pytest.approx(160 * 5 / 3 / (9 * 60), abs=0.03)
 
 
 @both_models
 def test_rebalancing_coded_data_keeps_the_slots_of_a_new_server_busy(model):
-    cluster = "cluster={racks: 4, machines_per_rack: 3, machine: {disks: 1, disk: {capacity: 16GiB}}}"
+    cluster = "cluster={_replace: true, racks: 4, machines_per_rack: 3, machine: {disks: 1, disk: {capacity: 16GiB}}}"
     pangu = ("pangu.rebalance=greedy", "pangu.chunk_size=64MiB", "pangu.dataset.bytes=45GiB", "duration=10m")
     metrics = run(DRAIN.replace("decommission, at: 1m", "add, at: 20s"), model, cluster, *pangu).metrics
     # The first plan comes 40 s after the operation.

@@ -17,7 +17,7 @@ SIZES = (4 * KIB, 64 * KIB, 256 * KIB, 257 * KIB, 1280 * KIB, 1281 * KIB, 8 * MI
 
 
 def _run(workload: str, *settings: str) -> RunResult:
-    return build(load(CASE, [f"load[0]={workload}", *settings])).run()
+    return build(load(CASE, [f"load=[{workload}]", *settings])).run()
 
 
 def test_the_case_gives_the_stated_latency():
@@ -53,5 +53,9 @@ def test_three_disks_serve_no_more_than_their_iops(traffic_class: str):
 )
 def test_a_small_append_pays_positioning_and_a_sync_unless_the_cache_is_nonvolatile(disk: str, latency_s: float):
     """Besides, it takes a few round trips."""
-    result = _run("{kind: append, clients: 1, record_size: 4KiB, think: 100ms}", f"cluster.machine.disk={disk}")
+    result = _run(
+        "{kind: append, clients: 1, record_size: 4KiB, think: 100ms}",
+        "cluster.machine.disk={_replace: true}",
+        f"cluster.machine.disk={disk}",
+    )
     assert latency_s < result.metrics["pangu.append_latency_s.p50"] < latency_s + 6 * ROUND_TRIP_S

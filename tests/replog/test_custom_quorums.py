@@ -123,7 +123,7 @@ def test_lint_and_plans_know_that_only_one_server_may_be_down():
     assert any("without zone z0 or z1" in warning.message for warning in loaded.warnings)
     assert {role.name: role.quorum for role in dayu_roles(loaded.scenario, loaded.policies)}["nuwa.server"] == 4
     assert tolerated_failures(loaded.scenario, loaded.policies) == {"Nuwa server failures": 1}
-    assert TrialGenerator(load(CHECK, ["check.budget={}"])).check.budget.servers_down == 1
+    assert TrialGenerator(load(CHECK, ["check.budget={_replace: true}"])).check.budget.servers_down == 1
     with pytest.raises(ScenarioError, match="may be at most 1"):
         load(CHECK, ["check.budget.servers_down=2"])
 

@@ -255,6 +255,6 @@ def test_a_policy_that_breaks_its_own_rule_is_still_found(monkeypatch: pytest.Mo
 @pytest.mark.parametrize("replicas", [1, 2])
 def test_a_check_leaves_a_replica_of_each_chunk_in_the_core(replicas: int):
     """With r replicas, at most r - 1 of the 12 servers may stay down."""
-    generator = TrialGenerator(load(PG4, [f"pangu.replicas={replicas}", "check={}", "duration=1m"]))
+    generator = TrialGenerator(load(PG4, [f"pangu.replicas={replicas}", "check={_replace: true}", "duration=1m"]))
     in_core = [sum(name.startswith("r") for name in generator.trial(seed, triggers=False).core) for seed in range(20)]
     assert min(in_core) == 12 - (replicas - 1)

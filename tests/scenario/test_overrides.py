@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from feitian_sim.scenario.model import platform_model
 from feitian_sim.scenario.source.overrides import apply, key_path
 from feitian_sim.scenario.source.parse import parse
 
@@ -27,7 +28,7 @@ TEXT = "cluster: {racks: 3}\npangu: ~\nload: [{kind: write}, {kind: read}]\nplac
 )
 def test_any_key_can_be_set(override: str, key: tuple[Any, ...], value: Any) -> None:
     source, _ = parse(TEXT, "s.yaml")
-    assert apply(source, [override]) == []
+    assert apply(source, [override], platform_model()) == []
     found: Any = source.data
     for part in key:
         found = found[part]
@@ -52,14 +53,14 @@ def test_any_key_can_be_set(override: str, key: tuple[Any, ...], value: Any) -> 
 )
 def test_what_cannot_be_set_is_rejected(override: str, message: str) -> None:
     source, _ = parse(TEXT, "s.yaml")
-    problems = apply(source, [override, "cluster.racks=9"])
+    problems = apply(source, [override, "cluster.racks=9"], platform_model())
     assert [message in str(problem) for problem in problems] == [True]
     assert source.data["cluster"]["racks"] == 9
 
 
 def test_the_rest_of_the_file_keeps_its_positions() -> None:
     source, _ = parse(TEXT, "s.yaml")
-    apply(source, ["load[1].kind=append"])
+    apply(source, ["load[1].kind=append"], platform_model())
     assert str(source.value(("load", 0, "kind"))) == "s.yaml:3:15"
 
 

@@ -13,8 +13,10 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.pangu.placement.hashed_groups import HashedGroupsPlacement
 from feitian_sim.pangu.redundancy import Redundancy, redundancy_from
+from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plan_config import Choice
+from feitian_sim.scenario.source.overrides import index_overrides
 
 #: The keys that pin a choice when the user sets or varies them.
 KEYS: dict[Choice, tuple[str, ...]] = {
@@ -43,7 +45,8 @@ class Change(NamedTuple):
 def open_choices(variant: Loaded) -> set[Choice]:
     """Return the choices that neither ``plan.keep`` nor an option pins."""
     assert variant.scenario.plan is not None
-    pinned = {choice for choice, keys in KEYS.items() for text in variant.overrides if text.lstrip().startswith(keys)}
+    stated = [dotted(path) for path in index_overrides(variant.overrides)]
+    pinned = {choice for choice, keys in KEYS.items() for key in stated if key.startswith(keys)}
     return KEYS.keys() - pinned - set(variant.scenario.plan.keep)
 
 

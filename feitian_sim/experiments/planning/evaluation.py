@@ -52,6 +52,7 @@ from feitian_sim.scenario.expectations import Expectation
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.plan_config import PlanConfig
 from feitian_sim.scenario.resolved import resolved_data
+from feitian_sim.scenario.source.overrides import format_replacement
 
 _T = TypeVar("_T")
 
@@ -394,11 +395,11 @@ class Evaluator:
         overrides = (
             *today.overrides,
             *purchase.grown(today, units, self.years),
-            *("pangu.model=batched", "sweep={}", "expected_failures=[]", "baseline=false"),
+            *("pangu.model=batched", format_replacement("sweep", {}), "expected_failures=[]", "baseline=false"),
             f"faults={json.dumps(self.recurring_faults)}",
             # Evaluations that differ only in the question share their results.
             *("plan=null", "expect=[]"),
-            *["cluster.costs={}"] * all("usd" not in line.metric for line in self._requirements),
+            *[format_replacement("cluster.costs", {})] * all("usd" not in line.metric for line in self._requirements),
             *["cluster.clients={per_server: 1}"] * self.adds_clients,
             *settings,
         )

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import math
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from statistics import fmean, stdev
 
@@ -25,9 +25,10 @@ from feitian_sim.pangu.survey.levels import Level
 from feitian_sim.pangu.survey.measures import price_usd, usd_per_year
 from feitian_sim.pangu.survey.survey import assign_disks, survey_levels
 from feitian_sim.pangu.throttle import Throttle, ThrottleConfig
-from feitian_sim.runtime.lint import ScenarioProblems
+from feitian_sim.runtime.lint import ScenarioProblems, dotted
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plan_config import PlanConfig
+from feitian_sim.scenario.source.overrides import format_replacement, split
 
 #: Chunks or stripes of the sample layout. Capacity does not depend on the dataset's size (see ``survey.capacity``).
 _SAMPLE_GROUPS = 2000
@@ -135,7 +136,7 @@ def grown(loaded: Loaded, units: int, years: float) -> tuple[str, ...]:
     # Without a purchase, the disks stay as uneven as the machine list says.
     is_rebalanced = bool(units) or not cluster.initial_disk_fill
     settings = [
-        f"cluster.added={json.dumps(keys | {'rebalanced': is_rebalanced})}",
+        format_replacement("cluster.added", keys | {"rebalanced": is_rebalanced}),
         f"pangu.dataset.bytes={data_bytes(loaded, years)}B",
     ]
     if isinstance(pangu.placement, dict) and pangu.placement.get("groups"):
@@ -193,7 +194,7 @@ def capacity(
     group_bytes = min(pangu.chunk_size, pangu.dataset.file_size.expected()) * pangu.scheme.data_count
     # The sample must fit even where the dataset does not.
     sample = math.ceil(min(sample_groups * group_bytes, loaded.scenario.cluster.capacity_bytes / pangu.scheme.width / 4))
-    survey = f"pangu.survey={{bursts: [1], fill_limit: {loaded.scenario.fill_limit!r}}}"
+    survey = format_replacement("pangu.survey", {"bursts": [1], "fill_limit": loaded.scenario.fill_limit})
     settings = (*loaded.overrides, *grown(loaded, units, 0), f"pangu.dataset.bytes={sample}B", survey)
     settings += ("load=[]", "expect=[]")
     try:
@@ -364,8 +365,18 @@ def _pangu(loaded: Loaded) -> PanguConfig:
 
 def _as_deployed(loaded: Loaded) -> Loaded:
     """Return the scenario without the options that change its redundancy."""
-    kept = tuple(setting for setting in loaded.overrides if not setting.lstrip().startswith(_SCHEME_KEYS))
+    kept = tuple(_omit_scheme(loaded.overrides))
     return loaded if kept == loaded.overrides else _reloaded(loaded, kept, lint=False)
+
+
+def _omit_scheme(overrides: Iterable[str]) -> Iterator[str]:
+    for override in overrides:
+        path, value = split(override)
+        if path == ("pangu",) and isinstance(value, dict):
+            others = {key: inner for key, inner in value.items() if f"pangu.{key}" not in _SCHEME_KEYS}
+            yield f"pangu={json.dumps(others)}"
+        elif not dotted(path).startswith(_SCHEME_KEYS):
+            yield override
 
 
 def _reloaded(loaded: Loaded, overrides: tuple[str, ...], *, lint: bool = True) -> Loaded:

@@ -6,7 +6,7 @@ import json
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from functools import cache, cached_property
+from functools import cache
 from typing import Any, get_args
 
 from pydantic import BaseModel, ValidationError
@@ -15,15 +15,16 @@ from feitian_sim.hardware.disk.models import ASSUMED_VALUES, DISKS, DiskConfig
 from feitian_sim.kernel import units
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.kernel.knobs import Cost
+from feitian_sim.kernel.merge import PRESET
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.kernel.presets import PRESET
 from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.key_reads import format_field
 from feitian_sim.scenario.source.extends import PRESET_FILE, PRESETS, read_extended
-from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.scenario.source.overrides import format_replacement, index_overrides
 from feitian_sim.scenario.source.parse import parse
+from feitian_sim.scenario.source.yaml_nodes import index_values
 
 STATED = "stated"
 DEFAULT = "default"
@@ -153,14 +154,7 @@ class _Place:
         return replace(self, path=(*self.path, part))
 
     def spell_out(self, data: Any) -> _Place:
-        return replace(self, sections=(*self.sections, f"{dotted(self.path)}={json.dumps(data)}"))
-
-
-def _index_values(data: Any, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Any]]:
-    yield path, data
-    if isinstance(data, dict | list):
-        for part, inner in data.items() if isinstance(data, dict) else enumerate(data):
-            yield from _index_values(inner, (*path, part))
+        return replace(self, sections=(*self.sections, format_replacement(dotted(self.path), data)))
 
 
 def _dump_section(section: BaseModel) -> dict[str, Any]:
@@ -190,8 +184,8 @@ class _Walk:
         self._preset_keys = preset_keys
         #: The disks that are chosen by name, also through an inherited key.
         self._disk_presets: dict[KeyPath, str] = {}
-        self._written = dict(_index_values(dict(loaded.data)))
-        self._overridden = [key_path(override.partition("=")[0]) or () for override in loaded.overrides]
+        self._written = index_values(dict(loaded.data))
+        self._overridden = index_overrides(loaded.overrides)
         self._policy_keys = {
             choice.key
             for system in loaded.scenario.measured
@@ -284,20 +278,12 @@ class _Walk:
                 return DEFAULT, basis.value
             path = inherited
         preset = self._preset_keys.get(dotted(path))
-        if preset is None or self._is_overridden(path):
+        if preset is None or path in self._overridden:
             return STATED, YOURS
         return PRESET_FILE + preset, read_preset_bases(preset).get(dotted(path), Basis.ASSUMED).value
 
-    def _is_overridden(self, path: KeyPath) -> bool:
-        return any(path[: len(overridden)] == overridden for overridden in self._overridden)
-
     def _is_stated(self, path: KeyPath) -> bool:
-        """``--set`` writes out all defaults of a section that it creates, which does not make them stated."""
-        return self._written.get(path) is not None and (path in self._in_file or self._is_overridden(path))
-
-    @cached_property
-    def _in_file(self) -> set[KeyPath]:
-        return {path for path, _ in _index_values(read_extended(self._loaded.origin)[0].data)}
+        return self._written.get(path) is not None
 
     def _find_inherited(self, path: KeyPath, value: Any) -> KeyPath | None:
         """Return the key from which an item of a list has a value, as a kind of machine does from ``cluster.machine``."""

@@ -38,6 +38,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.source.overrides import format_replacement
 
 Settings = Mapping[Point, Mapping[str, Setting]]
 
@@ -252,7 +253,12 @@ class _Simulator:
         if not (changes := self._select(point, probe)):
             return variant
         # A change need not be valid for the other values of the file's axes.
-        overrides = (*variant.overrides, "sweep={}", "expected_failures=[]", *list_overrides(changes))
+        overrides = (
+            *variant.overrides,
+            format_replacement("sweep", {}),
+            "expected_failures=[]",
+            *list_overrides(changes),
+        )
         return load(
             variant.origin, overrides, seed=variant.scenario.seed, runs=self._study.run_count, data=variant.data_dirs
         )

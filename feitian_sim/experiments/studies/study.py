@@ -6,8 +6,10 @@ All points use common random numbers: there is one seed, and the runs are its su
 from __future__ import annotations
 
 import itertools
+import json
 import os
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from hashlib import blake2b
@@ -20,12 +22,13 @@ from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import rounded_size
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.session_classes import PREFIX
 from feitian_sim.scenario.source.in_memory import Origin
-from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.scenario.source.overrides import index_overrides, key_path, split
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 Axes = dict[str, tuple[str, ...]]
@@ -210,8 +213,9 @@ def axes_of(loaded: Loaded, given: Axes) -> Axes:
 
     If ``--set`` fixes a key of the scenario's own sweep, that axis keeps only the fixed value.
     """
-    settings = (override.partition("=") for override in loaded.overrides)
-    fixed = {key_path(key): (value.strip(),) for key, _, value in settings}
+    fixed: dict[KeyPath | None, tuple[str, ...]] = {
+        path: (format_value(value),) for path, value in index_overrides(loaded.overrides).items()
+    }
     own = {
         key: fixed.get(key_path(key)) or tuple(format_value(value) for value in values)
         for key, values in loaded.scenario.sweep.items()
@@ -265,8 +269,20 @@ def format_value(value: Any) -> str:
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, dict):
-        return "{" + ", ".join(f"{key}: {format_value(inner)}" for key, inner in value.items()) + "}"
+        return "{" + ", ".join(f"{_format_item(key)}: {_format_item(inner)}" for key, inner in value.items()) + "}"
+    if isinstance(value, list):
+        return "[" + ", ".join(map(_format_item, value)) + "]"
     return str(value)
+
+
+def _format_item(value: Any) -> str:
+    """Format a value within a mapping or a list. Text is quoted if YAML would read it as something else."""
+    if not isinstance(value, str):
+        return format_value(value)
+    with suppress(ScenarioError):
+        if split(f"key=[{value}]")[1] == [value]:
+            return value
+    return json.dumps(value, ensure_ascii=False)
 
 
 def _safe(value: str) -> str:

@@ -14,8 +14,9 @@ from pydantic import Field, WithJsonSchema, field_validator, model_validator
 from feitian_sim.hardware.disk.timing import HDD_PERCENTILES, MAX_DEPTH, SSD_PERCENTILES, Percentiles, tabulate_factors
 from feitian_sim.hardware.power.models import PowerLine
 from feitian_sim.kernel import SECOND, Bandwidth, Duration, Size, StrictModel
+from feitian_sim.kernel.merge import PRESET
 from feitian_sim.kernel.portable_math import log, power
-from feitian_sim.kernel.presets import PRESET, declare_preset, expand_preset
+from feitian_sim.kernel.presets import declare_preset, expand_preset
 from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.kernel.units import bytes_per_s
 

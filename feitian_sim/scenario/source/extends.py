@@ -1,26 +1,21 @@
 """``extends: other.yaml``: defines a scenario by its differences from another scenario.
 
 The name is relative to the extending file, or that of a preset: a fragment that makes Pangu behave like another system.
-Mappings merge key by key; lists and scalars are replaced. A mapping whose ``kind`` or ``preset`` changes is also
-replaced, since each has its own options. A mapping over a name, such as that of a disk, changes only its own keys.
-Source positions keep pointing to the file in which a value is written.
+The file is a layer over what it extends: see :mod:`feitian_sim.kernel.merge`.
 """
 
 from __future__ import annotations
 
 import os
 from pathlib import Path
-from typing import Any
 
 from feitian_sim.kernel.data_files import is_within
-from feitian_sim.kernel.presets import PRESET
 from feitian_sim.kernel.value_errors import describe
-from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Problem, ScenarioProblems
+from feitian_sim.runtime.lint import DICT_NAME, Problem, ScenarioProblems
 from feitian_sim.scenario.model import platform_model
 from feitian_sim.scenario.source.in_memory import InMemory, Origin
-from feitian_sim.scenario.source.overrides import drop_alternative
+from feitian_sim.scenario.source.layers import apply_layer
 from feitian_sim.scenario.source.parse import read
-from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
 
@@ -51,7 +46,9 @@ def extended(
 ) -> tuple[Source, list[Problem]]:
     """Merge into ``source`` what it extends. ``chain``: the files that extend ``path``, which is ``shown`` so."""
     if KEY not in source.data:
-        return source, problems
+        base = Source({})
+        apply_layer(base, source, platform_model())
+        return base, problems
     place = source.value((KEY,))
     name = source.data.pop(KEY)
     source.forget((KEY,))
@@ -76,39 +73,5 @@ def extended(
     except ScenarioProblems as error:
         reason = Problem(place, f"the file that this one extends has problems: {name}", KEY)
         raise ScenarioProblems([*problems, reason, *error.problems]) from None
-    _merge(base, source, ())
-    # The root position is that of the requested file.
-    base.values[()] = source.values[()]
+    apply_layer(base, source, platform_model())
     return base, found + problems
-
-
-def _merge(base: Source, over: Source, path: KeyPath) -> None:
-    """Merge the mapping at ``path`` in ``over`` into the mapping at the same path in ``base``."""
-    below, above = _at(base.data, path), _at(over.data, path)
-    for key, value in above.items():
-        if value is not None:
-            drop_alternative(base, (*path, key))
-    for key, value in above.items():
-        here = (*path, key)
-        old = below.get(key)
-        if isinstance(value, dict) and isinstance(old, str) and (mapping := default_at(platform_model(), here, old)):
-            base.expand(here, mapping)
-            old = mapping
-        if isinstance(value, dict) and isinstance(old, dict) and not _changes_kind(old, value):
-            base.keys[here], base.values[here] = over.keys[here], over.values[here]
-            _merge(base, over, here)
-            continue
-        below[key] = value
-        base.forget(here)
-        for mine, theirs in ((base.keys, over.keys), (base.values, over.values)):
-            mine.update({place: at for place, at in theirs.items() if place[: len(here)] == here})
-
-
-def _changes_kind(old: dict[str, Any], new: dict[str, Any]) -> bool:
-    return any(key in new and new[key] != old.get(key) for key in ("kind", PRESET))
-
-
-def _at(data: Any, path: KeyPath) -> Any:
-    for part in path:
-        data = data[part]
-    return data

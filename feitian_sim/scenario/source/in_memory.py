@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
-from feitian_sim.runtime.lint import DICT_NAME, KeyPath, Position, dotted
-from feitian_sim.scenario.source.yaml_nodes import Source
+from feitian_sim.runtime.lint import DICT_NAME, Position, dotted
+from feitian_sim.scenario.source.yaml_nodes import Source, index_values
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +27,7 @@ class InMemory:
     def source(self) -> Source:
         """A new copy of the data. The position of each value is its key path."""
         data = {key: value for key, value in json.loads(self.text).items() if not key.startswith("x-")}
-        places = {path: Position(f"{DICT_NAME} {dotted(path)}".rstrip()) for path in _paths(data, ())}
+        places = {path: Position(f"{DICT_NAME} {dotted(path)}".rstrip()) for path in index_values(data)}
         return Source(data, dict(places), places)
 
 
@@ -40,10 +38,3 @@ Origin = Path | InMemory
 def origin_of(scenario: str | Origin) -> Origin:
     """Convert a file name to a path, and pass anything else through."""
     return scenario if isinstance(scenario, InMemory) else Path(scenario)
-
-
-def _paths(data: Any, path: KeyPath) -> Iterator[KeyPath]:
-    yield path
-    if isinstance(data, dict | list):
-        for key, value in data.items() if isinstance(data, dict) else enumerate(data):
-            yield from _paths(value, (*path, key))

@@ -4,26 +4,26 @@ The value is YAML. Optional sections that the file leaves out are created as nee
 appends to the list. A key that contains a dot is written ``sweep['pangu.placement']``. The key is validated with the rest
 of the scenario, and its problems read ``--set key: message``.
 
-``pangu.placement=crush`` keeps the options that the scenario gives to ``crush``; ``{kind: crush}`` drops them. An option
-can also be set for a policy or a preset that the scenario only names.
+An override is one more layer (see :mod:`feitian_sim.kernel.merge`): ``a.b=3`` is the same as ``a: {b: 3}`` in a
+file. Only an override can reach into a list.
 """
 
 from __future__ import annotations
 
+import json
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any
 
+from pydantic import BaseModel
+
+from feitian_sim.kernel.merge import KIND, PRESET, REPLACE, mark_replacement, merge
 from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted
+from feitian_sim.scenario.source.layers import KeySchema, apply_layer
 from feitian_sim.scenario.source.parse import parse
-from feitian_sim.scenario.source.yaml_nodes import Source
+from feitian_sim.scenario.source.yaml_nodes import Source, index_values
 
-DefaultOf = Callable[[KeyPath, str | None], Any]
-
-_POLICY = ("pangu", "placement")
-#: Keys that state the same thing in two ways, each with the name of the other.
-_ALTERNATIVES: dict[KeyPath, str] = {("pangu", "dataset", "bytes"): "fill", ("pangu", "dataset", "fill"): "bytes"}
 _PART = re.compile(r"\.?(?P<name>[A-Za-z_][\w-]*)|\[(?P<index>\d+)\]|\[(?P<quote>['\"])(?P<text>.+?)(?P=quote)\]")
 
 
@@ -57,60 +57,83 @@ def key_path(name: str) -> KeyPath | None:
     return tuple(path) or None
 
 
-def apply(source: Source, overrides: Iterable[str], default_of: DefaultOf = lambda *_: None) -> list[Problem]:
-    """Set each ``key=value`` in ``source``, in order; returns the problems of those that could not be set."""
+def format_replacement(key: str, value: Any) -> str:
+    """Return the override that sets ``key`` to exactly the plain ``value``, without merging."""
+    return f"{key}={json.dumps(mark_replacement(value), ensure_ascii=False)}"
+
+
+def index_overrides(overrides: Iterable[str]) -> dict[KeyPath, Any]:
+    """Return every value that the overrides state, by key path, also those within mappings. Raises ScenarioProblems."""
+    stated: dict[KeyPath, Any] = {}
+    for path, value in map(split, overrides):
+        stated |= index_values(value, path)
+    return stated
+
+
+def apply(source: Source, overrides: Iterable[str], model: type[BaseModel]) -> list[Problem]:
+    """Apply each ``key=value`` to ``source``, a scenario of ``model``. Return the problems of those that do not fit."""
     problems: list[Problem] = []
+    settings: list[tuple[KeyPath, Any]] = []
     for override in overrides:
         try:
-            path, value = split(override)
-            put(source, path, value, default_of)
+            settings.append(split(override))
+        except ScenarioProblems as error:
+            problems += error.problems
+    for path, value in order_settings(settings):
+        try:
+            put(source, path, value, model)
         except ScenarioProblems as error:
             problems += error.problems
     return problems
 
 
-def put(source: Source, path: KeyPath, value: Any, default_of: DefaultOf = lambda *_: None) -> None:
-    """Set one key, creating the mappings and lists on the way. Raises ScenarioProblems.
-
-    ``default_of`` returns the default plain data at a key path, or the mapping for which a name there is short; or None.
-    """
-    place = _place(dotted(path))
-    container: Any = source.data
-    for depth, part in enumerate(path):
-        here = path[: depth + 1]
-        _check_fits(container, part, path, depth)
-        last = depth == len(path) - 1
-        present = part in container if isinstance(part, str) else part < len(container)
-        inner = container[part] if present else None
-        if here == _POLICY and last and isinstance(inner, dict) and inner.get("kind") == value:
-            return
-        if not last and isinstance(inner, str) and (mapping := default_of(here, inner)):
-            source.expand(here, mapping)
-            inner = mapping
-        if last or inner is None:
-            inner = value if last else _start(default_of(here, None), path[depth + 1])
-            source.forget(here)
-            source.keys[here] = source.values[here] = place
-            if isinstance(part, int) and not present:
-                container.append(inner)
-            else:
-                container[part] = inner
-        if last and value is not None:
-            drop_alternative(source, here)
-        container = inner
+def order_settings(settings: Iterable[tuple[KeyPath, Any]]) -> list[tuple[KeyPath, Any]]:
+    """Move each ``a.kind`` before the ``a.option`` that it would drop: as in a mapping, their order does not matter."""
+    ordered: list[tuple[KeyPath, Any]] = []
+    for path, value in settings:
+        position = len(ordered)
+        if path[-1] in (KIND, PRESET, REPLACE):
+            section = path[:-1]
+            for index, (earlier, _) in reversed(list(enumerate(ordered))):
+                if path[: len(earlier)] == earlier or earlier == (*section, REPLACE):
+                    break
+                if earlier[: len(section)] == section:
+                    position = index
+        ordered.insert(position, (path, value))
+    return ordered
 
 
-def drop_alternative(source: Source, path: KeyPath) -> None:
-    """Remove the key that a value at ``path`` replaces, if any: the dataset's ``fill`` for its ``bytes``, and back."""
-    if other := _ALTERNATIVES.get(path):
-        source.part(path[:-1]).data.pop(other, None)
-        source.forget((*path[:-1], other))
+def put(source: Source, path: KeyPath, value: Any, model: type[BaseModel]) -> None:
+    """Apply the layer that has only the plain ``value`` at ``path``. Raises ScenarioProblems."""
+    existing = index_values(source.data)
+    ancestors = (path[:depth] for depth in range(1, len(path)))
+    created = [ancestor for ancestor in ancestors if existing.get(ancestor) is None]
+    places = dict.fromkeys([*created, *index_values(value, path)], _place(dotted(path)))
+    layer = _build_layer(source.data, path, value, KeySchema(model))
+    apply_layer(source, Source(layer, places, places), model)
 
 
-def _start(default: Any, part: str | int) -> Any:
-    """Return the initial content of a missing section: its default, so that ``kind`` need not be repeated."""
-    wanted: type = list if isinstance(part, int) else dict
-    return default if isinstance(default, wanted) else wanted()
+def _build_layer(base: Any, path: KeyPath, value: Any, schema: KeySchema) -> Any:
+    """Return the layer over ``base``, which is at ``schema.path``, that has ``value`` at ``path``."""
+    depth = len(schema.path)
+    if depth == len(path):
+        return value
+    part = path[depth]
+    inner = schema.enter(part)
+    if isinstance(part, int):
+        items = [] if base is None else base
+        _check_fits(items, part, path, depth)
+        item = items[part] if part < len(items) else None
+        changed = merge(item, _build_layer(item, path, value, inner), inner)
+        return [*items[:part], changed, *items[part + 1 :]]
+    if base is None or (not isinstance(base, dict | list) and (schema.expand(base) or schema.accepts_key(part))):
+        base = {}
+    _check_fits(base, part, path, depth)
+    layer = {part: _build_layer(base.get(part), path, value, inner)}
+    if part == KIND and any(isinstance(outer, int) for outer in schema.path):
+        # `faults[0].kind` edits an item, whose time and target no layer below could supply.
+        return base | layer
+    return layer
 
 
 def _check_fits(container: Any, part: str | int, path: KeyPath, depth: int) -> None:

@@ -14,9 +14,7 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 from pydantic import BaseModel, Tag
 from pydantic.fields import FieldInfo
 
-from feitian_sim.kernel.presets import PRESET
 from feitian_sim.runtime.lint import KeyPath
-from feitian_sim.workloads.operation_mix import OperationMix
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,33 +139,3 @@ def _is_type_name(part: str | int) -> bool:
     return isinstance(part, str) and (
         part[:1].isupper() or "[" in part or part in {"str", "int", "float", "bool", "date"}
     )
-
-
-def default_at(model: type[BaseModel], path: KeyPath, name: str | None = None) -> Any:
-    """The plain data of the default at ``path``, if it is a mapping; None otherwise.
-
-    With ``name``, the mapping for which that name of a preset, kind or policy is short at ``path``.
-    """
-    found = list(branches(model))
-    field: FieldInfo | None = None
-    for part in path:
-        fields = [field_names(branch.model).get(str(part)) for branch in found if branch.model]
-        field = next((at for at in fields if at is not None), None)
-        found = [step for branch in found for annotation in inner(branch, part) for step in branches(annotation)]
-    if name is not None:
-        return _expand_name(found, name)
-    if path[:2] == ("cluster", "machines"):
-        # A kind inherits from cluster.machine, which written defaults would hide.
-        return None
-    value = None if field is None else field.get_default(call_default_factory=True, validated_data={})
-    if isinstance(value, OperationMix):
-        # Setting one weight of a mix that is not written must not name the others.
-        return None
-    return value.model_dump(mode="json", exclude_none=True, by_alias=True) if isinstance(value, BaseModel) else None
-
-
-def _expand_name(allowed: Sequence[Branch], name: str) -> dict[str, str] | None:
-    if any(branch.model and PRESET in branch.model.model_fields for branch in allowed):
-        return {PRESET: name}
-    is_policy = any(get_args(branch.annotation) == (str, Any) for branch in allowed)
-    return {"kind": name} if is_policy or any(branch.tag == name for branch in allowed) else None

@@ -56,22 +56,20 @@ class Source:
                 return place
         return self.values[()]
 
-    def expand(self, path: KeyPath, mapping: dict[str, Any]) -> None:
-        """Replace the name at ``path`` by the ``mapping`` for which it is short. Its keys get the name's position."""
-        container: Any = self.data
-        for part in path[:-1]:
-            container = container[part]
-        container[path[-1]] = mapping
-        if place := self.values.get(path):
-            for key in mapping:
-                self.keys[(*path, key)] = place
-                self.values[(*path, key)] = place
-
     def forget(self, path: KeyPath) -> None:
         """Drop the positions at and below ``path``."""
         for places in (self.keys, self.values):
             for known in [known for known in places if known[: len(path)] == path]:
                 del places[known]
+
+
+def index_values(data: Any, path: KeyPath = ()) -> dict[KeyPath, Any]:
+    """Return the plain ``data`` at ``path`` and every value within it, by key path."""
+    values = {path: data}
+    if isinstance(data, dict | list):
+        for part, value in data.items() if isinstance(data, dict) else enumerate(data):
+            values |= index_values(value, (*path, part))
+    return values
 
 
 def rejected(position: Position, message: str) -> ScenarioProblems:

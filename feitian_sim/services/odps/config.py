@@ -14,6 +14,7 @@ from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
+from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import OneOf, Times
 from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
@@ -236,6 +237,10 @@ class CostConfig(StrictModel):
     )
 
 
+def _default_resources() -> ResourceConfig:
+    return ResourceConfig(cpu=1.0, memory=written("2GiB"))
+
+
 class OdpsConfig(StrictModel):
     """Configuration of ODPS, the data warehouse service."""
 
@@ -283,8 +288,8 @@ class OdpsConfig(StrictModel):
         "default 10MB. With 0B, only a MAPJOIN hint or a join without equal keys broadcasts. Source: Hive, "
         "hive.auto.convert.join.noconditionaltask.size.",
     )
-    worker: ResourceConfig = Field(
-        default_factory=lambda: ResourceConfig(cpu=1.0, memory=written("2GiB")),
+    worker: Annotated[ResourceConfig, keep_defaults(_default_resources)] = Field(
+        default_factory=_default_resources,
         description="Resources of a worker. A map join that exceeds its memory fails, and a sort spills to disk; "
         "default one core and 2GiB. Source: MaxCompute, odps.stage.mapper.mem and "
         "odps.stage.reducer.cpu, rounded.",

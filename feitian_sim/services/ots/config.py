@@ -12,8 +12,9 @@ from feitian_sim.fuxi.config.services import ServiceClientConfig
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.description import MAX_PARTITIONS, HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
-from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import OneOf, Threshold
+from feitian_sim.kernel import Duration, Frequency, Size, StrictModel, written
+from feitian_sim.kernel.config_types import keep_defaults
+from feitian_sim.kernel.knobs import OneOf, Threshold, Times
 from feitian_sim.kernel.setting_marks import Acts
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
@@ -89,6 +90,27 @@ class OtsClientConfig(ServiceClientConfig):
         return self
 
 
+def _default_resources() -> ResourceConfig:
+    return ResourceConfig(cpu=2, memory=written("4GiB"))
+
+
+class OtsHotspotConfig(HotspotConfig):
+    """When the partitions of a table are split, merged and moved."""
+
+    split_above: Annotated[Frequency, Times(0.5, 2)] = Field(
+        default=written("4000/s"),
+        gt=0,
+        description="A partition with more requests is split; default 4000/s. Source: own assumption, about half of the "
+        "8,850 writes/s that a worker does by cost.",
+    )
+    move_above: Annotated[Frequency, Times(0.5, 2)] = Field(
+        default=written("6000/s"),
+        gt=0,
+        description="A worker with more requests sheds a partition; default 6000/s. Source: own assumption, about two "
+        "thirds of what a worker does by cost.",
+    )
+
+
 class OtsConfig(StrictModel):
     """Configuration of one deployment of OTS, the table service."""
 
@@ -112,8 +134,8 @@ class OtsConfig(StrictModel):
         default_factory=AdmissionConfig,
         description="Admission policy for the requests that wait for a worker's threads; rejections are OTSServerBusy.",
     )
-    resources: ResourceConfig = Field(
-        default_factory=lambda: ResourceConfig(cpu=2, memory=written("4GiB")),
+    resources: Annotated[ResourceConfig, keep_defaults(_default_resources)] = Field(
+        default_factory=_default_resources,
         description="Resources of one worker; default {cpu: 2, memory: 4GiB}. Source: half of the cores of a "
         "tablet server's machine, Bigtable, OSDI 2006, sec. 7.",
     )
@@ -131,10 +153,8 @@ class OtsConfig(StrictModel):
         gt=0,
         description="Size above which a partition is split; default 10GiB. Source: hbase.hregion.max.filesize of HBase.",
     )
-    hot: HotspotConfig = Field(
-        default_factory=lambda: HotspotConfig(split_above=written("4000/s"), move_above=written("6000/s")),
-        description="Hot spots: when partitions are split, merged and moved; default {split_above: 4000/s, move_above: "
-        "6000/s}. Source: own assumption, about half and two thirds of the 8,850 writes/s that a worker does by cost.",
+    hot: OtsHotspotConfig = Field(
+        default_factory=OtsHotspotConfig, description="When partitions are split, merged and moved."
     )
     storage: StorageConfig = Field(
         default_factory=StorageConfig, description="Storage of partitions: memtables, sorted files, compactions."

@@ -9,8 +9,8 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.hardware.location import Location
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.config_types import merge_settings
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.merge import merge
 from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
@@ -311,7 +311,7 @@ def _complete_database(defaults: dict[str, Any], database: Any) -> Any:
     """Add the defaults that apply to a database as it is written."""
     if isinstance(database, dict) and (defaults | database).get("standby") is False:
         defaults = {key: value for key, value in defaults.items() if key not in ("on_standby_timeout", "allow_data_loss")}
-    return merge_settings(defaults, database)
+    return merge(defaults, database)
 
 
 class RdsConfig(StrictModel):

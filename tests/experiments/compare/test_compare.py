@@ -277,7 +277,7 @@ def test_a_value_that_is_set_replaces_the_files_axis(cell: Path, capsys: pytest.
 def test_no_spare_rack_is_said_before_anything_is_run(cell: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     vary = "--vary=pangu.placement=rack-spread,hdfs"
     arguments = [str(cell), vary, "--set=cluster.racks=3", "--runs=1", "-o", str(tmp_path / "out"), "-q", "--no-figures"]
-    arguments.append("--set=faults[0].target={rack: r0, mode: all}")
+    arguments.append("--set=faults[0].target={_replace: true, rack: r0, mode: all}")
     assert invoke(["compare", *arguments]) == ExitCode.DONE
     assert capsys.readouterr().err.count("no spare failure domain") == 1
     assert invoke(["place", str(cell), "-o", str(cell.parent), vary, "--set=cluster.racks=3"]) == ExitCode.DONE

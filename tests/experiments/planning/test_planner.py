@@ -198,7 +198,7 @@ def test_default_clients_do_not_limit_the_grown_load(small: Path) -> None:
     ("setting", "message"),
     [
         ("plan=null", "there is no section plan"),
-        ("cluster.costs={}", "needs your prices"),
+        ("cluster.costs={_replace: true}", "needs your prices"),
         ("expect=[durability.nines >= 11]", "needs failure rates"),
         ("expect=[pangu.read_latency_s.p99 < 1s]", "needs a load"),
         # 1 MB/s are 31.5 TB in a year, and 4 TB grow by 2 TB.

@@ -30,8 +30,8 @@ pangu: {model: batched, chunk_size: 1GiB, dataset: {bytes: 10TB}}
 plan: {horizon: 2year, growth: {data: 100%/year}, fill_limit: 75%}
 """
 LISTED = (
-    "cluster={machine_list: {file: hosts.csv}, machine: {disks: 4}}",
-    "pangu={model: batched, chunk_size: 1GiB}",
+    "cluster={_replace: true, machine_list: {file: hosts.csv}, machine: {disks: 4}}",
+    "pangu={_replace: true, model: batched, chunk_size: 1GiB}",
 )
 KINDS = "cluster.machines=[{name: old, per_rack: 1}, {name: big, per_rack: 1, machine: {disks: 8, price_usd: 3000}}]"
 
@@ -91,7 +91,7 @@ def test_price(read):
     assert (found.purchase_usd, found.usd_per_year) == pytest.approx((5 * 1080, 15 * 1080 / 5))
     assert price(read("cluster.machines_per_rack=2", KINDS, "plan.buy.unit=rack"), 2).purchase_usd == 4 * 3160
     with pytest.raises(ScenarioError, match="needs your prices: add raw_tb_usd"):
-        price(read("cluster.costs={machine_usd: 1}"), 1)
+        price(read("cluster.costs={_replace: true, machine_usd: 1}"), 1)
 
 
 @pytest.mark.slow
@@ -102,7 +102,7 @@ def test_capacity_is_that_of_place_and_of_the_hand(read):
     assert found.time_to_fill_limit_s == pytest.approx(2 * YEAR / SECOND, rel=0.03)
     placed = survey_of(read(*grown(read(), 11, 1)))
     assert found.usable_bytes == pytest.approx(placed.usable_with_reserve_tb * TB, rel=0.005)
-    assert capacity(read("plan.growth={}"), 0).time_to_fill_limit_s == math.inf
+    assert capacity(read("plan.growth={_replace: true}"), 0).time_to_fill_limit_s == math.inf
     assert capacity(read("pangu.dataset.bytes=25TB"), 0).time_to_fill_limit_s == 0
 
 
@@ -128,7 +128,7 @@ def test_each_disk_group_is_named_with_the_size_of_one_disk(read):
 def test_a_fill_without_pangu_says_what_to_add(read, study):
     with pytest.raises(ScenarioError, match=r"add the line `pangu: \{\}`"):
         study(read(LISTED[0], "pangu=null"))
-    listed = read(LISTED[0], "pangu={}")
+    listed = read(LISTED[0], "pangu={_replace: true}")
     assert data_bytes(listed, 0) == pytest.approx(listed.scenario.cluster.capacity_bytes / 2 / 3)
 
 

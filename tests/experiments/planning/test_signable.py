@@ -66,7 +66,7 @@ def test_a_pool_whose_failure_domain_is_the_disk_has_three_nines_and_a_free_reme
         ("pangu.spread={machine: 2}", set()),
         ("cluster.zones=2", set()),
         ("pangu.repair.lazy_below=5", set()),
-        ("faults[0].target={rack: r0}", {AT_RISK}),
+        ("faults[0].target={_replace: true, rack: r0}", {AT_RISK}),
         ("plan.incident={kind: rack-power-loss, at: 1m, duration: 1h, target: {rack: r0}}", {NINES}),
     ],
 )
@@ -101,8 +101,10 @@ def test_the_loss_in_a_power_outage(small: Path, settings: list[str], lost_ratio
 def test_a_code_that_stops_without_a_zone_is_weaker_than_replicas() -> None:
     """Without a third of their pieces, replicas have their minimum of 2, and 4+2 is below its 5."""
     zoned = "cluster.racks=9", "cluster.zones=3"
-    replicas = capacity(load(SHARED_HOSTS, [*zoned, "pangu.redundancy=replicas-3", "pangu.spread={zone: 1}"]), 0)
-    code = capacity(load(SHARED_HOSTS, [*zoned, "pangu.spread={zone: 2}"]), 0)
+    replicas = capacity(
+        load(SHARED_HOSTS, [*zoned, "pangu.redundancy=replicas-3", "pangu.spread={_replace: true, zone: 1}"]), 0
+    )
+    code = capacity(load(SHARED_HOSTS, [*zoned, "pangu.spread={_replace: true, zone: 2}"]), 0)
     assert (code.find_weaker_level(replicas), replicas.find_weaker_level(code)) == ("zone", "")
 
 
@@ -124,7 +126,11 @@ def test_a_migration_obeys_throttles_and_links(small: Path, setting: str, limit:
 
 @pytest.mark.parametrize(("overlap", "peak_tb"), [("null", 12 + 6), ("10%", 12 + 0.6)])
 def test_a_migration_needs_its_space(small: Path, overlap: str, peak_tb: float) -> None:
-    settings = "pangu.redundancy=rs-4-2", "pangu.coding.on_write=true", f"plan={{migration_overlap: {overlap}}}"
+    settings = (
+        "pangu.redundancy=rs-4-2",
+        "pangu.coding.on_write=true",
+        f"plan={{_replace: true, migration_overlap: {overlap}}}",
+    )
     evaluator = Evaluator(load(small, settings, lint=False), small.parent, old_scheme=Replication(3))
     for factor, result in ((0.99, "missed"), (1.01, "met")):
         fits, _ = evaluator.check_migration(0, usable_bytes=factor * peak_tb * TB / 1.5)
@@ -134,7 +140,7 @@ def test_a_migration_needs_its_space(small: Path, overlap: str, peak_tb: float) 
 @pytest.mark.slow
 def test_a_plan_buys_a_kind_that_the_cluster_does_not_have(tmp_path: Path) -> None:
     """7.2 TB need 25.4 TB of disks after a loss, and there are 24. Two of either kind are enough, so prices decide."""
-    settings = "sweep={}", "load=[]", "expect=[]", "pangu.dataset.bytes=6TB", "pangu.chunk_size=1GiB"
+    settings = "sweep={_replace: true}", "load=[]", "expect=[]", "pangu.dataset.bytes=6TB", "pangu.chunk_size=1GiB"
     answers = []
     for price in (5000, 1000):
         overrides = *settings, f"cluster.machines[1].machine.price_usd={price}"
@@ -149,7 +155,11 @@ def test_a_plan_buys_a_kind_that_the_cluster_does_not_have(tmp_path: Path) -> No
 def test_faster_repair_is_measured_and_a_costly_policy_is_given_up(small: Path) -> None:
     """One copy at a time restores 1.5 TB in over 8 h, so today's policy needs more than twice the machines."""
     small.write_text(SMALL.replace("model: batched", "model: batched, request_budget: 3000, repair: {per_cluster: 1}"))
-    settings = "plan={horizon: 0s, keep: [redundancy, placement]}", "pangu.dataset.bytes=3TB", "pangu.chunk_size=1GiB"
+    settings = (
+        "plan={_replace: true, horizon: 0s, keep: [redundancy, placement]}",
+        "pangu.dataset.bytes=3TB",
+        "pangu.chunk_size=1GiB",
+    )
     decision = plan(small, overrides=(*settings, "expect=[pangu.time_at_risk_s < 3h]"), output=small.parent).details
     chosen, today = decision.variants
     assert (chosen.candidate.units, max(candidate.units for candidate in today.evaluated)) == (0, 3)

@@ -25,6 +25,7 @@ pangu: {model: batched, placement: rack-spread, dataset: {bytes: 100GB, file_siz
 faults: [{kind: disk-fail, at: 60s, target: {disk: r3/m1/d2}}]
 """
 PETABYTES = (
+    "cluster={_replace: true}",
     "cluster={racks: 10, machines_per_rack: 4, machine: {disks: 12, disk: {capacity: 16TB}, nic: 10Gbit/s}}",
     "pangu.dataset.bytes=1.5PB",
 )
@@ -136,8 +137,9 @@ def test_long_stalls_on_two_disks_overlap_as_independent_events():
 def test_a_drain_whose_few_rows_load_the_uplinks_unevenly_is_refined():
     """About 60 rows cross each of six saturated uplinks, so the busiest has sqrt(2 ln 6 / 60) = 24 % more."""
     settings = (
-        "cluster={racks: 6, machines_per_rack: 3, machine: {disks: 24, nic: 1Gbit/s}}",
+        "cluster={_replace: true, racks: 6, machines_per_rack: 3, machine: {disks: 24, nic: 1Gbit/s}}",
         "cluster.network={kind: tree, uplink: 750Mbit/s}",
+        "pangu={_replace: true}",
         "pangu={model: batched, replicas: 2, chunk_size: 20MiB, repair: {dispatch_cost: 150ms}, dataset: {bytes: 1TB}}",
         "faults=[]",
         "operations=[{kind: machine-decommission, at: 20s, target: {machine: r5/m2}}]",

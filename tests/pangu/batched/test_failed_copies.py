@@ -85,6 +85,7 @@ def test_the_only_spare_place_goes_to_the_destroyed_piece_and_not_to_one_that_ma
     """Each of 20 stripes of five pieces loses one for good, and another for two minutes."""
     settings = (
         "cluster={racks: 5, machines_per_rack: 1, machine: {disks: 1, disk: ssd-1tb}}",
+        "pangu={_replace: true}",
         "pangu={redundancy: rs-3-2, heartbeat: {timeout: 5s}, repair: {per_cluster: 1}, dataset: {bytes: 3840MiB}}",
         f"pangu.model={model}",
     )

@@ -173,7 +173,7 @@ def test_a_backlog_that_windows_shorten_withholds_the_tail():
     """One of 32 disks gets 20 reads a second, and serves 10."""
     settings = [
         "duration=120s",
-        "cluster.machine.disk={read_bandwidth: 419MB/s, seek: 1us}",
+        "cluster.machine.disk={_replace: true, read_bandwidth: 419MB/s, seek: 1us}",
         "pangu.dataset.bytes=1TB",
         "load=[{kind: read, read_size: 4MiB, arrival: {kind: poisson, rate: 640/s}}]",
         "pangu.request_budget=4000",

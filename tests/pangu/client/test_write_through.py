@@ -29,7 +29,7 @@ def run(*settings: str) -> RunResult:
 
 
 def test_a_single_write_takes_one_access_and_a_flush_takes_none():
-    metrics = run("load[0].mix={write: 1, flush: 1}").metrics
+    metrics = run("load[0].mix={_replace: true, write: 1, flush: 1}").metrics
     assert metrics["pangu.block_write_latency_s.p50"] == pytest.approx(SEEK_S + TRANSFER_S, rel=0.03)
     assert metrics["pangu.block_flush_latency_s.max"] < SEEK_S / 10
 

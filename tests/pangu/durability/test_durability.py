@@ -27,7 +27,8 @@ P = 0.1 * 30 / 365.25
 
 
 def cluster(racks: int, per_rack: int = 1, disks: int = 8) -> str:
-    return f"cluster={{racks: {racks}, machines_per_rack: {per_rack}, machine: {{disks: {disks}, disk: hdd-4tb}}}}"
+    machine = f"{{disks: {disks}, disk: hdd-4tb}}"
+    return f"cluster={{_replace: true, racks: {racks}, machines_per_rack: {per_rack}, machine: {machine}}}"
 
 
 def faults(*keys: str) -> str:

@@ -39,7 +39,7 @@ def test_a_rare_rebuild_counts_and_only_a_slow_replacement_limits_it(replace_s: 
 def test_each_replica_is_copied_as_often_as_its_server_stays_away(fault: str, repaired_ratio: float) -> None:
     settings = [
         "cluster.racks=6",
-        "pangu={model: batched, dataset: {bytes: 2GiB}}",
+        "pangu={_replace: true, model: batched, dataset: {bytes: 2GiB}}",
         f"faults=[{{{fault}, rate: 1%/year, target: {{role: pangu.chunkserver, mode: all}}}}]",
     ]
     assessment = Assessment(load(CASE, settings))

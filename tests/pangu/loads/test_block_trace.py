@@ -138,7 +138,7 @@ def test_larger_blocks_a_window_and_a_time_scale(tmp_path: Path) -> None:
 
 def test_the_first_read_of_a_chunk_costs_a_disk_access_and_no_set_up(tmp_path: Path) -> None:
     trace = "".join(f"{T0 + number * TICKS},h,0,Read,{number << 24},{1 << 20},0\n" for number in range(2))
-    settings = ("cluster.machine.disk={seek: 10ms, read_bandwidth: 100MB/s, constant_time: true}",)
+    settings = ("cluster.machine.disk={_replace: true, seek: 10ms, read_bandwidth: 100MB/s, constant_time: true}",)
     replay = Replay(tmp_path, *settings, "cluster.network.latency={nic: 1ms, jitter: 0s}", trace=trace)
     first, second = (now_ns - fact.start_ns for now_ns, fact in replay.operations)
     assert first > 10 * MILLISECOND + (1 << 20) * 10
@@ -149,7 +149,10 @@ def test_the_first_read_of_a_chunk_costs_a_disk_access_and_no_set_up(tmp_path: P
     ("setting", "warning"),
     [
         ("load[0].warm=0s", "of its arrivals because its files were not ready: raise its warm"),
-        ("cluster.machine.disk={capacity: 100MB}", "3 of its arrivals because its files were not ready ("),
+        (
+            "cluster.machine.disk={_replace: true, capacity: 100MB}",
+            "3 of its arrivals because its files were not ready (",
+        ),
     ],
 )
 def test_requests_without_a_file_are_dropped_with_a_warning(setting: str, warning: str, tmp_path: Path) -> None:

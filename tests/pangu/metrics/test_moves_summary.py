@@ -63,7 +63,7 @@ def test_a_slow_balancer_takes_months_and_examines_each_move_about_once(examined
 @pytest.mark.parametrize("kind", KINDS)
 def test_plans_follow_the_moves_and_not_the_intervals(model, kind, examined):
     """A move lasts for 10 of the 360 intervals, and the cluster is balanced for many of them."""
-    rebalance = f"{{kind: {kind}, {KINDS[kind]}: 3%, bandwidth: 1MB/s, per_server: 1, interval: 10s}}"
+    rebalance = f"{{_replace: true, kind: {kind}, {KINDS[kind]}: 3%, bandwidth: 1MB/s, per_server: 1, interval: 10s}}"
     result = run(model, f"pangu.rebalance={rebalance}", "duration=1h")
     moves = result.metrics["pangu.moves_count"]
     assert moves >= 5
@@ -82,7 +82,7 @@ def test_pairs_that_the_rule_forbids_are_not_tried_in_every_plan(examined):
 @both_models
 def test_rebalancing_is_timed_from_the_operation_with_its_pauses(model):
     """The first plan after the addition is at 10 min, and its moves take seconds."""
-    rebalance = "pangu.rebalance={kind: threshold, threshold: 20%, interval: 10m}"
+    rebalance = "pangu.rebalance={_replace: true, kind: threshold, threshold: 20%, interval: 10m}"
     result = run(model, rebalance, "pangu.repair={per_server: 5, rate: 20MB/s}", "duration=25m")
     assert result.metrics["pangu.balancing_s"] == pytest.approx(last_move_s(result) - 15)
     # 13 moves in three rounds of 5 s.
@@ -108,7 +108,7 @@ def test_unfinished_rebalancing_is_a_lower_bound_during_a_move_and_before_a_plan
 def test_the_time_between_two_additions_does_not_count(model):
     add = "{{kind: machine-add, at: {}, target: {{machine: {}}}}}".format
     operations = f"operations=[{add('15s', 'r2/m2')}, {add('20m', 'r1/m2')}]"
-    result = run(model, operations, "pangu.rebalance={kind: threshold, threshold: 20%, interval: 10s}")
+    result = run(model, operations, "pangu.rebalance={_replace: true, kind: threshold, threshold: 20%, interval: 10s}")
     assert last_move_s(result) > 1200
     assert result.metrics["pangu.balancing_s"] < 100
 
@@ -116,7 +116,7 @@ def test_the_time_between_two_additions_does_not_count(model):
 @both_models
 def test_a_rebalancer_that_waits_for_repair_says_so_and_resumes(model):
     crash = "faults=[{kind: disk-fail, at: 5s, target: {disk: r0/m2/d0}}]"
-    result = run(model, crash, "pangu.rebalance={kind: greedy, interval: 10s}", "pangu.repair.delay=10m")
+    result = run(model, crash, "pangu.rebalance={_replace: true, kind: greedy, interval: 10s}", "pangu.repair.delay=10m")
     assert 600 < last_move_s(result) < 800
     assert limits(result)["balance"].startswith("waiting for repair")
 

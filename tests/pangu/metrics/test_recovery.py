@@ -15,7 +15,7 @@ MODELS = pytest.mark.parametrize("model", ["pangu.model=batched", "pangu.model=e
 
 
 def measure(case: str, *settings: str) -> dict[str, float]:
-    return build(load(CASES / f"{case}.yaml", ("sweep={}", *settings))).run().metrics
+    return build(load(CASES / f"{case}.yaml", ("sweep={_replace: true}", *settings))).run().metrics
 
 
 @MODELS
@@ -62,6 +62,7 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
     anywhere = "target: {role: pangu.chunkserver, mode: all}"
     settings = (
         "duration=1h",
+        "pangu={_replace: true}",
         f"pangu={{model: batched, redundancy: {redundancy}, dataset: {{bytes: 3GB}}, heartbeat: {{timeout: 2m}}}}",
         f"faults=[{{kind: machine-crash, rate: 2/h, duration: 3m, {anywhere}}}, "
         f"{{kind: disk-fail, rate: 0.1/h, {anywhere}}}]",
@@ -92,8 +93,9 @@ def test_lost_chunks_do_not_dilute_the_throughput_of_repair(model):
 def test_a_failed_copy_of_a_last_replica_does_not_wait_for_the_whole_repair():
     """The first copies read from a second server that is silent, and are retried after its death."""
     settings = (
-        "sweep={}",
-        "cluster={racks: 6, machines_per_rack: 3, machine: {disks: 12, nic: 1Gbit/s}}",
+        "sweep={_replace: true}",
+        "cluster={_replace: true, racks: 6, machines_per_rack: 3, machine: {disks: 12, nic: 1Gbit/s}}",
+        "pangu={_replace: true}",
         "pangu={model: batched, dataset: {bytes: 2TB}, heartbeat: {timeout: 30s}, repair: {per_cluster: 1000}}",
         "faults=[{kind: machine-loss, at: 10s, target: {machine: r4/m2}}, "
         "{kind: machine-loss, at: 14s, target: {machine: r5/m2}}]",

@@ -141,7 +141,7 @@ def test_naming_the_policy_keeps_its_options():
         return load(BALANCE, settings).scenario.pangu.placement  # type: ignore[union-attr]
 
     assert placement("pangu.placement=crush") == {"kind": "crush", "groups": 4096}
-    assert placement("pangu.placement={kind: crush}") == {"kind": "crush"}
+    assert placement("pangu.placement={_replace: true, kind: crush}") == {"kind": "crush"}
     assert placement("pangu.placement=rendezvous", "pangu.placement.groups=8") == {"kind": "rendezvous", "groups": 8}
 
 

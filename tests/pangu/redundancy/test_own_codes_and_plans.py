@@ -64,7 +64,9 @@ class Azure(ErasureCode):
 
 @pytest.fixture
 def run(tmp_path):
-    return lambda path, settings: feitian_sim.run(path, overrides={"sweep": {}, **settings}, output=tmp_path)
+    return lambda path, settings: feitian_sim.run(
+        path, overrides={"sweep": {"_replace": True}, **settings}, output=tmp_path
+    )
 
 
 def durations_s(done: Any) -> Any:
@@ -211,7 +213,7 @@ def test_the_batched_model_rejects_them_before_it_starts(path, what, tmp_path):
     }
     for study, more in ((feitian_sim.durability, {}), (feitian_sim.plan, {"plan": {"horizon": "1year"}})):
         with pytest.raises(ScenarioError, match=message):
-            study(path, overrides={"sweep": {}, "faults": [rate], **more}, output=tmp_path)
+            study(path, overrides={"sweep": {"_replace": True}, "faults": [rate], **more}, output=tmp_path)
 
 
 @pytest.mark.parametrize(

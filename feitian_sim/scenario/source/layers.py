@@ -1,0 +1,97 @@
+"""Applies the rule of :mod:`feitian_sim.kernel.merge` to a scenario, and tracks where each value is written."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import lru_cache
+from typing import Any, get_args
+
+from pydantic import BaseModel
+
+from feitian_sim.kernel.merge import KIND, PRESET, MergeSchema, merge
+from feitian_sim.runtime.lint import KeyPath, Position
+from feitian_sim.scenario.source.schema_walk import Branch, branches, field_names, inner
+from feitian_sim.scenario.source.yaml_nodes import Source, index_values
+
+#: Keys that state the same thing in two ways, each with the name of the other.
+_ALTERNATIVES: dict[KeyPath, str] = {("pangu", "dataset", "bytes"): "fill", ("pangu", "dataset", "fill"): "bytes"}
+#: Sections that can be written as a number, each with the key that the number sets.
+_NUMBER_KEYS: dict[KeyPath, str] = {("cluster", "zones"): "count"}
+
+
+@dataclass(frozen=True)
+class KeySchema(MergeSchema):
+    """The schema of the value at ``path`` in a scenario, from the annotations of its ``model``."""
+
+    model: type[BaseModel]
+    path: KeyPath = ()
+
+    def enter(self, key: str | int) -> KeySchema:
+        """Return the schema of a key or list item of the value."""
+        return KeySchema(self.model, (*self.path, key))
+
+    def is_selector(self, key: str) -> bool:
+        """Return whether ``key`` chooses among sets of options, unlike the ``kind`` of machine in ``cluster.added``."""
+        allowed = _list_branches(self)
+        if all(branch.annotation is Any for branch in allowed):
+            return True
+        if key == PRESET:
+            return any(branch.model and PRESET in branch.model.model_fields for branch in allowed)
+        return self._is_policy or len({branch.tag for branch in allowed if branch.tag}) > 1
+
+    def expand(self, value: Any) -> dict[str, Any]:
+        """Return the mapping for which a number, or the name of a preset, kind or policy, is short."""
+        if isinstance(value, int) and self.path in _NUMBER_KEYS:
+            return {_NUMBER_KEYS[self.path]: value}
+        if not isinstance(value, str):
+            return {}
+        allowed = _list_branches(self)
+        if any(branch.model and PRESET in branch.model.model_fields for branch in allowed):
+            return {PRESET: value}
+        return {KIND: value} if self._is_policy or any(branch.tag == value for branch in allowed) else {}
+
+    def find_default_kind(self) -> str | None:
+        """Return the kind of the section's default, if it is one of several."""
+        if not self.path:
+            return None
+        for parent in _list_branches(KeySchema(self.model, self.path[:-1])):
+            field = field_names(parent.model).get(str(self.path[-1])) if parent.model else None
+            if field is not None and field.discriminator == KIND:
+                return getattr(field.get_default(call_default_factory=True, validated_data={}), KIND, None)
+        return None
+
+    def find_alternative(self, key: str) -> str | None:
+        """Return the key that ``key`` replaces, such as the dataset's ``fill`` for its ``bytes``."""
+        return _ALTERNATIVES.get((*self.path, key))
+
+    def accepts_key(self, key: str) -> bool:
+        """Return whether the value can be a mapping with ``key``."""
+        return any(branch.annotation is Any or inner(branch, key) for branch in _list_branches(self))
+
+    @property
+    def _is_policy(self) -> bool:
+        return any(get_args(branch.annotation) == (str, Any) for branch in _list_branches(self))
+
+
+@lru_cache(maxsize=1024)
+def _list_branches(schema: KeySchema) -> tuple[Branch, ...]:
+    if not schema.path:
+        return tuple(branches(schema.model))
+    parents = _list_branches(KeySchema(schema.model, schema.path[:-1]))
+    annotations = [annotation for parent in parents for annotation in inner(parent, schema.path[-1])]
+    return tuple(branch for annotation in annotations for branch in branches(annotation))
+
+
+def apply_layer(source: Source, layer: Source, model: type[BaseModel]) -> None:
+    """Merge ``layer`` into ``source``, a scenario of ``model``. Each value keeps the position where it is written."""
+    before = index_values(source.data)
+    source.data = merge(source.data, layer.data, KeySchema(model))
+    after = index_values(source.data)
+    # The key to which a name was expanded is written where the name is.
+    expanded: dict[KeyPath, Position] = {
+        path: source.values[path[:-1]]
+        for path in after
+        if isinstance(before.get(path[:-1]), str | int) and path[:-1] in source.values
+    }
+    source.keys = {path: place for path, place in (source.keys | expanded | layer.keys).items() if path in after}
+    source.values = {path: place for path, place in (source.values | expanded | layer.values).items() if path in after}
