@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from abc import abstractmethod
 from typing import ClassVar
 
 from pydantic import ConfigDict, Field
@@ -22,6 +23,10 @@ class CustomFault(Traced):
     unit: ClassVar[Unit] = "machine"
     kind: str = Field(description="The class, as file.py:Class.")
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
+
+    @abstractmethod
+    def inject(self, context: FaultContext, target: str, streams: Streams) -> Undo | None:
+        """Inject the fault on ``target``. Return the function that ends it, or None if it has ended already."""
 
 
 class FaultReference(CustomFault):

@@ -17,6 +17,7 @@ from simpy.events import PENDING, Condition, Event
 from simpy.resources.base import Get, Put
 from simpy.resources.resource import Request
 
+from feitian_sim.kernel.plugin_errors import invalid_yield
 from feitian_sim.kernel.timer import Timer
 
 if TYPE_CHECKING:
@@ -216,7 +217,9 @@ class Owner:
                 if not self.alive:
                     self._close_suppressed(generator)
                     return None
-                if _may_claim(event.__class__):
+                if _needs_inspection(event.__class__):
+                    if not isinstance(event, Event):
+                        raise invalid_yield(generator, event)
                     self._note_claims(event)
                 try:
                     value = yield event
@@ -259,9 +262,9 @@ class Owner:
 
 
 @cache
-def _may_claim(kind: type) -> bool:
-    """Whether events of this class may request a resource."""
-    return issubclass(kind, (Condition, Put, Get))
+def _needs_inspection(kind: type) -> bool:
+    """Whether a yielded object of this class may request a resource, or is no event at all."""
+    return issubclass(kind, (Condition, Put, Get)) or not issubclass(kind, Event)
 
 
 def _held(claim: Event) -> bool:

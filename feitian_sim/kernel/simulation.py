@@ -544,7 +544,11 @@ def no_collection() -> Iterator[None]:
 def _raise_unhandled(event: Event) -> None:
     """An event failed and no process handled it: raise its failure again, as SimPy does."""
     failure: Any = event._value
-    again = type(failure)(*failure.args)
+    try:
+        again = type(failure)(*failure.args)
+    except TypeError:
+        # A user's exception may have a constructor with other parameters.
+        raise failure from failure.__cause__
     again.__cause__ = failure
     raise again
 

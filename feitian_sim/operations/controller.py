@@ -5,6 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Callable
 from functools import partial
+from inspect import isgenerator, isgeneratorfunction, signature
 from typing import Any, ClassVar, Literal
 
 from pydantic import Field, model_validator
@@ -81,14 +82,10 @@ class Controller(CustomLoad):
         """The simulated time in seconds."""
         return self._context.sim.now / SECOND
 
-    def sleep(self, duration_ns: int) -> Event:
-        """Yield this to wait. Fields of the type ``Duration`` are in nanoseconds, as is ``feitian_sim.kernel.SECOND``."""
-        if duration_ns < 1000:
-            raise ScenarioError(f"sleep takes nanoseconds, at least 1000: write {duration_ns or 1} * SECOND")
-        return self._context.sim.timeout(int(duration_ns))
-
     def spawn(self, steps: Steps) -> None:
         """Run another generator beside :meth:`run`, such as a timer."""
+        if not isgenerator(steps):
+            raise ScenarioError(f"spawn takes a generator, as in self.spawn(self.watch()), not a {type(steps).__name__}")
         self._owner.process(steps)
 
     @property
@@ -141,6 +138,7 @@ class Controller(CustomLoad):
             raise ScenarioError(f"this scenario has no facts of the kind {kind!r}{suggestion(kind, kinds)}")
         self._missing_facts.add(kind)
         self._context.sim.facts.subscribe(kind, lambda *_: self._missing_facts.discard(kind))
+        _check_callback(callback)
         self._context.sim.facts.subscribe(kind, lambda _, fact: self._owner.call_later(0, callback, fact))
 
     # Commands. They return at once.
@@ -205,6 +203,18 @@ class Controller(CustomLoad):
     def _check_support(self, name: str) -> None:
         if message := self._context.unsupported.get(name):
             raise ScenarioError(message)
+
+
+def _check_callback(callback: Callable[[Any], object]) -> None:
+    if isgeneratorfunction(callback):
+        raise ScenarioError("a callback cannot yield: pass `lambda fact: self.spawn(self.react(fact))`")
+    try:
+        signature(callback).bind(None)
+    except TypeError:
+        raise ScenarioError("the callback must be a function that takes one argument, the fact") from None
+    except ValueError:
+        # Some built-in functions have no signature.
+        return
 
 
 def _require(part: Any, section: str) -> Any:

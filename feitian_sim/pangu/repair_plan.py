@@ -16,6 +16,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import ScenarioError, StrictModel
+from feitian_sim.kernel.plugin_errors import place_of
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 
 #: In a tree, the server that stores the rebuilt piece.
@@ -88,7 +89,7 @@ def find_height(tree: Tree) -> int:
 def checked_trees(plan: RepairPlan, repair: PieceRepair) -> tuple[Tree, ...]:
     """Return the trees of ``plan`` for a repair. Raises ScenarioError if they are invalid."""
     trees = plan.route(repair)
-    where = f"pangu.coding.repair_plan: {type(plan).__name__}.route returned"
+    where = f"{place_of(plan, 'route')}: pangu.coding.repair_plan: {type(plan).__name__}.route returned"
     if not isinstance(trees, Sequence) or not trees:
         raise ScenarioError(f"{where} {trees!r}: return a list with a tree for each slice, at least one")
     for number, tree in enumerate(trees):

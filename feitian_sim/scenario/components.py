@@ -12,6 +12,7 @@ from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins import is_reference
+from feitian_sim.scenario.user_code import list_methods
 
 #: The value that keeps the built-in component, for comparisons.
 DEFAULT = "default"
@@ -69,7 +70,7 @@ def check_components(partial_scenario: PartialScenario) -> Iterator[Problem]:
 def warn_of_misspelt_methods(scenario: Scenario, parts: Iterable[OwnPart]) -> Iterator[Problem]:
     """Warn of a method that nothing calls, and whose name is close to one that can be overridden."""
     for kind, part in list_replaced(scenario, parts):
-        codes = {name: member.__code__ for name, member in vars(part.own.made).items() if hasattr(member, "__code__")}
+        codes = {method.__name__: method.__code__ for method in list_methods(part.own.made)}
         inherited = [name for name in (*kind.base.overridable, "setup") if name not in codes]
         for name in codes:
             is_called = hasattr(kind.base, name) or any(name in code.co_names for code in codes.values())

@@ -8,6 +8,7 @@ from inspect import isgeneratorfunction
 from typing import Any
 
 from feitian_sim.faults.custom import CustomFault, FaultReference
+from feitian_sim.kernel.plugin_errors import place_of
 from feitian_sim.runtime.custom_classes import Named, short_kind
 from feitian_sim.runtime.lint import Problem, suggestion
 from feitian_sim.scenario.custom_parts import OwnPart
@@ -60,6 +61,7 @@ def requests_are_generators(partial_scenario: PartialScenario) -> Iterator[Probl
         method = "request" if load.needs_pacing else "run"
         if not isgeneratorfunction(getattr(load, method)):
             message = f"{load.kind}.{method} must be a generator: yield the events for which it waits"
+            message += f', as in `yield self.sleep("1s")` ({place_of(load, method)})'
             yield partial_scenario.problem((*path, "kind"), message)
 
 

@@ -19,6 +19,8 @@ from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.load_kinds import kind_of
 from feitian_sim.scenario.partial_scenario import PartialScenario
+from feitian_sim.scenario.plugin_checks import check_class
+from feitian_sim.scenario.plugin_results import guard_results
 from feitian_sim.scenario.plugins import instance_of, load_class
 
 
@@ -56,12 +58,17 @@ class LoadCode(Mapping[str, Any]):
 
         Raises KeyError if the scenario does not name the file, and ScenarioError if the class cannot be loaded.
         """
+        from feitian_sim.fuxi.job.program import TaskProgram
+
         reference, options = split_reference(json.loads(key) if key.startswith("{") else key)
         name = reference.rpartition(":")[0]
         if all(part.reference.rpartition(":")[0] != name for part in self._parts.values()):
             raise KeyError(key)
         position = Position(str(self._base_dir / name))
-        return instance_of(load_class(reference, self._base_dir, position), options, position)
+        own = load_class(reference, self._base_dir, position, contract=TaskProgram)
+        check_class(own)
+        guard_results(own.made, own.contract)
+        return instance_of(own, options, position)
 
 
 def _key(part: OwnPart) -> str:

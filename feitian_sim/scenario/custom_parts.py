@@ -13,7 +13,10 @@ from feitian_sim.kernel.config_types import WithOwnPolicy
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.runtime.custom_classes import Named, split_reference
 from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
+from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.partial_scenario import PartialScenario
+from feitian_sim.scenario.plugin_checks import check_class
+from feitian_sim.scenario.plugin_results import guard_results
 from feitian_sim.scenario.plugins import OwnClass, blaming, instance_of, is_reference, load_class
 
 #: The sections whose values are set over the scenario to make its variants.
@@ -40,7 +43,7 @@ class OwnPart:
         return self.own.file
 
     def create(self) -> Any:
-        """A new object of the class for each run, so that runs share no state. Raises ScenarioProblems."""
+        """Return a new object of the class, with its own copy of the options. Raises ScenarioProblems."""
         return instance_of(self.own, dict(self.options), self.position)
 
 
@@ -124,10 +127,13 @@ def find(
     for named_class in named:
         position = partial_scenario.source.value(named_class.place or named_class.path)
         try:
-            own = load_class(named_class.reference, base_dir, position)
+            module, _, name = named_class.contract.rpartition(".")
+            own = load_class(named_class.reference, base_dir, position, contract=resolved(f"{module}:{name}"))
             part = OwnPart(dotted(named_class.path), own, named_class.options, position)
             if own.is_imported:
                 _check_methods(part, named_class)
+                check_class(own)
+                guard_results(own.made, own.contract)
                 part.create()
             parts.append(part)
         except ScenarioProblems as error:

@@ -20,7 +20,9 @@ from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.pangu.loads.client_demand import count_client_machines
 from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.process_lock import exclusive
+from feitian_sim.runtime.custom_classes import split_reference
 from feitian_sim.runtime.lint import DICT_NAME, Position, Problem, ScenarioProblems, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
@@ -38,7 +40,7 @@ from feitian_sim.scenario.lint.rules import errors_of, errors_of_settings, warni
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
-from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.plugins import blaming, reload_classes
 from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
 from feitian_sim.scenario.source.overrides import apply, key_path, order_settings, put
@@ -152,6 +154,20 @@ class Loaded:
     def create_policy(self, key: str) -> Any:
         """Return a new object of the policy at ``key``; None if it is invalid, or a user's class that is not trusted."""
         return create_policy(self.scenario, self.policies, key)
+
+    def reload_plugins(self) -> Loaded:
+        """Return the scenario for one run, with users' classes that hold no state of other runs. Raises ScenarioError."""
+        if not self.policies:
+            return self
+        classes = reload_classes([part.own for part in self.policies])
+        parts = tuple(replace(part, own=own) for part, own in zip(self.policies, classes, strict=True))
+        scenario = self.scenario
+        if scenario.pangu is not None and isinstance(written := scenario.pangu.redundancy, LoadedCode):
+            reference, options = split_reference(written)
+            code = next(replace(part, options=options).create() for part in parts if part.reference == reference)
+            pangu = scenario.pangu.model_copy(update={"redundancy": LoadedCode(written, code)})
+            scenario = scenario.model_copy(update={"pangu": pangu})
+        return replace(self, scenario=scenario, policies=parts)
 
     def resolved_data(self) -> dict[str, Any]:
         """Return the scenario as plain data, with all values written out as in :meth:`resolved_yaml`."""

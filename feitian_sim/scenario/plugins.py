@@ -4,7 +4,8 @@ The file is compiled and run as a separate module. It leaves no trace in ``sys.m
 is written next to it, so two scenarios with files of the same name do not conflict. An error in the file, during loading
 or later in the simulation, is reported as a ScenarioError with file, line and remedy.
 
-:func:`load_class` is the only place where a scenario's code is executed, and it enforces :mod:`feitian_sim.trust`.
+:func:`load_class` is the only place where a scenario's code is read for execution, and it enforces
+:mod:`feitian_sim.trust`. :func:`reload_classes` executes that code again for each run.
 """
 
 from __future__ import annotations
@@ -14,27 +15,29 @@ import copy
 import re
 import sys
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
 from contextvars import ContextVar
-from dataclasses import dataclass, fields, is_dataclass
+from dataclasses import dataclass, field, fields, is_dataclass, replace
 from hashlib import sha256
 from inspect import get_annotations
 from pathlib import Path
-from types import CodeType, FunctionType, ModuleType
+from types import CodeType, ModuleType
 from typing import Any, get_type_hints
 
 from pydantic import BaseModel, ConfigDict, TypeAdapter, ValidationError, create_model
 
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.kernel.components import Component
+from feitian_sim.kernel.errors import FeitianError
+from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, nearest, suggestion
+from feitian_sim.scenario.plugin_results import LAST_CALLED, guard_results
 from feitian_sim.scenario.session_classes import PREFIX, active_classes
+from feitian_sim.scenario.user_code import is_user_module, is_user_source, list_methods, list_user_bases
 from feitian_sim.trust import NEEDS_TRUST, Trust, announce, trust_level
 
 _REFERENCE = re.compile(r"^(?P<file>[^:\n]+\.py):(?P<name>[A-Za-z_]\w*)$")
-#: The packages whose base classes are not the user's code.
-_LIBRARIES = ("feitian_sim", "pydantic", "typing", "abc")
 _STANDARD_LIBRARY = Path(ast.__file__).parent
 #: The plug-in files that were executed inside :func:`unloading_user_modules`.
 _executed_files: ContextVar[list[Path]] = ContextVar("executed_plugin_files")
@@ -59,6 +62,11 @@ class OwnClass:
     is_imported: bool = True
     #: The object that the caller passed in place of a class; each run gets a copy.
     prototype: Any = None
+    #: The base class that declares the methods which the simulator calls.
+    contract: type[Any] = object
+    #: The compiled file, and the contents of the modules beside it that it imports, as they were first loaded.
+    code: CodeType | None = None
+    helpers: Mapping[Path, bytes] = field(default_factory=dict)
 
     @property
     def is_in_session(self) -> bool:
@@ -72,13 +80,13 @@ class OwnClass:
 
     def _first_line(self) -> int:
         if self.is_in_session:
-            return next((code.co_firstlineno for code in _methods(self.made)), 1)
+            return next((method.__code__.co_firstlineno for method in list_methods(self.made)), 1)
         tree = ast.parse(self.file.read_text(encoding="utf-8"))
         name = self.made.__name__
         return next((node.lineno for node in ast.walk(tree) if isinstance(node, ast.ClassDef) and node.name == name), 1)
 
 
-def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
+def load_class(reference: str, base_dir: Path, position: Position, contract: type[Any] = object) -> OwnClass:
     """Load the class that ``reference`` names, relative to ``base_dir``; a placeholder at ``Trust.READ``.
 
     Raises ScenarioProblems for a mistake in the file, and for any reference at ``Trust.NONE``.
@@ -90,13 +98,13 @@ def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
     if trust_level() is Trust.NONE:
         raise _rejected(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
     if reference.startswith(PREFIX):
-        return _from_session(reference, position)
+        return replace(_from_session(reference, position), contract=contract)
     text = _source_text(file, match["file"], position)
     code, source_hash = _compiled(file, text), sha256(text.encode()).hexdigest()
     if trust_level() is Trust.READ:
         return OwnClass(reference, file, object, ModuleType(file.stem), source_hash, is_imported=False)
-    announce(_with_imports(file))
-    _executed_files.get([]).append(file)
+    helpers = {helper: helper.read_bytes() for helper in imported_beside(file)}
+    announce([file, *helpers])
     module = _run(file, code, position)
     made = vars(module).get(match["name"])
     if not isinstance(made, type):
@@ -109,7 +117,44 @@ def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
         hint = f"; did you mean {match['file']}:{near}?" if near else ""
         found = f" (classes in it: {', '.join(classes)})" if classes else " (there is no class in it)"
         raise _rejected(position, f"{match['file']} has no class {match['name']!r}{hint}{found}")
-    return OwnClass(reference, file, made, module, source_hash)
+    return OwnClass(reference, file, made, module, source_hash, contract=contract, code=code, helpers=helpers)
+
+
+def reload_classes(classes: Sequence[OwnClass]) -> list[OwnClass]:
+    """Return the classes for a new run, without any state of earlier runs. Raises ScenarioProblems.
+
+    Each file is executed once more, and so are the user's modules that it imports. Classes of a session are reset.
+    """
+    LAST_CALLED.set(None)
+    if (session := active_classes()) is not None:
+        session.reset()
+    files = {own.file: own for own in classes if own.code is not None}
+    for own in files.values():
+        for helper, content in own.helpers.items():
+            if not helper.is_file() or helper.read_bytes() != content:
+                raise _rejected(Position(str(helper)), "the file has changed since the scenario was loaded: start again")
+        _unload_imports([own.file, *own.helpers])
+    modules = {file: _run(file, own.code, Position(str(file))) for file, own in files.items() if own.code is not None}
+    reloaded = []
+    for own in classes:
+        if own.code is not None:
+            module = modules[own.file]
+            own = replace(own, module=module, made=getattr(module, own.reference.rpartition(":")[2]))
+        guard_results(own.made, own.contract)
+        reloaded.append(own)
+    return reloaded
+
+
+def _unload_imports(files: Sequence[Path]) -> None:
+    """Remove the user's packages that ``files`` import, directly or indirectly, from ``sys.modules``."""
+    for package in sorted({name for file in files for name in _imported(file)} - {"__main__"}):
+        if package in sys.modules and is_user_module(package):
+            names = [name for name in list(sys.modules) if name.partition(".")[0] == package]
+            sources = [Path(file) for name in names if (file := getattr(sys.modules[name], "__file__", None))]
+            if sources and all(map(is_user_source, sources)):
+                for name in names:
+                    del sys.modules[name]
+                _unload_imports(sources)
 
 
 def _from_session(reference: str, position: Position) -> OwnClass:
@@ -120,16 +165,11 @@ def _from_session(reference: str, position: Position) -> OwnClass:
             "save the class in a file and name it as file.py:Class"
         )
         raise _rejected(position, message)
+    classes.reset()
     given = classes.given[reference]
     made, prototype = (given, None) if isinstance(given, type) else (type(given), given)
-    file = Path(next((code.co_filename for code in _methods(made)), "<python>"))
+    file = Path(next((method.__code__.co_filename for method in list_methods(made)), "<python>"))
     return OwnClass(reference, file, made, ModuleType("session"), classes.token, trust_level() > Trust.READ, prototype)
-
-
-def _methods(made: type[Any]) -> Iterator[CodeType]:
-    """Yield the code of the methods that are written in the class, without those that a decorator generates."""
-    functions = (value for value in vars(made).values() if isinstance(value, FunctionType))
-    return (method.__code__ for method in functions if method.__code__.co_qualname.startswith(made.__qualname__))
 
 
 def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> Any:
@@ -145,6 +185,7 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
     if unknown:
         hint = suggestion(unknown[0], fields_of(own.made))
         raise _rejected(position, f"{own.reference} has no field {unknown[0]!r}{hint}")
+    options = copy.deepcopy(options)
     try:
         if own.prototype is not None:
             return copy.deepcopy(own.prototype)
@@ -158,7 +199,10 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
             Problem(position, f"{own.reference}: {_option_message(found)}") for found in error.errors()
         ) from None
     except Exception as error:
-        raise blamed(error, (own,)) or _rejected(position, f"{own.reference}: {_format(error)}") from None
+        constructors = (method.__code__ for method in list_methods(own.made) if method.__name__ == "__init__")
+        file, line = next(((code.co_filename, code.co_firstlineno) for code in constructors), own.place)
+        message = f"{own.reference}: {_format(error)} (see {file}:{line})"
+        raise blamed(error, (own,)) or _rejected(position, message) from None
 
 
 def _configure(component: type[Component], options: dict[str, Any]) -> type[Component]:
@@ -174,8 +218,8 @@ def fields_of(made: type[Any]) -> tuple[str, ...]:
         hints = {name: hint for base in reversed(made.__mro__) for name, hint in get_annotations(base).items()}
         return tuple(name for name, hint in hints.items() if not name.startswith("_") and "ClassVar" not in str(hint))
     if issubclass(made, BaseModel):
-        return tuple(field.alias or name for name, field in made.model_fields.items())
-    return tuple(field.name for field in fields(made) if field.init) if is_dataclass(made) else ()
+        return tuple(info.alias or name for name, info in made.model_fields.items())
+    return tuple(info.name for info in fields(made) if info.init) if is_dataclass(made) else ()
 
 
 def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
@@ -197,20 +241,43 @@ def blamed(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProbl
 
 def _files_of(own: OwnClass) -> Iterator[str]:
     yield str(own.file)
-    for base in own.made.__mro__:
-        if base.__module__.partition(".")[0] not in _LIBRARIES:
-            yield from (code.co_filename for code in _methods(base))
+    yield from (str(helper.absolute()) for helper in own.helpers)
+    for base in list_user_bases(own.made):
+        yield from (method.__code__.co_filename for method in list_methods(base))
+
+
+def blame_result(error: BaseException, classes: tuple[OwnClass, ...]) -> ScenarioProblems | None:
+    """Attribute an unexpected error in the simulator's code to the user's method that ran last; None without plug-ins."""
+    classes = tuple(own for own in classes if own.is_imported)
+    if not classes or isinstance(error, FeitianError | MemoryError | OSError | SystemExit | Warning):
+        return None
+    code = find_code(LAST_CALLED.get())
+    if code is not None and any(code.co_filename in _files_of(own) for own in classes):
+        position = Position(code.co_filename, code.co_firstlineno, 1)
+        suspect = code.co_qualname
+    else:
+        position = Position(*classes[0].place, 1)
+        suspect = " or ".join(dict.fromkeys(own.reference for own in classes))
+    frame = next(_frames(error))
+    return _rejected(
+        position,
+        f"{_format(error)} (in {Path(frame.filename).name}:{frame.lineno} of the simulator): check what {suspect} takes, "
+        "returns and changes. --debug shows the traceback; please report it if the run also fails without plug-ins",
+    )
 
 
 @contextmanager
 def blaming(classes: tuple[OwnClass, ...]) -> Iterator[None]:
-    """Re-raise any error whose traceback passes through a user's file as a problem of that file."""
+    """Re-raise any error whose traceback passes through a user's file as a problem of that file.
+
+    Other unexpected errors go to :func:`blame_result`.
+    """
     try:
         yield
     except InvariantError:
         raise
     except (Exception, SystemExit) as error:
-        theirs = blamed(error, classes)
+        theirs = blamed(error, classes) or blame_result(error, classes)
         if theirs is None:
             raise
         raise theirs from error
@@ -232,18 +299,13 @@ def _imported(file: Path) -> Iterator[str]:
     """The top-level names of the modules that a file imports; none for a file that is not Python."""
     try:
         tree = ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError):
+    except (SyntaxError, ValueError, OSError):
         return
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):
             yield from (alias.name.partition(".")[0] for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
             yield node.module.partition(".")[0]
-
-
-def _with_imports(file: Path) -> Iterator[Path]:
-    yield file
-    yield from imported_beside(file)
 
 
 def _source_text(file: Path, name: str, position: Position) -> str:
@@ -275,6 +337,7 @@ def _not_python(file: Path, error: SyntaxError) -> ScenarioProblems:
 
 
 def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
+    _executed_files.get([]).append(file)
     module = ModuleType(f"feitian_user_{file.stem}")
     module.__file__ = str(file)
     loading = sys.modules.get(module.__name__)
@@ -322,7 +385,7 @@ def _visible(module: ModuleType, folder: Path) -> Iterator[None]:
         sys.path[:] = path
         sys.dont_write_bytecode = writes
         sys.modules.pop(module.__name__, None)
-        _unload_packages(before, lambda file: file.is_relative_to(folder) and _is_user_source(file.relative_to(folder)))
+        _unload_packages(before, lambda file: file.is_relative_to(folder) and is_user_source(file.relative_to(folder)))
 
 
 @contextmanager
@@ -332,7 +395,7 @@ def unloading_user_modules() -> Iterator[list[Path]]:
     So a notebook or a Dask worker reads an edited library again for the next study. Installed packages stay loaded, and
     so do packages with native code, which cannot be loaded twice.
     """
-    loaded_before = set(sys.modules)
+    loaded_before = dict(sys.modules)
     executed: list[Path] = []
     token = _executed_files.set(executed)
     try:
@@ -340,7 +403,10 @@ def unloading_user_modules() -> Iterator[list[Path]]:
     finally:
         _executed_files.reset(token)
         if executed:
-            _unload_packages(loaded_before, _is_user_source)
+            kept = {name for name, module in loaded_before.items() if sys.modules.get(name) is module}
+            _unload_packages(kept, is_user_source)
+            # The session gets back its own copies of the modules that runs have loaded again.
+            sys.modules.update({name: module for name, module in loaded_before.items() if name not in sys.modules})
 
 
 def _unload_packages(loaded_before: set[str], is_unloadable: Callable[[Path], bool]) -> None:
@@ -354,10 +420,6 @@ def _unload_packages(loaded_before: set[str], is_unloadable: Callable[[Path], bo
         if files and package not in loaded_before and not is_standard and all(map(is_unloadable, files)):
             for name in names:
                 del sys.modules[name]
-
-
-def _is_user_source(file: Path) -> bool:
-    return file.suffix == ".py" and not {"site-packages", "dist-packages"} & set(file.parts)
 
 
 def _option_message(found: Any) -> str:

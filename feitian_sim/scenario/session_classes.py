@@ -15,6 +15,8 @@ from contextvars import ContextVar
 from itertools import count
 from typing import Any
 
+from feitian_sim.scenario.plugin_snapshot import PluginSnapshot
+
 #: The start of every reference to such a policy.
 PREFIX = "<python>.py:"
 
@@ -27,6 +29,7 @@ class SessionClasses:
         #: Takes the place of a source hash. The behaviour of a class can depend on any variable of the session, so no
         #: hash can show that it is unchanged: each call counts as other code and gets its own results folder.
         self.token = secrets.token_hex(32)
+        self._snapshot = PluginSnapshot()
 
     def reference(self, policy: Any) -> str:
         """Register a class or an object and return its reference. Others of the same name are numbered from 2."""
@@ -34,14 +37,23 @@ class SessionClasses:
         references = (f"{PREFIX}{name}{f'_{number}' if number > 1 else ''}" for number in count(1))
         return next(reference for reference in references if self.given.setdefault(reference, policy) is policy)
 
+    def reset(self) -> None:
+        """Give the policies a new copy of the class attributes and session variables that they had when passed."""
+        self._snapshot.restore()
+        for policy in self.given.values():
+            self._snapshot.add(policy)
+        self._snapshot.reset()
+
     @contextmanager
     def active(self) -> Iterator[None]:
-        """Let scenarios that are loaded in the block refer to these policies."""
+        """Let scenarios that are loaded in the block refer to these policies. Afterwards their state is as before."""
         token = _active.set(self)
         try:
             yield
         finally:
             _active.reset(token)
+            self._snapshot.restore()
+            self._snapshot = PluginSnapshot()
 
 
 _active: ContextVar[SessionClasses | None] = ContextVar("session_classes", default=None)

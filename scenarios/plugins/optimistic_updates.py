@@ -17,7 +17,6 @@ class OptimisticUpdates(CustomLoad):
     def setup(self, context: LoadContext) -> None:
         """Create the file, and a session for each client."""
         nuwa = context.cell(NuwaCell)
-        self._sim = context.sim
         self._path = f"/{self.name}"
         nuwa.make(self._path)
         owner = context.sim.owner(f"{self.name}.clients")
@@ -35,7 +34,7 @@ class OptimisticUpdates(CustomLoad):
             read = yield client.wait(client.read, "stat", self._path, fresh=True)
             if not read.ok:
                 return read.error
-            yield self._sim.timeout(self.compute)
+            yield self.sleep_ns(self.compute)
             written = yield client.wait(client.put, self._path, b"new", version=read.value.version)
             if written.error != "bad-version":
                 return written.error

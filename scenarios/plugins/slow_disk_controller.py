@@ -24,4 +24,4 @@ class DrainSlowDisks(Controller):
                     self.take_out(alarm.subject)
                     removed.append(alarm.subject)
             record_metric("disks_out", len(removed))
-            yield self.sleep(self.every)
+            yield self.sleep_ns(self.every)

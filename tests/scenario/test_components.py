@@ -197,7 +197,7 @@ def test_a_page_handler_skips_steps(tmp_path: Path) -> None:
 
 
 def test_an_idle_controller_changes_no_metric_and_no_warning(tmp_path: Path) -> None:
-    _write(tmp_path, "controller", "def run(self): yield self.sleep(SECOND)")
+    _write(tmp_path, "controller", "def run(self): yield self.sleep('1s')")
     reads = "{kind: read, start: 50s, arrival: {kind: poisson, rate: 5/s}}"
     plain, controlled = (
         _run(tmp_path, STORAGE, f"load=[{reads}{more}]") for more in ("", ", {kind: 'controller.py:Own'}")
@@ -213,9 +213,9 @@ def test_a_controller_and_an_election_timer_move_the_leader(tmp_path: Path, memb
     timer = f"def choose_timeout_ns(self, uniform): return SECOND * (1 if self.member == {member} else 2)"
     body = """
         def run(self):
-            yield self.sleep(SECOND)
+            yield self.sleep('1s')
             self.resign_leader()
-            yield self.sleep(5 * SECOND)
+            yield self.sleep("5s")
             record_metric("leader", list(self.nuwa_servers.values()).index(True))
     """
     settings = _write(tmp_path, "election_timer", timer), _write(tmp_path, "controller", body)
@@ -230,13 +230,13 @@ def test_a_misspelt_method_gets_a_warning(tmp_path: Path) -> None:
 def test_a_controller_replaces_a_machine_by_a_spare(tmp_path: Path) -> None:
     body = """
         def run(self):
-            yield self.sleep(25 * SECOND)
+            yield self.sleep("25s")
             record_metric("disks", len((yield self.read_metric("disk.used_ratio"))))
             self.add("r5/m0")
             self.drain("r4/m0")
             while True:
                 record_metric("time_s", self.now_s)
-                yield self.sleep(10 * SECOND)
+                yield self.sleep("10s")
     """
     settings = _write(tmp_path, "controller", body), "load[0].spares=[r5/m0]", "load[0].stop=50s"
     metrics = _run(tmp_path, STORAGE, "faults=[]", "shennong={inspect: 5s, analysis: {period: 10s}}", *settings).metrics
@@ -251,7 +251,7 @@ def test_further_replicas_stay_unread_until_the_controller_lowers_their_number(t
             from feitian_sim.pangu.master.namespace import dataset_path
             self.on_fact("pangu.hot_copy_dropped", lambda fact: record_metric("dropped_s", self.now_s))
             self.set_replicas(dataset_path(0), 5)
-            yield self.sleep(40 * SECOND)
+            yield self.sleep("40s")
             self.set_replicas(dataset_path(0), 3)
     """
     metrics = _run(tmp_path, STORAGE, "faults=[]", "pangu.hot={idle: 9s}", _write(tmp_path, "controller", body)).metrics
@@ -288,3 +288,78 @@ def test_taking_out_a_slow_disk_restores_the_tail() -> None:
 def test_an_example_is_short_and_uses_no_private_name(name: str) -> None:
     text = (EXAMPLES / f"{name}.py").read_text(encoding="utf-8")
     assert (len(text.splitlines()) <= 60, "._" in text) == (True, False)
+
+
+IDLE = "\ndef run(self): yield self.sleep('1s')"
+
+
+@pytest.mark.parametrize(
+    ("name", "body", "message"),
+    [
+        ("repair_planner", "def compute_delay_ns(self): return 0", r"write `def compute_delay_ns\(self, chunk\)`"),
+        ("repair_planner", "def __init__(self): self.seen = []", "create state in setup"),
+        ("repair_planner", "def __init__(self, **options): self.seen = []", "create state in setup"),
+        ("repair_planner", "waiting: int = 1", "clashes"),
+        ("repair_planner", "shared = {}", "clashes"),
+        ("repair_planner", "_slots = 3", "clashes"),
+        ("repair_planner", "def setup(self): self._waiting = []", "clashes"),
+        ("repair_planner", "def create(self): pass", "clashes"),
+        ("repair_planner", "def view(self): pass", "is a property"),
+        ("repair_planner", "def setup(self): yield", "cannot yield"),
+        ("controller", "limit: int = 1" + IDLE, "clashes with the key limit"),
+        ("controller", "machines: int = 1" + IDLE, "clashes"),
+        ("controller", "drain: bool = True" + IDLE, "clashes"),
+        ("controller", "_owner: str = ''" + IDLE, "clashes"),
+        ("controller", "def __init__(self): self._seen = []" + IDLE, "replaces the constructor"),
+        ("controller", "def setup(self): pass" + IDLE, r"def setup\(self, context\)"),
+        ("controller", "def again(self): self.run()" + IDLE, "yield from self.run"),
+        ("controller", "async def run(self): pass", "is async"),
+        ("controller", "def run(self): self.sleep('1s')", "must be a generator"),
+    ],
+)
+@pytest.mark.filterwarnings("ignore:Field name")
+def test_a_class_that_does_not_fit_is_rejected_at_its_line(tmp_path: Path, name: str, body: str, message: str) -> None:
+    with pytest.raises(ScenarioError, match=message) as caught:
+        _load(tmp_path, STORAGE, _write(tmp_path, name, body))
+    assert f"{name}.py:5" in str(caught.value)
+
+
+def test_an_unused_option_changes_nothing(tmp_path: Path) -> None:
+    assert (
+        _run(tmp_path, STORAGE, _write(tmp_path, "repair_planner", "limit: int = 1")).digest
+        == _run(tmp_path, STORAGE).digest
+    )
+
+
+@pytest.mark.parametrize(
+    ("statement", "message"),
+    [
+        ("yield 5", "5 was yielded, which is no event"),
+        ("yield", "None was yielded"),
+        ("yield self.run()", "yield from"),
+        ("yield from self.sleep('1s')", "not iterable"),
+        ("while True: self.sleep('1h')", r"write `yield self.sleep\("),
+        ("self.sleep_ns(5)", "write `yield self.sleep_ns"),
+        ("yield self.sleep(3600)", 'such as "30s" or "1h", not 3600'),
+        ("yield self.sleep('3600')", "unit"),
+        ("yield self.sleep_ns(0.5)", "whole nanoseconds"),
+        ("self.spawn(self.run)", "spawn takes a generator"),
+        ("self.on_fact('pangu.operation', lambda: 0)", "takes one argument"),
+        ("raise type('Own', (Exception,), {'__init__': lambda self, *, code: None})(code=1)", "Own"),
+    ],
+)
+def test_a_mistake_in_a_process_names_its_line(tmp_path: Path, statement: str, message: str) -> None:
+    body = f"def run(self):\n    yield self.sleep('1ms')\n    {statement}"
+    with pytest.raises(ScenarioError, match=rf"controller.py:7:1: .*{message}"):
+        _run(tmp_path, STORAGE, _write(tmp_path, "controller", body))
+
+
+def test_sleep_takes_text_and_sleep_ns_integers(tmp_path: Path) -> None:
+    body = """
+        def run(self):
+            deadline = self.sleep("1.5s")
+            yield deadline | self.sleep("1h")
+            yield self.sleep_ns(2 * SECOND)
+            record_metric("woken_s", self.now_s)
+    """
+    assert _run(tmp_path, STORAGE, _write(tmp_path, "controller", body)).metrics["plugin.woken_s.last"] == 3.5

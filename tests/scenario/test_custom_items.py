@@ -76,7 +76,7 @@ def test_a_trial_of_check_keeps_a_custom_fault():
 
 
 def test_an_exception_in_a_request_names_its_file_and_line(tmp_path: Path):
-    with pytest.raises(ScenarioError, match=r"optimistic_updates.py:35:.*AttributeError"):
+    with pytest.raises(ScenarioError, match=r"optimistic_updates.py:34:.*AttributeError"):
         build(load(_edited(LOAD, tmp_path, "client.read,", "client.raed,"), SHORT)).run()
 
 

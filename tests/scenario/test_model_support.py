@@ -30,7 +30,7 @@ def _load_controller(folder: Path, body: str, *settings: str) -> Loaded:
         from feitian_sim.operations.controller import Controller
         class Own(Controller):
             def run(self):
-                yield self.sleep(25 * 10**9)
+                yield self.sleep("25s")
     """
     (folder / "own.py").write_text(dedent(header) + indent(dedent(body), 8 * " "), encoding="utf-8")
     return load_text(CLUSTER + "load: [{kind: 'own.py:Own'}]", folder, overrides=settings)

@@ -60,7 +60,7 @@ KINDS = {
         "pangu.replica_selection:NearestReplica", "ended", reads(client={"replica_selection": MINE})
     ),
     "pangu.heartbeat.detector": Kind(
-        "runtime.failure_detector:FixedTimeout", "heartbeat", reads(heartbeat={"detector": MINE})
+        "runtime.failure_detector:FixedTimeout", "heartbeat", reads(heartbeat={"detector": MINE, "elide": False})
     ),
     **{
         f"{name}.log.quorums": Kind("paxos.quorums:Majority", "is_phase2_quorum", {name: {"log": {"quorums": MINE}}})
@@ -205,3 +205,30 @@ def test_a_method_inherited_from_a_neighbouring_file_is_named(tmp_path: Path) ->
     (tmp_path / "derived.py").write_text("from mine import Mine\n\nclass Derived(Mine):\n    pass\n")
     with pytest.raises(ScenarioError, match=PLACE):
         feitian_sim.run(file, overrides={"pangu.heartbeat.detector": "derived.py:Derived"}, output=tmp_path)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_wrong_signature_is_rejected_at_load(kind: str, tmp_path: Path) -> None:
+    file = write(tmp_path, KINDS[kind])
+    source = tmp_path / "mine.py"
+    source.write_text(source.read_text().replace("*arguments, **options", "*, unknown"))
+    with pytest.raises(ScenarioError, match=rf"mine.py:5:1: .* write `def {KINDS[kind].method}\(self"):
+        load(file)
+
+
+WRONG_RESULTS = [
+    (name, result)
+    for name, kind in KINDS.items()
+    for result in ("object()", "[object()]")
+    # Two methods have no result. A rank may hold anything, and a row that does not fit fails only its query.
+    if kind.method not in ("ended", "heartbeat") and (result == "object()" or kind.method not in ("rank", "map"))
+]
+
+
+@pytest.mark.parametrize(("kind", "result"), WRONG_RESULTS)
+def test_a_wrong_result_names_the_method(kind: str, result: str, tmp_path: Path) -> None:
+    file = write(tmp_path, KINDS[kind])
+    source = tmp_path / "mine.py"
+    source.write_text(source.read_text().replace("raise ValueError('planted')", f"return {result}"))
+    with pytest.raises(ScenarioError, match=r"mine.py:5"):
+        build(load(file)).run()

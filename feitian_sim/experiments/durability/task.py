@@ -15,7 +15,7 @@ from feitian_sim.kernel import SimulatedError
 from feitian_sim.pangu.durability.estimates import Estimate
 from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins import blamed
+from feitian_sim.scenario.plugins import blame_result, blamed
 
 #: Significant digits of the metrics that are stored, and over which the digest is taken.
 _DIGITS = 6
@@ -41,7 +41,8 @@ def variant_document(
     except SimulatedError:
         raise
     except Exception as error:
-        theirs = blamed(error, tuple(part.own for part in loaded.policies))
+        classes = tuple(part.own for part in loaded.policies)
+        theirs = blamed(error, classes) or blame_result(error, classes)
         if theirs is None:
             raise
         raise theirs from error

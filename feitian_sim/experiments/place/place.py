@@ -40,7 +40,7 @@ from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.levels import Level, Service
 from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.plugins import blamed
+from feitian_sim.scenario.plugins import blame_result, blamed
 from feitian_sim.scenario.quorums import custom_logs
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, roles
 
@@ -205,6 +205,7 @@ def survey_of(loaded: Loaded) -> Survey:
 @contextmanager
 def place_dataset(loaded: Loaded, run: int = 0) -> Iterator[PlacedDataset]:
     """Place the dataset as a run would. Errors in a user's policy, also within the block, become ScenarioError."""
+    loaded = loaded.reload_plugins()
     config = _bundle_files(loaded)
     own = next((part for part in loaded.policies if part.key == PLACEMENT), None)
     policy, of_replicas = (own.create() if own is not None else placement_from(config.placement) for _ in range(2))
@@ -234,7 +235,8 @@ def place_dataset(loaded: Loaded, run: int = 0) -> Iterator[PlacedDataset]:
             service = Service(of_replicas, config.min_replicas, quorums, custom)
         yield PlacedDataset(sim=sim, layout=layout, policy=policy, config=config, service=service)
     except Exception as error:
-        theirs = blamed(error, tuple(part.own for part in loaded.policies))
+        classes = tuple(part.own for part in loaded.policies)
+        theirs = blamed(error, classes) or blame_result(error, classes)
         if theirs is None:
             raise
         raise theirs from error

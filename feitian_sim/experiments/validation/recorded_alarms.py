@@ -39,7 +39,7 @@ def counted_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
     windows = _windows(labels, file.name)
     is_faulty = [any(first <= time <= last for first, last in windows) for time in times]
     with blaming(tuple(part.own for part in loaded.policies)):
-        fires = _fires(_rule(loaded, series.rule), times, values)
+        fires = _fires(_rule(loaded.reload_plugins(), series.rule), times, values)
     pairs = list(zip(fires, is_faulty, strict=True))[int(series.learn * len(times)) :]
     return {
         "true-alarms": pairs.count((True, True)),

@@ -23,6 +23,7 @@ from feitian_sim.fuxi.service.table import NO_WORKER, Partition, Table
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand, Moved, WasMerged, WasSplit, Worker, WorkerPool
 from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.plugin_errors import invalid_result
 from feitian_sim.kernel.portable_math import plain_sum
 
 _NEVER = 1 << 62
@@ -411,6 +412,8 @@ class ServiceMaster:
                     moves = self._is_quiet(step.partition) and step.worker in candidates
                     if moves and self.assignment.rows[step.partition].worker != step.worker:
                         self._leave(step.partition, candidates[step.worker])
+                case _:
+                    raise invalid_result(self._policy, "relieve", steps, "a list of Split, Merge and Move")
 
     def _is_quiet(self, partition: int) -> bool:
         """Whether a partition may be changed: its cooldown is over and its row in the durable table is current."""

@@ -7,6 +7,7 @@ from dataclasses import field
 
 from feitian_sim.hardware import Flow, TrafficClass
 from feitian_sim.kernel import ScenarioError, record
+from feitian_sim.kernel.plugin_errors import place_of
 from feitian_sim.pangu.content import Extent
 from feitian_sim.pangu.messages.chunks import PullChunk
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
@@ -64,7 +65,10 @@ class StripePlace:
         if reads is None:
             return None
         if order and (fault := code.find_fault(piece, missing, reads)):
-            raise ScenarioError(f"pangu.redundancy: for piece {piece}, {type(code).__name__}.repair_reads {fault}")
+            place = place_of(code, "repair_reads")
+            raise ScenarioError(
+                f"{place}: pangu.redundancy: for piece {piece}, {type(code).__name__}.repair_reads {fault}"
+            )
         return {index: reads[index] for index in sorted(reads) if index not in zeros}
 
     def to_ranges(self, code: Redundancy, reads: Mapping[int, Sequence[int]]) -> Ranges:

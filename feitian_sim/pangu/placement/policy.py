@@ -23,6 +23,7 @@ from pydantic import PrivateAttr
 
 from feitian_sim.kernel import ScenarioError, SimulatedError, Stream, StrictModel
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.plugin_errors import find_code
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
 
@@ -553,6 +554,6 @@ def _invalid_result(policy: PlacementPolicy, text: str) -> ScenarioError:
     """Build an error for a policy's invalid result, citing the file and line of the policy's method."""
     methods = (vars(type(policy)).get(rule) for rule in _RULES)
     own = next((method for method in methods if method not in (None, PlacementPolicy.place_many)), None)
-    code = getattr(own, "__code__", None)
+    code = find_code(own)
     where = f"{code.co_filename}:{code.co_firstlineno}: in {code.co_name}: " if code is not None else ""
     return ScenarioError(f"{where}{type(policy).__name__} {text}")

@@ -56,11 +56,14 @@ from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, lis
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.platform.warmup import find_busy_start_ns
+from feitian_sim.scenario.plugin_snapshot import PluginSnapshot
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import MASTER_ROLE, list_spares, roles
 
 #: Groups that are put on their disks in one step.
 _BLOCK = 1 << 18
+#: The policies that take part in placing the dataset.
+_LAYOUT_KEYS = ("pangu.placement", "pangu.rebalance", "pangu.redundancy")
 
 #: Its arrays hold times as 64-bit nanoseconds, which overflow after 292 years.
 _MAX_YEARS = 250
@@ -145,6 +148,8 @@ class BatchedRuns:
         tables: int = 2,
         is_assessed: bool = False,
     ) -> None:
+        if datacenter is None:
+            loaded = loaded.reload_plugins()
         scenario = loaded.scenario
         if scenario.pangu is None:
             raise ScenarioError(f"{loaded.path}: the scenario has no Pangu: add a section pangu with a dataset")
@@ -194,6 +199,8 @@ class BatchedRuns:
                 return layout, surveyed(streams, layout, scenario.cluster, config) if is_observed else ()
 
             self.layout, self._survey = self._shared(sim.run_number, placed) if is_shared else placed(sim)
+        # The layout holds objects of the users' classes, so each run on it starts from their present state.
+        self._plugin_state = PluginSnapshot(part.own.made for part in loaded.policies)
 
     def _shared(
         self, run: int, placed: Callable[[Simulation], tuple[Layout, tuple[Fact, ...]]]
@@ -201,9 +208,10 @@ class BatchedRuns:
         """Return the layout and survey that the random streams of run 0 give, and keep them for the later runs."""
         loaded = self._loaded
         absent = tuple(self.planned.absent)
-        if not any(kept.loaded is loaded and kept.absent == absent for kept in _kept):
+        if not any(kept.loaded.scenario is loaded.scenario and kept.absent == absent for kept in _kept):
             layout, survey = placed(Simulation(loaded.scenario.seed, 0))
-            if loaded.scenario.runs == 1:
+            # Placing may change the state of a user's class, which each run loads afresh.
+            if loaded.scenario.runs == 1 or any(part.key in _LAYOUT_KEYS for part in loaded.policies):
                 return layout, survey
             _kept.append(_Shared(loaded, absent, layout, survey))
         kept = _kept[0] if run + 1 < loaded.scenario.runs else _kept.pop()
@@ -329,6 +337,7 @@ class BatchedRuns:
         (see :meth:`table_on`). No requests are simulated; loads without an end slow the copies by their mean use of the
         disks. The facts of the faults and of Pangu are written to ``facts_folder``, if it is given.
         """
+        self._plugin_state.reset()
         with no_collection():
             sim = Simulation(self._loaded.scenario.seed, run)
             facts = facts_folder and FactTables(sim.facts, only=("faults.", "pangu."))
@@ -399,9 +408,13 @@ class BatchedRuns:
         self, datacenter: DataCenter, table: GroupTable, on_log: Callable[[Rows[LogRow]], object] | None, *, merges: bool
     ) -> BatchedCell:
         masters = [datacenter.machine(name) for name in self._roles[MASTER_ROLE]]
-        # Machines that join change the policy, and other runs start from the same layout.
-        layout = replace(self.layout, policy=deepcopy(self.layout.policy)) if self.planned.absent else self.layout
-        return BatchedCell(datacenter, self._config, layout, table, self._rebalancer, masters, on_log, merges=merges)
+        layout = self.layout
+        rebalancer = self._rebalancer
+        if self.planned.absent or (self._loaded.policies and table is not layout.table):
+            # Machines that join change the policy, a user's policy may keep state, and other runs start from the same.
+            policy, rebalancer = deepcopy((layout.policy, rebalancer))
+            layout = replace(layout, policy=policy)
+        return BatchedCell(datacenter, self._config, layout, table, rebalancer, masters, on_log, merges=merges)
 
     def _inject(self, datacenter: DataCenter, cell: BatchedCell, injecting: Sequence[Fault], duration_ns: int) -> None:
         """Schedule faults and operations on a cell that runs without a platform."""

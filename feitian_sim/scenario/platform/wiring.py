@@ -237,6 +237,7 @@ class Platform:
     def _build(self, loaded: Loaded, observers: _Observers, refinements: Sequence[Refined] = ()) -> None:
         run, event_hash, has_tables, _ = self._arguments
         recorder, causes, subscribe = observers
+        loaded = loaded.reload_plugins()
         scenario: Scenario = with_bound_policies(loaded.scenario, loaded.policies)
         self._loaded = loaded if scenario is loaded.scenario else replace(loaded, scenario=scenario)
         self.sim = _simulation(scenario, run, event_hash, recorder, causes)

@@ -12,6 +12,7 @@ from typing import Protocol
 
 from feitian_sim.fuxi.scheduler.free_index import FreeIndex, Shape
 from feitian_sim.kernel import ScenarioError, Stream, StrictModel
+from feitian_sim.kernel.plugin_errors import find_code
 
 
 class Cluster(Protocol):
@@ -53,7 +54,7 @@ def chosen(policy: MachineChoice, cluster: Cluster, candidates: int, shape: Shap
     machine = policy.choose(cluster, candidates, shape)
     if machine < 0 or not candidates >> machine & 1:
         own = vars(type(policy)).get("choose")
-        code = getattr(own, "__code__", None)
+        code = find_code(own)
         where = f"{code.co_filename}:{code.co_firstlineno}: " if code is not None else ""
         raise ScenarioError(f"{where}{type(policy).__name__} chose machine {machine}, which is not among the candidates")
     return machine
