@@ -297,7 +297,11 @@ def _listed(names: Sequence[str]) -> str:
 def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> list[str]:
     unit = {"role": "process", "groups": "machine"}.get(fault.unit, _drawn_unit(fault))
     if not names:
-        return [f"target matches no {unit}: its conditions hold together nowhere"]
+        conditions = ", ".join(sorted(target.model_fields_set - {"mode", "value"}))
+        return [
+            f"target matches no {unit}: none meets all of its conditions ({conditions}). An override keeps the earlier "
+            "conditions, unless it has _replace: true"
+        ]
     if fault.unit == "groups":
         # The split draws from all that match, whatever the mode.
         return []

@@ -6,13 +6,12 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.lint import Problem, nearest, suggestion
+from feitian_sim.runtime.lint import Problem, suggestion
 from feitian_sim.runtime.subsystem import ComponentKind, Subsystem
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugins import is_reference
-from feitian_sim.scenario.user_code import list_methods
 
 #: The value that keeps the built-in component, for comparisons.
 DEFAULT = "default"
@@ -65,15 +64,3 @@ def check_components(partial_scenario: PartialScenario) -> Iterator[Problem]:
     for kind, part in list_replaced(scenario, partial_scenario.policies):
         if part.own.is_imported and not issubclass(part.own.made, kind.base):
             yield Problem(part.position, f"{part.reference} must extend {kind.class_path}", part.key)
-
-
-def warn_of_misspelt_methods(scenario: Scenario, parts: Iterable[OwnPart]) -> Iterator[Problem]:
-    """Warn of a method that nothing calls, and whose name is close to one that can be overridden."""
-    for kind, part in list_replaced(scenario, parts):
-        codes = {method.__name__: method.__code__ for method in list_methods(part.own.made)}
-        inherited = [name for name in (*kind.base.overridable, "setup") if name not in codes]
-        for name in codes:
-            is_called = hasattr(kind.base, name) or any(name in code.co_names for code in codes.values())
-            if not is_called and (intended := nearest(name, inherited)):
-                message = f"{part.reference}.{name} overrides nothing; did you mean {intended}?"
-                yield Problem(part.position, message, part.key)

@@ -28,7 +28,7 @@ from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
 from feitian_sim.scenario.chosen_policy import create_policy
-from feitian_sim.scenario.components import check_components, named_by_components, warn_of_misspelt_methods
+from feitian_sim.scenario.components import check_components, named_by_components
 from feitian_sim.scenario.custom_items import named_by_items
 from feitian_sim.scenario.custom_load_code import named_by_loads
 from feitian_sim.scenario.custom_parts import OwnPart
@@ -40,6 +40,7 @@ from feitian_sim.scenario.lint.rules import errors_of, errors_of_settings, warni
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
+from feitian_sim.scenario.plugin_checks import list_likely_mistakes
 from feitian_sim.scenario.plugins import blaming, reload_classes
 from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
@@ -338,7 +339,7 @@ def _checked(
         with blaming(tuple(part.own for part in own)):
             warnings += warnings_of(partial_scenario)
         warnings += warn_of_slow_placement(partial_scenario.scenario, own)
-        warnings += warn_of_misspelt_methods(partial_scenario.scenario, own)
+        warnings += (Problem(part.position, text, part.key) for part in own for text in list_likely_mistakes(part.own))
     return Loaded(
         scenario=partial_scenario.scenario,
         path=path,

@@ -10,14 +10,14 @@ from collections.abc import Iterator
 from functools import cache, cached_property, partialmethod
 from itertools import pairwise
 from textwrap import dedent
-from types import FunctionType
+from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 from pydantic import BaseModel
 
 from feitian_sim.faults.custom import CustomFault
 from feitian_sim.kernel.components import Component
-from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems
+from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, nearest
 from feitian_sim.scenario.plugins import OwnClass, fields_of
 from feitian_sim.scenario.user_code import list_methods, list_user_bases
 from feitian_sim.workloads.custom import CustomLoad
@@ -30,6 +30,55 @@ def check_class(own: OwnClass) -> None:
     """Raise ScenarioProblems with the mistakes in an imported class, each at its line in the user's code."""
     if mistakes := list(_find_mistakes(own)):
         raise ScenarioProblems(mistakes)
+
+
+def list_likely_mistakes(own: OwnClass) -> Iterator[str]:
+    """Yield a warning for each misspelt override, and for random numbers that do not follow the scenario's seed."""
+    if not own.is_imported:
+        return
+    methods = {method.__name__: method for method in list_methods(own.made)}
+    inherited = [
+        name
+        for name, member in inspect.getmembers_static(own.contract, inspect.isfunction)
+        if name not in methods and not name.startswith("_") and member.__module__.startswith("feitian_sim")
+    ]
+    used_names = {
+        name
+        for base in list_user_bases(own.made)
+        for method in list_methods(base)
+        for name in _list_names(method.__code__)
+    }
+    for name, method in methods.items():
+        is_called = name in used_names or any(hasattr(base, name) for base in (own.contract, *own.made.__bases__))
+        if not is_called and (intended := nearest(name, inherited)):
+            yield f"{own.reference}.{name} overrides nothing; did you mean {intended}?"
+        if _uses_global_generator(method):
+            yield (
+                f"{own.reference}.{name} draws from a global generator, so its runs cannot be repeated: use the stream "
+                "that it is given, or self.random"
+            )
+
+
+def _list_names(code: CodeType) -> Iterator[str]:
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _list_names(constant)
+
+
+def _uses_global_generator(method: FunctionType) -> bool:
+    """Return whether a method names a function of ``random`` or ``numpy.random`` that draws from the module's state."""
+    value = None
+    for step in dis.get_instructions(method):
+        if step.opname == "LOAD_GLOBAL":
+            value = method.__globals__.get(step.argval)
+        elif step.opname in ("LOAD_ATTR", "LOAD_METHOD") and isinstance(value, ModuleType):
+            value = getattr(value, step.argval, None)
+        else:
+            value = None
+        if type(getattr(value, "__self__", None)).__module__ in ("random", "numpy.random.mtrand"):
+            return True
+    return False
 
 
 def _find_mistakes(own: OwnClass) -> Iterator[Problem]:
@@ -134,13 +183,17 @@ def _accepts_calls(owner: type[Any], base: type[Any], name: str) -> bool:
     return True
 
 
-@cache
 def _list_state(base: type[Any]) -> frozenset[str]:
     """Return the instance attributes of a built-in class."""
     # A component's replacement is also combined with its built-in subclasses.
     relatives = [*base.__mro__, *(base.__subclasses__() if issubclass(base, Component) else ())]
     owners = [owner for owner in relatives if owner.__module__.startswith("feitian_sim.")]
-    return frozenset(name for owner in owners for method in list_methods(owner) for _, name in _list_assignments(method))
+    return frozenset(name for owner in owners for method in list_methods(owner) for name in _list_assigned_names(method))
+
+
+@cache
+def _list_assigned_names(method: FunctionType) -> list[str]:
+    return [name for _, name in _list_assignments(method)]
 
 
 def _list_assignments(method: FunctionType) -> Iterator[tuple[int, str]]:

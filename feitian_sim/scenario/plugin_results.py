@@ -9,6 +9,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping
 from contextvars import ContextVar
 from functools import cache, wraps
 from inspect import isgeneratorfunction, unwrap
+from math import isnan
 from numbers import Real
 from types import FunctionType, NoneType, SimpleNamespace, UnionType
 from typing import Any, NamedTuple, Union, get_args, get_origin, get_type_hints
@@ -51,7 +52,7 @@ def _guard(method: FunctionType, name: str, expected: _Expected) -> Callable[...
     def guarded(self: object, /, *arguments: Any, **keywords: Any) -> Any:
         LAST_CALLED.set(method)
         result = method(self, *arguments, **keywords)
-        if not isinstance(result, expected.types):
+        if not isinstance(result, expected.types) or (isinstance(result, float) and isnan(result)):
             raise invalid_result(self, name, result, expected.text)
         return result
 

@@ -173,11 +173,13 @@ def _measure_with(own: type[Any], text: str, *settings: str) -> dict[str, str]:
 def _measure_pass_through(base: type[Any], methods: Iterable[str], text: str, *settings: str) -> dict[str, str]:
     """Run with a subclass whose ``methods`` only call those of ``base``, and check that each is called."""
     uncalled = set(methods) - {name for owner, name in UNCALLED if issubclass(base, owner)}
+    # A run gets a copy of each variable that a plug-in names, but a built-in method is not copied.
+    note_call = uncalled.discard
 
     def override(name: str) -> Callable[..., Any]:
         @wraps(getattr(base, name))
         def call_super(self: Any, *arguments: Any, **keywords: Any) -> Any:
-            uncalled.discard(name)
+            note_call(name)
             return getattr(super(own, self), name)(*arguments, **keywords)
 
         return call_super

@@ -99,7 +99,7 @@ def _list_omitted_by_pangu(scenario: Scenario) -> Iterator[tuple[KeyPath, str]]:
             alternative = "state its storage traffic, if any, as loads of the kinds read and write"
             yield ("load", index), f"cannot run {kind}: {alternative} (docs/how-to/full-disks.md), or"
     for name, config in scenario.configured().items():
-        if name not in simulated and getattr(config, "commands", ()):
+        if name not in simulated and getattr(config, "commands", None):
             yield (name, "commands"), f"cannot run the commands of {name}: change machines under operations, or"
     kinds = list_simulated_faults(simulated)
     for index, fault in enumerate(scenario.faults):

@@ -197,7 +197,7 @@ def test_lint_knows_the_shape_of_a_code_without_executing_it():
     with trusting(Trust.READ):
         assert load(CLAY).scenario.pangu.scheme.width == 14
     with pytest.raises(ScenarioError, match="k: 10, m: 4"):
-        load(CLAY, ["pangu.redundancy=clay_code.py:Clay"])
+        load(CLAY, ["pangu.redundancy={_replace: true, kind: 'clay_code.py:Clay'}"])
 
 
 @pytest.mark.parametrize(("path", "what"), [(CLAY, "clay_code.py:Clay"), (PIPELINING, "repair_pipelining.py:Pipelining")])
