@@ -85,7 +85,7 @@ fuzz: $(DEVELOPING)  ## random scenarios, resumably; shrunk failures go to resul
 accuracy: $(DEVELOPING)  ## find wrong answers on random scenarios, resumably, into results/accuracy; ARGS='-n 150 --seed 2'
 	$(BIN)/python -m tests.tools.accuracy -j $(WORKERS) $(ARGS)
 
-bottlenecks: $(DEVELOPING)  ## check the Limit line on planted bottlenecks, resumably; ARGS='-n 60 --seed 2'
+bottlenecks: $(DEVELOPING)  ## check the reported utilisation on planted bottlenecks, resumably; ARGS='-n 60 --seed 2'
 	$(BIN)/python -m tests.tools.bottlenecks -j $(WORKERS) $(ARGS)
 
 testbed: $(DEVELOPING)  ## as root: predict real systems, then run them; ARGS='--ceph 8 --hdfs 4 --seed 2'

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import html
 from abc import ABC, abstractmethod
 from dataclasses import asdict
 from functools import cached_property
@@ -13,21 +12,21 @@ from typing import TYPE_CHECKING, Any
 import pandas as pd
 
 from feitian_sim.experiments.answer.answer import Answer
-from feitian_sim.experiments.answer.text import opening_sentences, verdict_sentence
-from feitian_sim.experiments.durability import formatting
 from feitian_sim.experiments.kinds import kind_of
-from feitian_sim.experiments.place import text as place_text
 from feitian_sim.experiments.place.place import Place, read_variants
 from feitian_sim.experiments.planning import find
-from feitian_sim.experiments.planning import text as decision_text
 from feitian_sim.experiments.planning.document import read_decision
 from feitian_sim.experiments.results import reader
-from feitian_sim.experiments.results.summary import read_verdict
-from feitian_sim.experiments.sensitivity import text as sensitivity_text
 from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
-from feitian_sim.experiments.sweep import text as sweep_text
-from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.number_format import counted
+from feitian_sim.report.build import build_report
+from feitian_sim.report.kinds.durability import tabulate_estimates
+from feitian_sim.report.kinds.place import list_detail_rows
+from feitian_sim.report.kinds.plan import tabulate_policies
+from feitian_sim.report.model import Priority, Report, Row, Table, Text
+from feitian_sim.report.renderers.notebook import format_cell
+from feitian_sim.report.renderers.terminal import ESCAPES, format_screen
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.check.checked import Checked
@@ -35,40 +34,48 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.replay.why import Why
     from feitian_sim.scenario.session_classes import SessionClasses
 
-#: Control characters as escapes: text from a results folder must not reach a terminal as commands.
-_ESCAPES = {code: f"\\u{code:04x}" for code in (*range(0x0A), *range(0x0B, 0x20), *range(0x7F, 0xA0))}
-_MAX_ROWS = 60
-
 
 class Displayed(ABC):
-    """Shows a result as its answer, one table, and notes."""
+    """Shows a result as its report."""
 
     #: The policies that were passed as classes or objects, which ``why`` needs to repeat a run.
     session_classes: SessionClasses | None = None
 
     @property
     @abstractmethod
-    def answer(self) -> str:
-        """The answer in a few sentences, one per line."""
+    def _report(self) -> Report:
+        """What is shown."""
 
-    @abstractmethod
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        """The table and the notes that follow the answer."""
+    @property
+    def _footer(self) -> str:
+        return ""
 
     def __repr__(self) -> str:
-        table, notes = self._details()
-        parts = (self.answer, "" if table.empty else table.to_string(max_rows=_MAX_ROWS), "\n".join(notes))
-        return "\n\n".join(filter(None, parts)).translate(_ESCAPES)
+        return f"{format_screen(self._report)}\n\n{self._footer.translate(ESCAPES)}".rstrip()
 
     def _repr_html_(self) -> str:
-        table, notes = self._details()
-        with pd.option_context("display.max_colwidth", None):
-            body = "" if table.empty else table.to_html(max_rows=_MAX_ROWS, border=0, escape=True)
-        answer, footer = ("<br>".join(map(html.escape, lines)) for lines in (self.answer.splitlines(), notes))
-        return f"<div><p><strong>{answer}</strong></p>{body}<p><small>{footer}</small></p></div>"
+        return format_cell(self._report, self._footer)
 
 
-class _Plotted(Displayed, reader.StudyFolder):
+class _Study(Displayed, reader.StudyFolder):
+    """The results folder of a study of any kind."""
+
+    @cached_property
+    def _report(self) -> Report:
+        self._files.check_folder()
+        return build_report(self.directory)
+
+    @property
+    def _footer(self) -> str:
+        return f"{self.name}, digest {self.digest[:12]}, in {self.directory}"
+
+    @property
+    def answer(self) -> str:
+        """The answer in a few sentences, one per line."""
+        return self._report.answer
+
+
+class _Plotted(_Study):
     """Results whose figures are drawn from their facts."""
 
     @property
@@ -80,7 +87,8 @@ class _Plotted(Displayed, reader.StudyFolder):
     @cached_property
     def _plots(self) -> Any:
         # matplotlib is imported only when a figure is drawn.
-        from feitian_sim.report import Plots, StudyPlots
+        from feitian_sim.report.plots import Plots
+        from feitian_sim.report.study_figures import StudyPlots
 
         directory = self.directory.absolute()
         return Plots(directory) if kind_of(directory).name == "run" else StudyPlots(directory)
@@ -99,47 +107,17 @@ class Results(_Plotted, reader.Results):
         return {} if self.manifest.get("status") == "interrupted" else self.document
 
     @property
-    def answer(self) -> str:
-        """Whether the expectations held, what happened, its effect on the loads, and the bottleneck."""
-        if not self._summary:
-            return f"{self.name} was interrupted after {counted(len(self.digests), 'run')}."
-        if "points" in self._summary:
-            points, failed = len(self._summary["points"]), len(self._summary["failed"])
-            opening = (
-                f"A sweep of {self.name}: {counted(points, 'point')} have results, "
-                f"{counted(failed, 'run')} failed. See .summary."
-            )
-            return "\n".join([opening, *sweep_text.answer_lines(self._summary)])
-        verdicts = list(map(read_verdict, self.expectations))
-        lines = [": ".join(verdict_sentence(verdicts))] if verdicts else []
-        return "\n".join([*lines, *opening_sentences(self._findings, verdicts)]) or f"{self.name} ran to its end."
-
-    @property
     def timeline(self) -> pd.DataFrame:
-        """The incident of the first run, a row per step: ``layer``, ``what``, ``start_s``, ``end_s``, ``cause``."""
-        columns = ["layer", "what", "start_s", "end_s", "cause"]
+        """The incident of the first run, a row per step: ``layer``, ``what``, ``start_s``, ``end_s``, ``event``."""
+        columns = ["layer", "what", "start_s", "end_s", "event"]
         return pd.DataFrame(
             [[getattr(link, name) for name in columns] for link in self._findings.timeline], columns=columns
         )
 
     @property
     def decisions(self) -> pd.DataFrame:
-        """What the systems decided in the first run, a row per sentence: ``subsystem``, ``text``."""
-        rows = [(decision.subsystem, decision.text) for decision in self._findings.decisions]
-        return pd.DataFrame(rows, columns=["subsystem", "text"])
-
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        units = {row["name"]: row["unit"] for row in self._summary.get("metrics", ())}
-        rows = {
-            headline.name: (headline.label, format_quantity(self.metrics[headline.name], units[headline.name]))
-            for headline in self._findings.headlines
-            if headline.name in self.metrics
-        }
-        notes = [*_problems(self), f"{self.name}, seed {self.seed}, digest {self.digest[:12]}, in {self.directory}"]
-        if "points" in self._summary:
-            columns, cells = sweep_text.table(self._summary)
-            return pd.DataFrame(cells, columns=columns), notes
-        return pd.DataFrame(list(rows.values()), index=list(rows), columns=["label", "value"]), notes
+        """The decisions in the first run: ``subsystem``, ``text``, and in the timeline ``start_s``, ``end_s``."""
+        return pd.DataFrame(map(asdict, self._findings.decisions), columns=["subsystem", "text", "start_s", "end_s"])
 
 
 class ComparisonResults(_Plotted):
@@ -166,30 +144,12 @@ class ComparisonResults(_Plotted):
         return {label: cell["value"] for label, cell in row["variants"].items()}
 
     @property
-    def answer(self) -> str:
-        """Which variant to choose or else the trade-off, and the differences that the runs show."""
-        return "\n".join(self.document["answer"])
-
-    @property
     def recommended(self) -> list[str]:
         """The labels of the recommended variants; empty if there is no recommendation."""
         return list(self.document["recommended"])
 
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        metrics = {row["name"]: row for row in self.document["metrics"]}
-        shown = [metrics[name] for name in (*self.document["cited"], *self.document["goals"]) if name in metrics]
-        rows = {
-            row["name"]: {label: format_quantity(cell["value"], row["unit"]) for label, cell in row["variants"].items()}
-            for row in shown
-        }
-        table = pd.DataFrame(list(rows.values()), index=list(rows), columns=self.document["variants"]).fillna("-")
-        return table, [
-            *_problems(self),
-            f"Means; .table has the intervals. Digest {self.digest[:12]}, in {self.directory}",
-        ]
 
-
-class DurabilityResults(Displayed, reader.StudyFolder):
+class DurabilityResults(_Study):
     """Results of ``durability``. ``document`` is the content of durability.json."""
 
     def __init__(self, directory: str | Path) -> None:
@@ -203,19 +163,14 @@ class DurabilityResults(Displayed, reader.StudyFolder):
 
     @property
     def table(self) -> pd.DataFrame:
-        """The table that ``feitian durability`` prints, as text: a row per metric and a column per variant."""
-        columns = ["", *(variant["label"] for variant in self.document["variants"])]
-        return pd.DataFrame(formatting.table_rows(self.document), columns=columns).set_index("")
+        """The table that ``feitian durability --all`` prints, as text: a row per metric and a column per variant."""
+        table = tabulate_estimates(self.document)
+        return pd.DataFrame([row.cells for row in table.rows], columns=list(table.columns)).set_index("")
 
     @property
     def reached_by(self) -> list[str]:
         """The variants that certainly reach the target, the cheapest first; empty without a target."""
         return list((self.document["target"] or {}).get("reached_by", ()))
-
-    @property
-    def remarks(self) -> list[str]:
-        """Remarks on the results table: failed variants, rejected estimates, estimates that are only bounds."""
-        return formatting.remarks(self.document)
 
     @property
     def plot(self) -> Any:
@@ -224,16 +179,8 @@ class DurabilityResults(Displayed, reader.StudyFolder):
 
         return create_plotter(self.directory)
 
-    @property
-    def answer(self) -> str:
-        """Which variants reach the target, which is the most durable, and which is the cheapest."""
-        return "\n".join(formatting.answer_lines(self.document))
 
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        return self.table, [*self.remarks, f"Digest {self.digest[:12]}, in {self.directory}"]
-
-
-class PlanResults(Displayed, reader.StudyFolder):
+class PlanResults(_Study):
     """Results of ``plan``: what to buy for each variant."""
 
     def __init__(self, directory: str | Path) -> None:
@@ -242,27 +189,13 @@ class PlanResults(Displayed, reader.StudyFolder):
         self.decision = read_decision(self.directory)
 
     @property
-    def answer(self) -> str:
-        """What to buy, and the requirement that binds."""
-        return "\n".join(decision_text.recommendation(self.decision))
-
-    @property
     def table(self) -> pd.DataFrame:
-        """The decision table that ``feitian plan`` prints, as text: a row per variant, the cheapest first."""
-        table = decision_text.decision_table(self.decision)
-        return pd.DataFrame(list(table.rows), columns=list(table.columns)).set_index(table.columns[0])
-
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        warnings = [f"warning: {warning}" for warning in self.decision.warnings]
-        return self.table, [
-            *decision_text.variant_remarks(self.decision),
-            *decision_text.price_lines(self.decision),
-            *warnings,
-            f"In {self.directory}",
-        ]
+        """The decision table that ``feitian plan --all`` prints, as text: a row per variant, the cheapest first."""
+        table = tabulate_policies(self.decision, is_detailed=True)
+        return pd.DataFrame([row.cells for row in table.rows], columns=list(table.columns)).set_index(table.columns[0])
 
 
-class FindResults(Displayed, reader.StudyFolder):
+class FindResults(_Study):
     """Results of ``find``: the value, and every candidate that was evaluated."""
 
     def __init__(self, directory: str | Path) -> None:
@@ -272,11 +205,6 @@ class FindResults(Displayed, reader.StudyFolder):
         self.value: str | None = document["value"]
         #: The requirement that rules out the next value.
         self.binding: str = document["binding"]
-
-    @property
-    def answer(self) -> str:
-        """The value, and why the next one does not meet the requirements."""
-        return "\n".join(find.answer_lines(self._document))
 
     @property
     def summary(self) -> pd.DataFrame:
@@ -301,12 +229,8 @@ class FindResults(Displayed, reader.StudyFolder):
         ]
         return pd.DataFrame(rows, columns=["candidate", "requirement", "result", "runs", "value", "low", "high", "unit"])
 
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        failed = [f"cannot be run: {at['value']}: {at['error']}" for at in self._document["candidates"] if at["error"]]
-        return self.table, [*failed, *(f"warning: {warning}" for warning in self._document["warnings"])]
 
-
-class SensitivityResults(Displayed, reader.StudyFolder):
+class SensitivityResults(_Study):
     """Results of ``sensitivity``: the settings that move one metric most."""
 
     def __init__(self, directory: str | Path) -> None:
@@ -316,11 +240,6 @@ class SensitivityResults(Displayed, reader.StudyFolder):
         self.metric: str = self._findings.metric
         #: The keys that the runs used and that were never changed, by reason.
         self.not_screened: dict[str, list[str]] = self._findings.not_screened
-
-    @property
-    def answer(self) -> str:
-        """Whether the ranking of the variants survives, and what the metric of each rests on."""
-        return "\n".join(sensitivity_text.answer_lines(self._findings))
 
     @property
     def table(self) -> pd.DataFrame:
@@ -355,12 +274,8 @@ class SensitivityResults(Displayed, reader.StudyFolder):
 
         return Plotter({"tornado": tornado.draw}, self._findings, None)
 
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        warnings = [f"warning: {warning}" for warning in self.warnings]
-        return self.table, [*sensitivity_text.coverage_lines(self._findings), *warnings, f"In {self.directory}"]
 
-
-class PlacementResults(Displayed, reader.StudyFolder):
+class PlacementResults(_Study):
     """Results of ``place``: the layout of the dataset under each variant."""
 
     def __init__(self, directory: str | Path) -> None:
@@ -373,14 +288,10 @@ class PlacementResults(Displayed, reader.StudyFolder):
         self.failed = {failure["policy"]: failure["reason"] for failure in document["failed"]}
 
     @property
-    def answer(self) -> str:
-        """What the variants survive; of several, which is the cheapest and which is the safest."""
-        return "\n".join(place_text.answer_lines(self._found))
-
-    @property
     def table(self) -> pd.DataFrame:
-        """The table that ``feitian place`` prints, as text: a row per measure and a column per variant."""
-        return pd.DataFrame(place_text.table_rows(self._found), columns=["", *self.surveys]).set_index("")
+        """The table that ``feitian place --all`` prints, as text: a row per measure and a column per variant."""
+        rows = [row.cells for row in list_detail_rows(self._found)]
+        return pd.DataFrame(rows, columns=["", *self.surveys]).set_index("").fillna("")
 
     @property
     def summary(self) -> pd.DataFrame:
@@ -401,9 +312,6 @@ class PlacementResults(Displayed, reader.StudyFolder):
         return pd.DataFrame(
             [{"variant": label, **asdict(risk)} for label, survey in self.surveys.items() for risk in survey.bursts]
         )
-
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        return self.table, _problems(self)
 
 
 class CheckResults(Displayed):
@@ -438,13 +346,15 @@ class CheckResults(Displayed):
         """A row per failing seed: ``seed``, ``invariant``, ``name``, ``time_s``, ``text``."""
         return pd.DataFrame(self.document["failed"], columns=["seed", "invariant", "name", "time_s", "text"])
 
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
+    @property
+    def _report(self) -> Report:
         notes = [
             f"Seed {saved.finding.seed}, shrunk to {counted(saved.shrunk.faults, 'fault')}: {saved.path}"
             for saved in self.shrunk
         ]
         about = f"{self.document['scenario']}, profile {self.document['profile']}, digest {self.document['digest'][:12]}"
-        return self.failures.set_index("seed"), [*notes, *filter(None, [self.document["note"]]), about]
+        notes += filter(None, [self.document["note"], about])
+        return _build_table_report("check", self.answer, self.failures, notes)
 
 
 class WhyResults(Displayed):
@@ -466,10 +376,18 @@ class WhyResults(Displayed):
         """The root cause, and the event that it led to."""
         return f"Root cause: {self.root}\nEvent: {self.title}"
 
-    def _details(self) -> tuple[pd.DataFrame, list[str]]:
-        return self.table, []
+    @property
+    def _report(self) -> Report:
+        return _build_table_report("why", self.answer, self.table, [])
 
 
-def _problems(results: reader.StudyFolder) -> list[str]:
-    texts = {"failed": results.failures, "warning": results.warnings, "note": list(results.notes)}
-    return [f"{label}: {text}" for label in texts for text in texts[label]]
+def _build_table_report(title: str, answer: str, table: pd.DataFrame, notes: list[str]) -> Report:
+    rows = [Row([str(cell) for cell in row]) for row in table.round(6).itertuples(index=False)]
+    return Report(
+        title=title,
+        sections=[
+            Text(sentences=answer.splitlines(), priority=Priority.ANSWER),
+            Table(columns=list(table.columns), rows=rows, priority=Priority.ANSWER),
+            Text(sentences=notes),
+        ],
+    )

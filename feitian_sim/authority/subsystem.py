@@ -11,6 +11,7 @@ ZHONGKUI = Subsystem(
     name="zhongkui",
     config=ZhongkuiConfig,
     description="Keys and capabilities.",
+    title="Zhongkui (security)",
     build="feitian_sim.authority.wiring:AuthorityCell",
     invariants="feitian_sim.authority.invariants:invariants",
     needs=("nuwa",),

@@ -10,9 +10,8 @@ import click
 
 from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_json
+from feitian_sim.cli.output import print_json, print_report
 from feitian_sim.cli.study import start
-from feitian_sim.cli.study_output import print_comparison
 from feitian_sim.cli.untrusted_input import print_message, reading_results
 
 
@@ -38,9 +37,9 @@ def compare_command(
     """Run every variant of FILE under the same failures and the same load, and compare them; or compare results DIR DIR.
 
     It prints which variants meet the expectations, which one to choose or else the trade-off, and a table. Each cell has
-    the mean over runs and its difference to the baseline, in brackets if that may be chance or too small to matter. *
-    marks a variant that meets the expectations and is clearly better than all others. `feitian explain METRIC` explains a
-    number. Each variant has 5 runs by default, and up to 20 while a large difference may be chance.
+    the mean over runs. * marks a variant that meets the expectations and is clearly better than all others. --all adds
+    intervals and the differences to the baseline. `feitian explain METRIC` explains a number.
+    Each variant has 5 runs by default, and up to 20 while a large difference may be chance.
     """
     from feitian_sim.experiments.compare.compare import Compare, check_metrics
 
@@ -48,31 +47,45 @@ def compare_command(
     if precision is None:
         options.reject_unused("without --precision", "of", "max_runs")
     if len(paths) > 1 or paths[0].is_dir():
-        options.reject_unused("on results folders", "precision", *given.keys() - {"metrics", "as_json", "quiet"})
+        options.reject_unused(
+            "on results folders", "precision", *given.keys() - {"metrics", "as_json", "quiet", "everything"}
+        )
         with reading_results(paths):
-            _compare_folders(paths, baseline, objective, given["metrics"], given["as_json"])
+            _compare_folders(paths, baseline, objective, given)
         return ExitCode.DONE
     share = None if precision is None else _share(precision)
-    kind = Compare(baseline=baseline, objective=objective, precision=share, of=of, max_runs=max_runs)
+    kind = Compare(
+        baseline=baseline, objective=objective, metrics=given["metrics"], precision=share, of=of, max_runs=max_runs
+    )
     return start(kind, paths[0], given)
 
 
-def _compare_folders(
-    paths: tuple[Path, ...], baseline: str | None, objective: str | None, metrics: tuple[str, ...], as_json: bool
-) -> None:
+def _compare_folders(paths: tuple[Path, ...], baseline: str | None, objective: str | None, given: dict[str, Any]) -> None:
     from feitian_sim.experiments.compare.compare import compare_results, resolve_objective
     from feitian_sim.experiments.results.reader import Results
     from feitian_sim.experiments.results.summary import definitions_of
+    from feitian_sim.kernel.diagnostic import Severity, sort_diagnostics
+    from feitian_sim.report.kinds.compare import describe_comparison
     from feitian_sim.scenario.metrics import library
 
-    comparison = replace(compare_results(paths, baseline), show=metrics, objective=resolve_objective(objective))
-    for label, path in zip(comparison.labels, paths, strict=True):
-        for warning in Results(path).warnings:
-            print_message(f"warning: {label}: {warning}")
-    if as_json:
-        print_json(comparison.document(definitions_of(tuple(library()))))
+    comparison = replace(
+        compare_results(paths, baseline), selected=given["metrics"], objective=resolve_objective(objective)
+    )
+    diagnostics = list(comparison.answer.diagnostics)
+    run_folders: list[Path] = []
+    for label, results in zip(comparison.labels, map(Results, paths), strict=True):
+        for diagnostic in results.diagnostics:
+            prefix = "" if diagnostic.severity is Severity.NOTE else f"with {label}: "
+            diagnostics.append(replace(diagnostic, message=prefix + diagnostic.message))
+        run_folders += results.run_folders
+    document = comparison.document(definitions_of(tuple(library())), only_goals=not given["as_json"])
+    if given["as_json"]:
+        for diagnostic in sort_diagnostics(diagnostics):
+            print_message(f"{diagnostic.severity}: {diagnostic}")
+        print_json(document)
     else:
-        print_comparison(comparison, metrics)
+        report = replace(describe_comparison(document, run_folders), diagnostics=sort_diagnostics(diagnostics))
+        print_report(report, everything=given["everything"])
 
 
 def _share(text: str) -> float:

@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Any, cast
 
 import click
 
-from feitian_sim.cli import options, summary
+from feitian_sim.cli import options
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import MAX_LINES, print_json, print_table, quantity
+from feitian_sim.cli.output import MAX_LINES, print_json, print_table, quantity, shown_path
 from feitian_sim.cli.progress import shown_progress
 from feitian_sim.cli.untrusted_input import ResultsCommand
 from feitian_sim.trust import Trust, trusting
@@ -248,7 +248,7 @@ def _simulated(quiet: bool, work: Callable[[Any], RolloutResult]) -> RolloutResu
 def _answered(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
     """Print a rollout; if no approval gate is pending, also report the run's summary and expectations."""
     done = found.experiment if found.kept.gate is None else None
-    for warning in done.warnings if done is not None else ():
+    for warning in done.warnings if done is not None and as_json else ():
         click.echo(f"warning: {warning}", err=True)
     if found.unused:
         click.echo(f"warning: the last {found.unused} answers were not needed: no other gate was open", err=True)
@@ -257,9 +257,19 @@ def _answered(found: RolloutResult, source: Source, as_json: bool) -> ExitCode:
     else:
         lines = _print_rollout(found, source)
         if done is not None:
-            summary.print_summary(done.details, summary.MAX_LINES - lines)
-            summary.print_footer(done)
+            _print_run(done.directory, used_lines=lines)
     return ExitCode.DONE if done is None or done.outcome == "met" else ExitCode.FAILED
+
+
+def _print_run(directory: Path, used_lines: int) -> None:
+    """Print the report of the run on the rest of the screen."""
+    from feitian_sim.report.build import build_report
+    from feitian_sim.report.renderers.terminal import format_footer, format_screen
+
+    report = build_report(directory)
+    page = directory / "report.html"
+    click.echo(f"\n{format_screen(report, used_lines=used_lines + 1)}")
+    click.echo(format_footer(report, shown_path(directory), shown_path(page) if page.is_file() else None))
 
 
 def _document(found: RolloutResult) -> dict[str, Any]:

@@ -67,7 +67,7 @@ def explore_command(directory: Path, run: int, from_s: float, to_s: float, outpu
     Disk use over time, CPU use and missing replicas of single machines are recorded by feitian run FILE --set
     'cluster.sample_machines=["*"]', which leaves the digest as it is.
     """
-    from feitian_sim.cli.summary import shown_path
+    from feitian_sim.cli.output import shown_path
     from feitian_sim.report.console.page import write_page
     from feitian_sim.report.stored_run import StoredRun
 

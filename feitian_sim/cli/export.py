@@ -29,7 +29,7 @@ def export_command() -> None:
 )
 def wfformat_command(directory: Path, job: str | None, output: Path | None) -> None:
     """Write a job from the results folder DIR as a WfFormat document."""
-    from feitian_sim.cli.summary import shown_path
+    from feitian_sim.cli.output import shown_path
     from feitian_sim.experiments.results.store import locate, wrapping_os_errors
     from feitian_sim.report.wfformat import write_job
 
@@ -56,9 +56,8 @@ def perfetto_command(
     Machines and their processes are tracks, RPCs are flows from caller to server, and the plots are counters. Faults,
     requests and facts are included. Results store no RPCs, so the run is repeated, which is a little slower than before.
     """
-    from feitian_sim.cli.output import print_json
+    from feitian_sim.cli.output import print_json, shown_path
     from feitian_sim.cli.progress import shown_progress
-    from feitian_sim.cli.summary import shown_path
     from feitian_sim.experiments.replay.call_recording import CallRecording, record_calls
     from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.report.perfetto import check_installed, write_trace

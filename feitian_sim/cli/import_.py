@@ -83,13 +83,13 @@ def _write(imported: Imported, output: Path, force: bool, next_command: str) -> 
     paths = imported.write(output, force=force)
     if imported.shared_replicas:
         click.echo(
-            f"Today's risks:\n  A lost machine may DESTROY DATA: {imported.shared_replicas}.\n"
-            "  The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too."
+            f"Today, a lost machine may DESTROY DATA: {imported.shared_replicas}.\n"
+            "The scenario keeps replicas on distinct machines, so its results hold only once your cluster does too."
         )
     elif imported.plan:
-        from feitian_sim.experiments.planning.risks import describe_risks
+        from feitian_sim.experiments.planning.risks import describe_file_risks
 
-        click.echo("\n".join(describe_risks(paths[-1])))
+        click.echo("\n".join(describe_file_risks(paths[-1])))
     click.echo("\n".join([f"Wrote {', '.join(map(str, paths))}", *imported.account()]))
     click.echo(f"Next: feitian {next_command} {shlex.quote(str(output))}", err=True)
     if imported.plan:

@@ -12,7 +12,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json
 
 if TYPE_CHECKING:
-    from feitian_sim.runtime.lint import Problem
+    from feitian_sim.kernel.problem import Problem
 
 _FILE = click.Path(path_type=Path)
 _TRUST_HELP = "Execute the Python code that the scenario names, to check its classes and their options."

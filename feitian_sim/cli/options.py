@@ -76,6 +76,7 @@ execution = combined(
                  help="What runs the simulations."),
     click.option("--scheduler", metavar="ADDRESS", help="Dask scheduler: tcp://host:8786. Default: new local workers."),
     click.option("--fresh", is_flag=True, help="Simulate all runs again, even if the results folder has them."),
+    click.option("--all", "everything", is_flag=True, help="Print all details, and shorten nothing."),
     no_figures, as_json, quiet,
 )  # fmt: skip
 #: What every command that starts a study takes.

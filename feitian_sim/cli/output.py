@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import io
 import json
+import shutil
 import sys
 from collections.abc import Sequence
-from typing import Literal
+from pathlib import Path
+from typing import TYPE_CHECKING, Literal
 
 import click
+
+if TYPE_CHECKING:
+    from feitian_sim.report.model import Report
 
 #: Maximum number of lines of a result, so that it fits on a screen.
 MAX_LINES = 25
@@ -17,6 +22,22 @@ MAX_LINES = 25
 def print_json(document: object) -> None:
     """Print one JSON document."""
     click.echo(json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False))
+
+
+def print_report(report: Report, *, everything: bool = False) -> None:
+    """Print a report without its footer: one screen, or else ``everything``."""
+    from feitian_sim.report.renderers.terminal import WIDTH, format_screen
+
+    width = min(WIDTH, shutil.get_terminal_size().columns) if sys.stdout.isatty() else WIDTH
+    click.echo(format_screen(report, width=width, everything=everything))
+
+
+def shown_path(path: Path) -> str:
+    """A path relative to the current directory, if it is below it."""
+    try:
+        return str(path.resolve().relative_to(Path.cwd().resolve()))
+    except ValueError:
+        return str(path)
 
 
 def one_for_json(directories: Sequence[object], as_json: bool) -> None:

@@ -38,7 +38,7 @@ def report_command(
     directories: tuple[Path, ...], figures_only: bool, formats: tuple[str, ...], width_in: float | None
 ) -> None:
     """Write report.html and all figures into each results folder DIR."""
-    from feitian_sim.report import render, report
+    from feitian_sim.report.render import render, report
 
     for directory in directories:
         draw_figures = partial(render, formats=formats or FORMATS, width_in=width_in)
@@ -46,9 +46,9 @@ def report_command(
 
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
-    from feitian_sim.cli.summary import shown_path
+    from feitian_sim.cli.output import shown_path
     from feitian_sim.experiments.results.store import locate, wrapping_os_errors
-    from feitian_sim.report import no_figure_reason
+    from feitian_sim.report.study_figures import no_figure_reason
 
     folder = locate(directory)
     with wrapping_os_errors(folder):

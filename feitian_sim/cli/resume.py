@@ -24,7 +24,7 @@ def resume_command(directories: tuple[Path, ...], **given: Any) -> ExitCode:
     wrote it, the study starts again, and the earlier results are kept beside it. With several folders, the finished
     ones are skipped.
     """
-    from feitian_sim.cli.summary import shown_path
+    from feitian_sim.cli.output import shown_path
     from feitian_sim.experiments.kinds import kind_of, resume
     from feitian_sim.experiments.studies.status import locate_study, status_of, stopped_in
 

@@ -14,7 +14,6 @@ from feitian_sim.cli.study import start
 
 @click.command("run", short_help="Run a scenario and write its results.")
 @options.combined(options.file, options.runs, options.study)
-@click.option("--all", "everything", is_flag=True, help="Print every metric, and shorten nothing.")
 @click.option("--events", is_flag=True, help="Also store checkpoints of the events, for feitian diff.")
 @click.option("--event-lines", is_flag=True, help="Also store every event, for feitian diff after a change of code.")
 @click.option("--keep-going", is_flag=True, help="Skip rows of traces that cannot be read, and count them.")

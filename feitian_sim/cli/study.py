@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import ExitStack
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import click
+
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import print_json, print_table, quantity
+from feitian_sim.cli.output import print_json, print_report, print_table, quantity, shown_path
 from feitian_sim.cli.progress import shown_progress
 from feitian_sim.cli.untrusted_input import print_message
 
@@ -16,6 +19,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
     from feitian_sim.experiments.studies.result import Execution, StudyResult
     from feitian_sim.experiments.studies.study import Study
+    from feitian_sim.kernel.diagnostic import Diagnostic
 
 #: Without a terminal, the seconds between two lines of progress, for the kinds that differ from a run.
 _LINE_EVERY_S = {"sweep": 0.0, "compare": 0.0, "find": 0.0, "durability": 2.0}
@@ -48,27 +52,31 @@ def start(params: StudyKind, file: Path, given: dict[str, Any]) -> ExitCode:
 def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dict[str, Any]) -> ExitCode:
     """Call ``work`` with the execution that the options describe, print its result, and return the exit code."""
     from feitian_sim.api.execution import execution_of
-    from feitian_sim.cli.study_output import PRINTERS
     from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.report.build import build_report
+    from feitian_sim.report.renderers.terminal import format_footer
 
-    printer, as_json, progress, printed = PRINTERS[kind], given["as_json"], ExitStack(), set[str]()
+    as_json = given["as_json"]
+    progress = ExitStack()
+    printed: list[Diagnostic] = []
+    report = None
 
-    def warn(source: Study | StudyResult[Any]) -> None:
-        for warning in source.warnings:
-            if warning not in printed:
-                printed.add(warning)
-                print_message(f"warning: {warning}")
+    def warn(study: Study) -> None:
+        for warning in study.diagnostics:
+            printed.append(warning)
+            print_message(f"warning: {warning}")
 
-    def show(result: StudyResult[Any]) -> None:
+    def show(folder: Path) -> None:
+        """Print the report before the figures are drawn, without the warnings that were printed at the start."""
+        nonlocal report
         progress.close()
-        for failure in result.failures:
-            print_message(f"failed: {failure}")
-        if as_json or not printer.shows_warnings:
-            warn(result)
-        for line in printer.problems(result):
-            print_message(line)
-        if not as_json:
-            printer.answer(result, given)
+        report = build_report(folder)
+        diagnostics = [diagnostic for diagnostic in report.diagnostics if diagnostic not in printed]
+        if as_json:
+            for diagnostic in diagnostics:
+                print_message(f"{diagnostic.severity}: {diagnostic}")
+        else:
+            print_report(replace(report, diagnostics=diagnostics), everything=given["everything"])
 
     with interruptible(), progress:
         execution = execution_of(
@@ -79,8 +87,9 @@ def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dic
         result = work(execution)
     if as_json:
         print_json(result.as_json())
-    else:
-        printer.footer(result)
+    elif report is not None:
+        page = result.directory / "report.html"
+        click.echo(format_footer(report, shown_path(result.directory), shown_path(page) if page.is_file() else None))
     if result.outcome == "unknown":
         return ExitCode.REJECTED
     return ExitCode.SOME_FAILED if result.failures else ExitCode.FAILED if result.outcome == "missed" else ExitCode.DONE

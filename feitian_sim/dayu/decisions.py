@@ -10,42 +10,43 @@ import numpy as np
 from feitian_sim.dayu.ports import PACKAGE
 from feitian_sim.dayu.stalls import find_open_wait
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.kernel.number_format import counted, format_seconds
-from feitian_sim.kernel.phrases import format_list, format_period
-from feitian_sim.runtime.decisions import describe_log_catch_ups, iterate_facts
+from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.phrases import format_list
+from feitian_sim.runtime.decisions import Action, describe_log_catch_ups, iterate_facts
 
 
-def describe_decisions(tables: Tables) -> Iterator[str]:
+def describe_decisions(tables: Tables) -> Iterator[Action | str]:
     """Yield the sentences about waits, then those about each rollout, then about the database's log."""
     yield from _describe_waits(tables)
     for rollout in tables.column("dayu.rollout_started", "rollout").tolist():
         for ended in iterate_facts(tables, "dayu.rollout_ended", rollout=rollout, outcome=("rolled-back", "stopped")):
-            outcome = ended.outcome.replace("-", " ")
+            verb = "stops" if ended.outcome == "stopped" else "has rolled back"
             reasons = format_list(ended.reason.split(", "))
-            yield f"rollout {rollout} was {outcome} at {format_seconds(ended.time_s)}: {reasons}"
+            yield Action(f"{verb} rollout {rollout}: {reasons}", ended.time_s, ended.time_s)
         yield from _describe_skipped(tables, rollout)
     yield from describe_log_catch_ups("dayu", tables)
 
 
-def _describe_waits(tables: Tables) -> Iterator[str]:
+def _describe_waits(tables: Tables) -> Iterator[Action]:
     wait = find_open_wait(tables)
     if wait is not None:
-        yield f"restarts of {wait.role} have waited since {format_seconds(wait.since_s)}: {wait.reason}"
+        yield Action(f"waits to restart {wait.role}: {wait.reason}", wait.since_s, None)
     for role in dict.fromkeys(tables.column("dayu.restart_deferred", "role").tolist()):
         if wait is None or role != wait.role:
             deferred = rows(tables.columns("dayu.restart_deferred"), role=role)
-            period = format_period(deferred["time_s"][0], deferred["time_s"][-1])
-            yield f"restarts of {role} were deferred {period}: {deferred['reason'][0]}"
+            times_s = deferred["time_s"].tolist()
+            yield Action(f"defers restarts of {role}: {deferred['reason'][0]}", times_s[0], times_s[-1])
 
 
-def _describe_skipped(tables: Tables, rollout: int) -> Iterator[str]:
+def _describe_skipped(tables: Tables, rollout: int) -> Iterator[Action]:
     skipped = _find_skipped(tables, rollout)
     if not skipped:
         return
     back_s = tables.lookup("dayu.node_back", "machine", "time_s")
     caught_up = sum(back_s.get(machine, -inf) >= time_s for machine, time_s in skipped.items())
     machines = counted(len(skipped), "offline machine")
-    yield f"rollout {rollout} skipped {machines} ({format_list(skipped)}); {caught_up or 'none'} caught up later"
+    text = f"skips {machines} ({format_list(skipped)}), and updates {caught_up or 'none'} later"
+    yield Action(text, min(skipped.values()), max(skipped.values()))
 
 
 def _find_skipped(tables: Tables, rollout: int) -> dict[str, float]:

@@ -6,7 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from feitian_sim.kernel import SECOND, Stalled, silent_since_s
+from feitian_sim.kernel.diagnostic import Diagnostic
 from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.runtime.health import diagnose_stalls
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,3 +45,8 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
     steps = ("dayu.batch_started", "dayu.gate_evaluated", "dayu.gate_waits", "dayu.rollout_ended")
     if since_s < silent_since_s(tables) and not any((tables.column(kind, "time_s") >= since_s).any() for kind in steps):
         yield Stalled("dayu", "rollout", 1, round(since_s * SECOND), f"its gate is closed: {blocked['reason'][-1]}")
+
+
+def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
+    """Yield a warning for a stalled rollout."""
+    yield from diagnose_stalls(run, stalled(run.tables))

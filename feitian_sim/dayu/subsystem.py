@@ -22,6 +22,7 @@ DAYU = Subsystem(
     config="feitian_sim.dayu.config:DayuConfig",
     administered=True,
     description="The deployment system: it installs and upgrades all others.",
+    title="Dayu (deployment)",
     build="feitian_sim.dayu.wiring:DayuCell",
     invariants="feitian_sim.dayu.invariants:invariants",
     roles={
@@ -35,5 +36,5 @@ DAYU = Subsystem(
     metrics="feitian_sim.dayu.metrics:METRICS",
     health=lambda cell: inspect_log(MASTER_ROLE, cell.group),
     decisions="feitian_sim.dayu.decisions:describe_decisions",
-    stalled="feitian_sim.dayu.stalls:stalled",
+    diagnose="feitian_sim.dayu.stalls:diagnose",
 )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import Measured, Metric, Tables, count, total
 
 _READ = "faults.trace_read"
@@ -15,7 +16,7 @@ def _of_traces(kind: str, tables: Tables) -> float:
     return float(np.sum(np.isin(tables.column(kind, "fault").astype(str), traced)))
 
 
-def ineffective_faults(tables: Tables) -> list[str]:
+def ineffective_faults(tables: Tables) -> list[Diagnostic]:
     """Return a warning for each fault that was injected and never had an effect, with its first reason."""
     started = dict.fromkeys(tables.column("faults.started", "fault").tolist())
     columns = (tables.column("faults.absorbed", name).tolist()[::-1] for name in ("fault", "target", "reason"))
@@ -23,7 +24,11 @@ def ineffective_faults(tables: Tables) -> list[str]:
     missed = (tables.column("faults.missed", name).tolist() for name in ("fault", "target", "reason"))
     first |= {fault: (target, reason) for fault, target, reason in zip(*missed, strict=True)}
     return [
-        f"fault {fault} had no effect on {target}: {reason}{_hint(tables, target, reason)}"
+        create_warning(
+            "fault-without-effect",
+            f"fault {fault} had no effect on {target}: {reason}{_hint(tables, target, reason)}",
+            subject=str(fault),
+        )
         for fault, (target, reason) in sorted(first.items())
     ]
 

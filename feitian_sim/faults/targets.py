@@ -297,7 +297,7 @@ def _listed(names: Sequence[str]) -> str:
 def _count_problems(fault: Fault, target: Target, names: tuple[str, ...]) -> list[str]:
     unit = {"role": "process", "groups": "machine"}.get(fault.unit, _drawn_unit(fault))
     if not names:
-        conditions = ", ".join(sorted(target.model_fields_set - {"mode", "value"}))
+        conditions = ", ".join(target.model_dump(exclude_defaults=True, exclude={"mode", "value"}))
         return [
             f"target matches no {unit}: none meets all of its conditions ({conditions}). An override keeps the earlier "
             "conditions, unless it has _replace: true"

@@ -7,20 +7,20 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.phrases import format_list, format_period
-from feitian_sim.runtime.decisions import iterate_facts
+from feitian_sim.kernel.phrases import format_list
+from feitian_sim.runtime.decisions import Action, iterate_facts
 
 #: By the scheduler's reason for a revocation.
 _ACTIONS = {
-    "preempted": "preempted {workers} for a higher priority",
-    "quota": "preempted {workers} for another group's quota",
-    "gang": "stopped {workers} with their preempted gang",
-    "drained": "evicted {workers} from drained machines",
+    "preempted": "preempts {workers} for a higher priority",
+    "quota": "preempts {workers} for another group's quota",
+    "gang": "stops {workers} with their preempted gang",
+    "drained": "evicts {workers} from drained machines",
 }
 
 
-def describe_decisions(tables: Tables) -> Iterator[str]:
-    """Yield a sentence for each reason for which workers were revoked, and one about disabled machines."""
+def describe_decisions(tables: Tables) -> Iterator[Action]:
+    """Yield an action for each reason for which workers were revoked, and one about disabled machines."""
     for reason, action in _ACTIONS.items():
         revoked = rows(tables.columns("fuxi.units_revoked"), reason=reason)
         if not revoked or not len(revoked["app"]):
@@ -29,10 +29,10 @@ def describe_decisions(tables: Tables) -> Iterator[str]:
         for app, count in zip(revoked["app"].tolist(), revoked["count"].tolist(), strict=True):
             by_app[app] += count
         victims = format_list(f"{count:,} of {app}" for app, count in by_app.most_common())
-        period = format_period(revoked["time_s"][0], revoked["time_s"][-1])
-        yield f"{action.format(workers=counted(by_app.total(), 'worker'))} {period}: {victims}"
+        text = f"{action.format(workers=counted(by_app.total(), 'worker'))}: {victims}"
+        yield Action(text, float(revoked["time_s"][0]), float(revoked["time_s"][-1]))
     disabled = [fact for fact in iterate_facts(tables, "fuxi.machine_disabled") if fact.reason != "drained"]
     if disabled:
         machines = {fact.machine: f"{fact.machine} ({fact.reason})" for fact in disabled}
-        period = format_period(disabled[0].time_s, disabled[-1].time_s)
-        yield f"disabled {counted(len(machines), 'machine')} {period}: {format_list(machines.values(), max_items=2)}"
+        text = f"disables {counted(len(machines), 'machine')}: {format_list(machines.values(), max_items=2)}"
+        yield Action(text, disabled[0].time_s, disabled[-1].time_s)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.limitations import BUSY, Limitation, MeasuredRun, weigh_delay
+from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.runtime.limitations import BUSY, Limitation, weigh_delay
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 _COMPLETION = "fuxi.job_completion_s.* fuxi.makespan_s"
 #: Round trips that a small job makes one after the other, as an order of magnitude.
@@ -19,7 +21,7 @@ def _weigh_zones(run: MeasuredRun, job_s: float) -> float:
 
 
 def _estimate_master_share(run: MeasuredRun) -> float:
-    fuxi, loads = run.scenario.fuxi, [load for load in run.scenario.load if load.kind == "fuxi-jobs"]
+    fuxi, loads = run.config(FuxiConfig), [load for load in run.scenario.load if load.kind == "fuxi-jobs"]
     if all(getattr(choice.job, "is_rigid", False) for load in loads for choice in load.jobs):
         return 0.0
     # Little's law, over the time from the first submission to the last end.
@@ -34,31 +36,32 @@ LIMITATIONS = (
     Limitation(
         "zone-placement",
         f"{_COMPLETION} odps.statement_s.*",
-        "job times are pessimistic: Fuxi places a job's master and workers without regard to zones",
+        "real jobs may be faster: the scheduler does not try to keep a job within one zone",
         lambda run: len(run.scenario.cluster.zone_names) > 1 and run.value("hardware.cross_zone_bytes") > 0,
         factor=_weigh_zones,
     ),
     Limitation(
         "job-masters",
         f"{_COMPLETION} fuxi.job_wait_s.* fuxi.quota_wait_s* fuxi.attempts_preempted_count",
-        "job masters take many of the cores; for none, as in Slurm: fuxi.application_master",
+        "each job has a master process, and these take many of the cores. For a scheduler without them, such as "
+        "Slurm, see fuxi.application_master",
         lambda run: run.value("fuxi.jobs_submitted_count") > 0,
         factor=lambda run, _: 1 / max(0.1, 1 - _estimate_master_share(run)),
     ),
     Limitation(
         "retry-delay",
         _COMPLETION,
-        "failed attempts retry at once; for a scheduler that backs off, set fuxi.jobs.backoff",
+        "failed work is retried at once. If your scheduler waits first, set fuxi.jobs.backoff",
         lambda run: (
             run.value("fuxi.attempts_failed_count") > run.value("fuxi.attempts_count") / 4
-            and not run.scenario.fuxi.jobs.backoff
+            and not run.config(FuxiConfig).jobs.backoff
         ),
         factor=10,
     ),
     Limitation(
         "interference",
         _COMPLETION,
-        "stragglers are optimistic: busy workers do not slow each other (cluster.variation)",
+        "real jobs would have more slow workers: busy workers do not slow each other unless you set cluster.variation",
         lambda run: (
             run.scenario.cluster.variation is None
             and run.value("fuxi.backups_count") > 0
@@ -80,7 +83,7 @@ LIMITATIONS = (
     Limitation(
         "known-run-times",
         f"{_COMPLETION} fuxi.job_*slowdown_ratio.* fuxi.job_wait_s.*",
-        "the gain of this fairness policy is optimistic: it knows each task's true mean time",
+        "a real scheduler would gain less from this policy: here it knows how long tasks take",
         _uses_known_run_times,
         factor=1.5,
     ),
@@ -88,7 +91,7 @@ LIMITATIONS = (
         "colocation",
         "fuxi.request_latency_s.* ots.*latency_s.* oss.*latency_s.* rds.*_latency_s.* ace.page_latency_s.* "
         "pangu.*_latency_s.*",
-        "latency is optimistic: batch jobs keep the cores busy, but servers do not queue behind them",
+        "real latency would be higher: jobs keep the cores busy, but do not delay requests here",
         lambda run: run.value("fuxi.jobs_submitted_count") > 0 and run.value("fuxi.cpu_used_ratio") > BUSY,
     ),
 )

@@ -33,9 +33,10 @@ from feitian_sim.fuxi.service.description import HotspotConfig
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.distributions import Constant
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, nearest
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, nearest
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 
 

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
 def _list_task_keys(name: str) -> list[str]:
     return [f"load.jobs.job.{task}.{name}" for task in ("tasks", "map", "reduce")]
 
 
-def _measure_capped_tasks(run: MeteredRun) -> float:
+def _measure_capped_tasks(run: MeasuredRun) -> float:
     """Return the share of the jobs' time in which instances wait for their task's maximum of workers."""
     capped = run.tables.columns("fuxi.task_capped")
     # More workers would only wait, too.
@@ -28,12 +29,12 @@ def _measure_capped_tasks(run: MeteredRun) -> float:
     return run.divide_by_requests(waited_s)
 
 
-def _measure_master_starts(run: MeteredRun) -> float:
+def _measure_master_starts(run: MeasuredRun) -> float:
     jobs = len(run.tables.settled("fuxi.job_started").get("job", ()))
     return run.divide_by_requests(jobs * run.scenario.fuxi.application_master.start.expected() / SECOND)
 
 
-def _measure_worker_starts_s(run: MeteredRun) -> float:
+def _measure_worker_starts_s(run: MeasuredRun) -> float:
     jobs = run.tables.settled("fuxi.job_ended")
     if not jobs:
         return 0.0
@@ -42,14 +43,14 @@ def _measure_worker_starts_s(run: MeteredRun) -> float:
     return float((jobs["workers"] * start_s).sum())
 
 
-def _measure_downloads_s(run: MeteredRun) -> float:
+def _measure_downloads_s(run: MeasuredRun) -> float:
     jobs = run.tables.settled("fuxi.job_ended")
     if not jobs or not run.scenario.fuxi.packages:
         return 0.0
     return float((jobs["workers"] * jobs["worker_start_s"]).sum()) - _measure_worker_starts_s(run)
 
 
-def _has_few_fetches(run: MeteredRun) -> bool:
+def _has_few_fetches(run: MeasuredRun) -> bool:
     """Whether most of the time of reading is that of tasks whose fetches together cannot reach all their producers."""
     started = run.tables.columns("fuxi.task_started")
     phases = run.tables.settled("fuxi.task_phases")
@@ -71,29 +72,28 @@ def _has_few_fetches(run: MeteredRun) -> bool:
 LOAD_LIMITS = (
     Wait(
         "the maximum of workers",
-        raising(*_list_task_keys("workers"), "load.jobs.job.sort.map_workers", "load.jobs.job.sort.reduce_workers"),
+        (*_list_task_keys("workers"), "load.jobs.job.sort.map_workers", "load.jobs.job.sort.reduce_workers"),
         _measure_capped_tasks,
     ),
-    Wait(
-        "the start of JobMasters", lowering("fuxi.application_master.start"), _measure_master_starts, is_contention=False
-    ),
+    Wait("the start of JobMasters", ("fuxi.application_master.start",), _measure_master_starts, is_contention=False),
     ServiceCost(
         "fuxi.compute",
         "the instances' computation",
-        lowering(*_list_task_keys("time"), "load.jobs.job.time")
-        + raising(*_list_task_keys("rate"), "load.jobs.job.sort.map_rate", "load.jobs.job.sort.reduce_rate"),
+        (
+            *_list_task_keys("time"),
+            "load.jobs.job.time",
+            *_list_task_keys("rate"),
+            "load.jobs.job.sort.map_rate",
+            "load.jobs.job.sort.reduce_rate",
+        ),
         measure=lambda run: run.tables.settled_total("fuxi.task_phases", "compute_s"),
     ),
-    ServiceCost(
-        "fuxi.start", "the start of workers", lowering("fuxi.tubo.process_start"), measure=_measure_worker_starts_s
-    ),
-    ServiceCost(
-        "fuxi.download", "the installation of packages", lowering("fuxi.packages.size"), measure=_measure_downloads_s
-    ),
-    ServiceCost("fuxi.assign", "the JobMasters' decisions", lowering("fuxi.jobs.decision_cost"), "cpu"),
-    ServiceCost("fuxi.decision", "the FuxiMaster's decisions", lowering("fuxi.decision"), "scheduler"),
-    ServiceCost("fuxi.offer", "the FuxiMaster's offers", lowering("fuxi.offer"), "scheduler"),
-    ServiceCost("fuxi.message", "the FuxiMaster's messages", lowering("fuxi.message"), "scheduler", is_per_message=True),
-    ServiceCost("worker", "the workers' computation", lowering("load.service.roles.service"), "worker"),
-    Relief(("disk",), raising("fuxi.jobs.shuffle.fetches"), _has_few_fetches, needs_reserve=True),
+    ServiceCost("fuxi.start", "the start of workers", ("fuxi.tubo.process_start",), measure=_measure_worker_starts_s),
+    ServiceCost("fuxi.download", "the installation of packages", ("fuxi.packages.size",), measure=_measure_downloads_s),
+    ServiceCost("fuxi.assign", "the JobMasters' decisions", ("fuxi.jobs.decision_cost",), "cpu"),
+    ServiceCost("fuxi.decision", "the FuxiMaster's decisions", ("fuxi.decision",), "scheduler"),
+    ServiceCost("fuxi.offer", "the FuxiMaster's offers", ("fuxi.offer",), "scheduler"),
+    ServiceCost("fuxi.message", "the FuxiMaster's messages", ("fuxi.message",), "scheduler", is_per_message=True),
+    ServiceCost("worker", "the workers' computation", ("load.service.roles.service",), "worker"),
+    RelatedKeys(("disk",), ("fuxi.jobs.shuffle.fetches",), _has_few_fetches),
 )

@@ -11,6 +11,7 @@ from feitian_sim.fuxi.job.metrics import JOB_METRICS, busy_span_s
 from feitian_sim.fuxi.ports import MASTER_ROLE
 from feitian_sim.fuxi.resources import TOO_LARGE, TOO_WIDE
 from feitian_sim.fuxi.service.metrics import SERVICE_METRICS
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import AtLeast, Column, Floats, Measured, Metric, Tables, count, failovers, lasted, total
 from feitian_sim.kernel.request_latency import find_load_periods, per_s_of, sum_within
 from feitian_sim.runtime.packages.metrics import package_metrics
@@ -97,20 +98,27 @@ def _utilization(tables: Tables) -> Measured:
     return min(1.0, used * (tables.duration_s - tables.warmup_s) / span_s) if isinstance(used, float) and span_s else None
 
 
-def list_warnings(tables: Tables) -> Iterator[str]:
+def list_warnings(tables: Tables) -> Iterator[Diagnostic]:
     """Yield the jobs of traces that cannot run, what the batched model has left out, and a binding limit on masters."""
     dropped = (tables.column("fuxi.trace_dropped", name).tolist() for name in ("load", "reason", "rows"))
     for load, reason, rows in zip(*dropped, strict=True):
         if reason in (TOO_LARGE, TOO_WIDE):
-            yield f"load {load}: {rows:,} row(s) of the trace are left out, because their job {reason}"
+            yield create_warning(
+                "trace-rows-dropped",
+                f"load {load}: {rows:,} row(s) of the trace are left out, because their job {reason}",
+                subject=load,
+            )
     for what in tables.column("fuxi.left_out", "what").tolist():
-        yield f"Fuxi's batched model leaves out {what}; fuxi.model: explicit has it"
+        yield create_warning(
+            "fuxi-left-out", f"Fuxi's batched model leaves out {what}; fuxi.model: explicit has it", subject=what
+        )
     jobs, samples = tables.column("fuxi.masters_limited", "jobs"), tables.count("fuxi.queue")
     if len(jobs) > max(1, _LIMITED_SHARE * samples):
-        yield (
+        yield create_warning(
+            "job-masters-limited",
             f"up to {int(jobs.max()):,} jobs waited without a master while no worker waited, in "
             f"{len(jobs) / samples:.0%} of the samples: raise fuxi.schedule.master_share, or make "
-            "fuxi.application_master smaller"
+            "fuxi.application_master smaller",
         )
 
 

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any
 
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.hardware.resources import ResourceType
-from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import (
     Choice,
     ComponentKind,
@@ -35,9 +34,9 @@ def _features(config: FuxiConfig, subsystems: Collection[str]) -> Iterator[str]:
         yield "fuxi-packages"
 
 
-def _advise_on_virtual(scenario: Any) -> Iterator[Remedy]:
-    names = list(scenario.fuxi.resources.virtual)
-    yield Remedy("raise", f"fuxi.resources.virtual.{names[0]}" if len(names) == 1 else "fuxi.resources.virtual")
+def _list_virtual_keys(scenario: Any) -> Iterator[str]:
+    for name in scenario.fuxi.resources.virtual:
+        yield f"fuxi.resources.virtual.{name}"
 
 
 def _build(context: CellContext, config: FuxiConfig, **options: Any) -> object:
@@ -51,6 +50,7 @@ FUXI = Subsystem(
     description="Resources, jobs and services.",
     lint="feitian_sim.fuxi.lint:ERRORS",
     warnings="feitian_sim.fuxi.lint:WARNINGS",
+    title="Fuxi (scheduler)",
     build=_build,
     invariants="feitian_sim.fuxi.invariants:invariants",
     needs=("nuwa",),
@@ -100,7 +100,7 @@ FUXI = Subsystem(
         ResourceType("fuxi_storage", "Fuxi's storage", "fuxi.resources.storage", meter="queue"),
         ResourceType("fuxi_gpu", "Fuxi's GPUs", "cluster.machine.gpus", meter="queue"),
         ResourceType(
-            "fuxi_virtual", "virtual resource", "fuxi.resources.virtual", meter="queue", advise=_advise_on_virtual
+            "fuxi_virtual", "virtual resource", "fuxi.resources.virtual", meter="queue", find_keys=_list_virtual_keys
         ),
         ResourceType("fuxi_quota", "quota of group", "fuxi.schedule.groups.maximum", meter="queue"),
         ResourceType("fuxi_masters", "share of JobMasters", "fuxi.schedule.master_share", meter="queue"),
@@ -119,6 +119,7 @@ FUXI = Subsystem(
             "feitian_sim.fuxi.loads.config:FuxiJobsLoad",
             "feitian_sim.fuxi.loads.jobs:FuxiJobs",
             kind="fuxi-jobs",
+            noun="job",
             needs=("fuxi",),
             metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
             classes="feitian_sim.fuxi.loads.custom_classes:of_jobs",
@@ -127,6 +128,7 @@ FUXI = Subsystem(
             "feitian_sim.fuxi.loads.config:FuxiTraceLoad",
             "feitian_sim.fuxi.loads.jobs:FuxiTrace",
             kind="fuxi-trace",
+            noun="job",
             needs=("fuxi",),
             metrics="feitian_sim.fuxi.loads.metrics:FUXI_LOAD_METRICS",
         ),
@@ -141,10 +143,7 @@ FUXI = Subsystem(
     ),
     features=_features,
     health=lambda cell: cell.inspect_health(),
-    degraded="feitian_sim.fuxi.service.metrics:find_degraded",
+    diagnose="feitian_sim.fuxi.diagnostics:diagnose",
     cost=lambda cell: cell.measure_cost(),
-    limitations="feitian_sim.fuxi.limitations:LIMITATIONS",
-    run_warnings="feitian_sim.fuxi.metrics:list_warnings",
     decisions="feitian_sim.fuxi.decisions:describe_decisions",
-    stalled="feitian_sim.fuxi.stalls:stalled",
 )

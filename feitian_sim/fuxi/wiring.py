@@ -129,7 +129,9 @@ class FuxiCell:
             for machine in term.core.context.machines:
                 if machine.standing == "up" and not machine.disabled:
                     is_open = term.core.context.scheduler.is_open(machine.index)
-                    yield Condition(f"{TUBO_ROLE} on {machine.name}", "gets no work", is_open, (machine.name,))
+                    yield Condition(
+                        f"{TUBO_ROLE} on {machine.name}", "gets no work", is_open, (machine.name,), code="server-excluded"
+                    )
 
     def measure_cost(self) -> dict[str, int]:
         """Count the units that the FuxiMaster has granted, and the worker processes."""

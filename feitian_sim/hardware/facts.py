@@ -208,6 +208,8 @@ class Busiest(Fact):
     resource_type: str
     resource: str
     busy_ratio: float
+    #: The mean of all resources of the type.
+    mean_ratio: float
 
 
 @fact("hardware.setup_traffic", canonical=False)

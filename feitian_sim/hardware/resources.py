@@ -7,7 +7,6 @@ from typing import Any, Literal, NamedTuple
 
 from feitian_sim.hardware.time_integral import TimeIntegral
 from feitian_sim.kernel import Owner, Simulation
-from feitian_sim.kernel.remedy import Direction, Remedy
 
 
 class ResourceType(NamedTuple):
@@ -16,15 +15,17 @@ class ResourceType(NamedTuple):
     name: str
     label: str
     key: str
-    #: How to change ``key`` for more capacity; None if it is not a quantity.
-    direction: Direction | None = "raise"
     #: What its meter shows. ``work``: the used share of its capacity. ``slots``: the same, but a request keeps its slot
     #: while it waits for other resources. ``queue``: the share of the time in which requests wait for it.
     meter: Literal["work", "slots", "queue"] = "work"
-    #: Yields the remedies for a scenario, if there is more to say than ``key``.
-    advise: Callable[[Any], Iterable[Remedy]] | None = None
-    #: Whether it limits the size of batches, so that more of it also relieves a disk or RPC threads.
-    is_batching: bool = False
+    #: Yields the keys that set its capacity in a scenario, if there is more to say than ``key``.
+    find_keys: Callable[[Any], Iterable[str]] | None = None
+    #: The label of all resources of this type, if it differs.
+    plural: str = ""
+
+    def list_keys(self, scenario: Any) -> tuple[str, ...]:
+        """Return the keys that set its capacity in a scenario."""
+        return tuple(self.find_keys(scenario)) if self.find_keys else (self.key,)
 
 
 def open_meter(
@@ -39,30 +40,27 @@ def open_meter(
     return meter
 
 
-def _advise_on_disks(scenario: Any) -> Iterator[Remedy]:
-    # Without Pangu or Fuxi there are only logs, each of which stays on one disk.
-    if scenario.pangu is not None or scenario.fuxi is not None:
-        yield Remedy("raise", "cluster.machine.disks")
+def _list_disk_keys(_scenario: Any) -> list[str]:
+    return [f"cluster.machine.disk.{name}" for name in ("read_bandwidth", "write_bandwidth", "seek")]
 
 
-def _advise_on_uplinks(scenario: Any) -> Iterator[Remedy]:
+def _list_uplink_keys(scenario: Any) -> Iterator[str]:
     network = scenario.cluster.network
     if network.kind == "fat-tree":
-        yield Remedy("raise", "cluster.network.link")
-    elif network.uplink is None and network.oversubscription > 1:
-        yield Remedy("lower", "cluster.network.oversubscription")
+        yield "cluster.network.link"
+    elif network.uplink is None:
+        yield "cluster.network.oversubscription"
     else:
-        yield Remedy("raise", "cluster.network.uplink")
+        yield "cluster.network.uplink"
 
 
-def _advise_on_proxies(scenario: Any) -> Iterator[Remedy]:
+def _list_proxy_keys(scenario: Any) -> Iterator[str]:
     machine = scenario.cluster.machine
     threads = scenario.kuafu.count_threads(machine.cores, machine.disk_count)
-    if threads < machine.cores:
-        yield Remedy("raise", "kuafu.threads")
-    if threads < scenario.kuafu.count_threads(2 * machine.cores + 2, machine.disk_count):
-        yield Remedy("raise", "cluster.machine.cores")
-    yield Remedy("lower", "kuafu.cpu_per_message")
+    if threads == machine.cores:
+        yield "cluster.machine.cores"
+    yield "kuafu.threads" if scenario.kuafu.threads_per_disk is None else "kuafu.threads_per_disk"
+    yield "kuafu.cpu_per_message"
 
 
 #: A request holds these until it is answered, so they fill up behind any other limit.
@@ -72,17 +70,17 @@ FLOW_CONTROL = (
 )
 #: The resources that belong to no subsystem. Subsystems declare theirs in ``Subsystem.resources``.
 RESOURCE_TYPES = (
-    ResourceType("disk", "disk", "cluster.machine.disk", direction=None, advise=_advise_on_disks),
-    ResourceType("nic", "NIC", "cluster.machine.nic"),
-    ResourceType("uplink", "uplink", "cluster.network.uplink", advise=_advise_on_uplinks),
+    ResourceType("disk", "disk", "cluster.machine.disk", find_keys=_list_disk_keys, plural="disks"),
+    ResourceType("nic", "NIC", "cluster.machine.nic", plural="servers' NICs"),
+    ResourceType("uplink", "uplink", "cluster.network.uplink", find_keys=_list_uplink_keys, plural="rack uplinks"),
     ResourceType("core", "network core", "cluster.network.core"),
-    ResourceType("zone_link", "zone link", "cluster.zones.bandwidth"),
-    ResourceType("fabric", "fat-tree link", "cluster.network.link"),
-    ResourceType("client_nic", "client NIC", "cluster.clients.nic"),
-    ResourceType("client_uplink", "client uplink", "cluster.clients.uplink"),
-    ResourceType("cpu", "CPU", "cluster.machine.cores"),
-    ResourceType("proxy", "RPC proxy", "kuafu.cpu_per_message", direction="lower", advise=_advise_on_proxies),
-    ResourceType("rpc_server", "server thread", "load.rpc.service", direction="lower"),
-    ResourceType("sender", "RPC sender", "kuafu.send_cpu", direction="lower", meter="queue"),
+    ResourceType("zone_link", "zone link", "cluster.zones.bandwidth", plural="links between zones"),
+    ResourceType("fabric", "fat-tree link", "cluster.network.link", plural="fat-tree links"),
+    ResourceType("client_nic", "client NIC", "cluster.clients.nic", plural="clients' NICs"),
+    ResourceType("client_uplink", "client uplink", "cluster.clients.uplink", plural="clients' uplink"),
+    ResourceType("cpu", "CPU", "cluster.machine.cores", plural="CPUs"),
+    ResourceType("proxy", "RPC proxy", "kuafu.cpu_per_message", find_keys=_list_proxy_keys, plural="RPC threads"),
+    ResourceType("rpc_server", "server thread", "load.rpc.service", plural="server threads"),
+    ResourceType("sender", "RPC sender", "kuafu.send_cpu", meter="queue"),
     *FLOW_CONTROL,
 )

@@ -13,9 +13,12 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import TYPE_CHECKING
 
+import numpy as np
+
 from feitian_sim.hardware.facts import Busiest, Metered
 from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND, LoadComplete
+from feitian_sim.kernel.metric import Floats
 from feitian_sim.kernel.unfinished import LoadPeriod
 
 if TYPE_CHECKING:
@@ -25,6 +28,10 @@ if TYPE_CHECKING:
 
 #: The channel of totals that are no resource's busy time: costs and counts.
 _TOTAL = -1
+_LINK_TYPES = {NIC: "nic", RACK: "uplink", CORE: "core", ZONE: "zone_link"}
+_OF_CLIENTS = "client_"
+#: In the name of the link for the disks of a rack, which the bundles of a shuffle use as one.
+_RACK_DISKS = "/shuffle/"
 
 _BusySeconds = dict[tuple[str, str, int], float]
 
@@ -147,8 +154,11 @@ class Utilization:
             return
         busiest: dict[str, tuple[float, str]] = {}
         channels: dict[str, int] = {}
+        by_type: defaultdict[str, dict[str, float]] = defaultdict(dict)
         for (resource_type, name, channel), total_s in totals_s.items():
             busy_s = total_s - self._before_s.get((resource_type, name, channel), 0.0)
+            if channel != _TOTAL:
+                by_type[resource_type][name] = max(busy_s, by_type[resource_type].get(name, 0.0))
             if channel != _TOTAL and busy_s > busiest.get(resource_type, (-1.0 if with_idle and total_s else 0.0, ""))[0]:
                 busiest[resource_type] = max(0.0, busy_s), name
                 channels[resource_type] = channel
@@ -162,7 +172,9 @@ class Utilization:
             # messages counts served work: its excess is rounding, or else an error that must show.
             if busy_ratio > 1.0 and (self._has_messages or math.isclose(busy_ratio, 1.0, rel_tol=1e-6)):
                 busy_ratio = 1.0
-            sim.emit(Busiest(resource_type, name, busy_ratio))
+            mean_s = _compute_mean(self._datacenter, resource_type, by_type[resource_type])
+            mean_ratio = min(busy_ratio, mean_s * SECOND / (measured_ns - self._since_ns))
+            sim.emit(Busiest(resource_type, name, busy_ratio, mean_ratio))
         sim.emit(Metered("measured", "", (measured_ns - self._since_ns) / SECOND))
         self._emit_totals(totals_s, {name for _, name in busiest.values()})
 
@@ -201,7 +213,7 @@ class Utilization:
         server.
         """
         datacenter = self._datacenter
-        network, clients = datacenter.network, f"{datacenter.client_rack.name}/"
+        network = datacenter.network
         by_link = self._by_link()
         found: defaultdict[tuple[str, str, int], float] = defaultdict(float)
         spare_s = self._spare_s()
@@ -226,21 +238,80 @@ class Utilization:
                     if self._has_messages and work_s:
                         _add_disk_costs(found, disk, by_link)
                     found["disk", disk.name, 0] = work_s + disk.scrub_share * (time_ns / SECOND - work_s)
-        types = {NIC: "nic", RACK: "uplink", CORE: "core", ZONE: "zone_link"}
         for link, busy_s in by_link.items():
-            link_type, name = types.get(network.links.classes[link]), network.links.names[link]
-            if link_type is None:
-                if "/shuffle/" in name:
-                    # The disks of a rack, which the bundles of a shuffle use as one.
-                    found["disk", name, link] = found["disk.read", name, _TOTAL] = busy_s
-                continue
-            if name.startswith(clients):
-                link_type = f"client_{link_type}"
-            elif link_type != "nic" and network.topology.has_choice:
-                link_type = "fabric"
-            name = name.removesuffix("/up").removesuffix("/down").removesuffix("/nic").removesuffix("/uplink")
-            found[link_type, name, link] = busy_s
+            link_type, name = _identify_link(datacenter, link)
+            if link_type:
+                found[link_type, name, link] = busy_s
+            if link_type == "disk":
+                found["disk.read", name, _TOTAL] = busy_s
         return found
+
+
+def measure_link_busy_s(datacenter: DataCenter) -> Floats:
+    """Return the seconds that flows, messages and disk accesses have taken of each link so far: float64[links]."""
+    network = datacenter.network
+    busy_s = np.zeros(len(network.links.names))
+    by_link = network.link_busy_now_s()
+    busy_s[list(by_link)] = list(by_link.values())
+    for machine in (*datacenter.machines, *datacenter.client_machines):
+        sent_ns, received_ns, _ = network.messenger.busy_ns(machine)
+        up, down = network.topology.pairs[f"{machine.name}/nic"]
+        busy_s[up] += sent_ns / SECOND
+        busy_s[down] += received_ns / SECOND
+        for disk in machine.disks:
+            if queued_ns := disk.queue_busy_ns - disk.queue.spare_ns:
+                busy_s[[*disk.read_links, *disk.write_links]] += queued_ns / SECOND
+    return busy_s
+
+
+def summarize_links(datacenter: DataCenter, ratios: Floats) -> Iterator[tuple[str, float, float]]:
+    """Yield each used type of the servers' disks and links with its mean and its highest utilisation.
+
+    ``ratios``: that of each link. A device counts with its busier direction.
+    """
+    by_type: defaultdict[str, dict[str, float]] = defaultdict(dict)
+    disks = {
+        link: disk.name
+        for machine in datacenter.machines
+        for disk in machine.disks
+        for link in (*disk.read_links, *disk.write_links)
+    }
+    for link in np.flatnonzero(ratios).tolist():
+        link_type, name = ("disk", disks[link]) if link in disks else _identify_link(datacenter, link)
+        if link_type and not link_type.startswith(_OF_CLIENTS):
+            by_type[link_type][name] = max(ratios.item(link), by_type[link_type].get(name, 0.0))
+    for link_type, by_name in by_type.items():
+        highest = max(by_name.values())
+        yield link_type, min(highest, _compute_mean(datacenter, link_type, by_name)), highest
+
+
+def _identify_link(datacenter: DataCenter, link: int) -> tuple[str, str]:
+    """Return the type and the name of the resource of a link. The type is empty for the link of a single disk."""
+    network = datacenter.network
+    link_type = _LINK_TYPES.get(network.links.classes[link])
+    name = network.links.names[link]
+    if link_type is None:
+        return "disk" if _RACK_DISKS in name else "", name
+    if name.startswith(f"{datacenter.client_rack.name}/"):
+        link_type = _OF_CLIENTS + link_type
+    elif link_type != "nic" and network.topology.has_choice:
+        link_type = "fabric"
+    return link_type, name.removesuffix("/up").removesuffix("/down").removesuffix("/nic").removesuffix("/uplink")
+
+
+def _compute_mean(datacenter: DataCenter, resource_type: str, by_name: Mapping[str, float]) -> float:
+    """Return the mean over all resources of a type, of which ``by_name`` may omit idle hardware."""
+    counts = {
+        "disk": datacenter.config.disk_count,
+        "nic": len(datacenter.machines),
+        "cpu": len(datacenter.machines),
+        "uplink": len(datacenter.racks),
+        "client_nic": len(datacenter.client_machines),
+    }
+    single = [value for name, value in by_name.items() if _RACK_DISKS not in name]
+    of_racks = [value for name, value in by_name.items() if _RACK_DISKS in name]
+    count = max(1, len(single), counts.get(resource_type, 0))
+    return math.fsum(single) / count + math.fsum(of_racks) / len(datacenter.racks)
 
 
 def _add_disk_costs(totals_s: _BusySeconds, disk: Disk, by_link: Mapping[int, float]) -> None:

@@ -7,13 +7,15 @@ for people and rounds; :mod:`feitian_sim.kernel.units` writes exact values that 
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from feitian_sim.kernel.metric import AtLeast
 
 _DIGITS = 3
 #: Numbers from this one up are written with a power of ten.
 _MAX_WRITTEN_OUT = 1e12
+#: Shorter times are easier to compare in seconds than in fractions of minutes.
+_MAX_IN_SECONDS = 299.5
 _PREFIXES = ((1e15, "P"), (1e12, "T"), (1e9, "G"), (1e6, "M"), (1e3, "k"), (1.0, ""))
 #: The multiples of each unit, largest first.
 _SCALES: Mapping[str, tuple[tuple[float, str], ...]] = {
@@ -36,19 +38,22 @@ def format_quantity(value: float | None, unit: str) -> str:
 
     Lower bounds, missing and infinite values are written as by :func:`format_number`.
     """
+    return _format_in(value, *choose_scale([value], unit))
+
+
+def _format_in(value: float | None, factor: float, unit: str) -> str:
     if value is None or math.isnan(value):
         return "-"
     if math.isinf(value):
         return "?"
     if isinstance(value, AtLeast):
-        return f"{'>' if value else '≥'} {format_quantity(float(value), unit)}"
+        return f"{'>' if value else '≥'} {_format_in(float(value), factor, unit)}"
     if unit == "ratio":
         return f"{_percentage(value)} %"
     if unit.startswith("1/"):
         return _digits(value) + unit[1:]
-    factor, name = _scale(value, _ALIASES.get(unit, unit))
     text = _digits(value / factor)
-    return "1 year" if (text, name) == ("1", "years") else f"{text} {name}".rstrip()
+    return "1 year" if (text, unit) == ("1", "years") else f"{text} {unit}".rstrip()
 
 
 def format_seconds(seconds: float | None) -> str:
@@ -56,9 +61,37 @@ def format_seconds(seconds: float | None) -> str:
     return format_quantity(seconds, "s")
 
 
+def choose_scale(values: Sequence[float | None], unit: str) -> tuple[float, str]:
+    """Return the factor and the name of the one multiple of ``unit`` that suits a row or column of values.
+
+    It is that of the smallest positive value, unless the largest is over a thousand times that.
+    """
+    sizes = [abs(value) for value in values if value and math.isfinite(value)]
+    size = max(min(sizes), max(sizes) / 1000) if sizes else 0.0
+    if unit == "s" and 0.1 <= size < 1 <= max(sizes):
+        size = 1.0
+    return _scale(size, _ALIASES.get(unit, unit))
+
+
+def format_row(values: Sequence[float | None], unit: str) -> list[str]:
+    """Format the values of a row or column as :func:`format_quantity` does, but all in one multiple of ``unit``."""
+    factor, name = choose_scale(values, unit)
+    return [_format_in(value, factor, name) for value in values]
+
+
+def format_labelled(label: str, values: Sequence[float | None], unit: str) -> list[str]:
+    """Return a label with the unit of a row or column, and then its plain numbers: ``["latency, ms", "72", "60"]``."""
+    factor, name = choose_scale(values, unit)
+    symbol = "%" if name == "ratio" else name.removeprefix("1")
+    cells = [_format_in(value, factor, name if name == "ratio" else "").removesuffix(" %") for value in values]
+    if symbol.startswith("/"):
+        symbol = "per second" if symbol == "/s" else f"per {symbol[1:]}"
+    return [f"{label}, {symbol}" if symbol else label, *cells]
+
+
 def _scale(value: float, unit: str) -> tuple[float, str]:
     scales = _SCALES.get(unit)
-    if scales is None or value == 0:
+    if scales is None or value == 0 or (unit == "s" and 1 <= value < _MAX_IN_SECONDS):
         return 1.0, unit
     # The margin turns 999.7 ms, which rounds to 1,000 ms, into 1 s.
     return next((scale for scale in scales if abs(value) >= 0.9995 * scale[0]), scales[-1])

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
-from feitian_sim.kernel.number_format import format_seconds
+from collections.abc import Iterable, Sequence
 
 
 def format_list(items: Iterable[str], max_items: int = 3) -> str:
@@ -16,8 +14,11 @@ def format_list(items: Iterable[str], max_items: int = 3) -> str:
     return f"{shown} and {len(texts) - max_items:,} more"
 
 
-def format_period(first_s: float, last_s: float) -> str:
-    """Say when some events occurred: ``at 5 s``, or ``between 5 s and 2 min``."""
-    first = format_seconds(first_s)
-    last = format_seconds(last_s)
-    return f"at {first}" if first == last else f"between {first} and {last}"
+def join_words(words: Sequence[str], conjunction: str = "and") -> str:
+    """Return ``a, b and c``."""
+    return f"{', '.join(words[:-1])} {conjunction} {words[-1]}" if len(words) > 1 else words[0]
+
+
+def capitalize(text: str) -> str:
+    """Return a text as the start of a sentence. A name such as vCPUs keeps its case."""
+    return text if text[1:2].isupper() else text[:1].upper() + text[1:]

@@ -58,18 +58,3 @@ def drop_withheld(values: Mapping[str, float], shortfalls: Iterable[Shortfall]) 
 def format_remedy(shortfall: Shortfall) -> str:
     """Say what the user can do about a shortfall."""
     return f"raise {shortfall.key}" if shortfall.key else "use the explicit model"
-
-
-def format_warnings(tables: Tables) -> list[str]:
-    """Return a warning for each refinement of a run's sample, and for each shortfall that remained."""
-    refinements = zip(*(tables.column(Refined.kind, name).tolist() for name in Refined.field_names), strict=True)
-    warnings = [
-        f"the run was simulated again with {key}: {value}, because {reason}; set that value to save the first attempt"
-        for key, value, reason in refinements
-    ]
-    for shortfall in read_shortfalls(tables):
-        withheld = shortfall.metrics.split()
-        if shortfall.load:
-            withheld.append(f"the statistics of the load {shortfall.load}")
-        warnings.append(f"{shortfall.reason}: {format_remedy(shortfall)}. Withheld: {', '.join(withheld)}")
-    return warnings

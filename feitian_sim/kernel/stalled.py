@@ -1,20 +1,21 @@
 """Detection of stalled work: operations that are unfinished at the end of a run and have long made no progress.
 
 Each subsystem provides a function that finds its stalled work in the run's fact tables; it is called once, after the run.
-The result is published as a fact and shown to the user as a warning.
+The result is shown to the user as a warning.
 """
 
 from __future__ import annotations
 
-from feitian_sim.kernel.facts import Fact, fact
+from dataclasses import dataclass
+
 from feitian_sim.kernel.metric import Tables
 
 #: A pause counts as a stall only after this share of the run's duration, and never before a minute.
 _PART, _MIN_S = 0.1, 60.0
 
 
-@fact("run.stalled", canonical=False)
-class Stalled(Fact):
+@dataclass(frozen=True, slots=True)
+class Stalled:
     """At the end of a run, ``count`` unfinished items of type ``what`` had not progressed since ``since_ns``.
 
     ``reason``: what they are waiting for, and what blocks them.
@@ -30,20 +31,3 @@ class Stalled(Fact):
 def silent_since_s(tables: Tables) -> float:
     """Return the cutoff time in seconds: unfinished work with no progress since then may be stalled."""
     return tables.duration_s - max(_MIN_S, _PART * tables.duration_s)
-
-
-def format_text(tables: Tables) -> tuple[str, ...]:
-    """A warning for each kind of stalled work."""
-    columns = tables.columns("run.stalled")
-    if not columns:
-        return ()
-    rows = zip(*(columns[name].tolist() for name in ("part", "what", "count", "since_s", "reason")), strict=True)
-    return tuple(
-        f"{part}: {count} {what} had made no progress for {_lasted(tables.duration_s - since_s)} at the end: {reason}"
-        for part, what, count, since_s, reason in rows
-    )
-
-
-def _lasted(lasted_s: float) -> str:
-    minutes = lasted_s / 60
-    return f"{minutes:.3g} min" if minutes < 120 else f"{minutes / 60:.3g} h"

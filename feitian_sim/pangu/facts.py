@@ -258,6 +258,18 @@ class Redundancy(Fact):
     chunks: int
 
 
+@fact("pangu.redundancy_changed", canonical=False)
+class RedundancyChanged(Fact):
+    """The counts of :class:`Redundancy` at ``since_ns``, when replicas were lost between two samples.
+
+    The batched model emits them at each change of the cluster.
+    """
+
+    since_ns: int
+    missing: int
+    chunks: int
+
+
 @fact("pangu.short_chunks", canonical=False)
 class ShortChunks(Fact):
     """Number of under-replicated chunks on a server's disks; sampled, and also emitted on change.

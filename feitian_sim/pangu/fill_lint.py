@@ -8,6 +8,7 @@ import numpy as np
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.dataset import preloaded, prepare
@@ -16,7 +17,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.initial_fill import stated_groups
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.survey.capacity import low_fill_warning
-from feitian_sim.runtime.lint import LintContext, Problem
+from feitian_sim.runtime.lint import LintContext
 
 #: Differences of fill (ratio) up to this get no warning.
 _TOLERANCE = 0.02

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import MIB, SECOND
+from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import find_server_memory
 from feitian_sim.pangu.survey.capacity import LOW_FILL
-from feitian_sim.runtime.limitations import BUSY, LINKS, SATURATED, Limitation, MeasuredRun, weigh_delay
+from feitian_sim.runtime.limitations import BUSY, LINKS, SATURATED, Limitation, weigh_delay
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 _REPAIR = "pangu.time_at_risk_s pangu.restore_after_detection_s pangu.chunk_repair_after_detection_s.*"
 _THROUGHPUT = "pangu.read_bytes_per_s pangu.write_bytes_per_s"
@@ -28,7 +30,7 @@ def _estimate_bytes(run: MeasuredRun, op: str) -> float:
 
 
 def _rereads_what_fits_memory(run: MeasuredRun) -> bool:
-    pangu, (servers, memory_bytes) = run.scenario.pangu, find_server_memory(run.scenario.cluster)
+    pangu, (servers, memory_bytes) = run.config(PanguConfig), find_server_memory(run.scenario.cluster)
     data_bytes = (pangu.dataset.bytes if pangu.dataset else 0) + _estimate_bytes(run, "write")
     read_bytes = _estimate_bytes(run, "read")
     is_network_bound = run.utilization(*LINKS) > SATURATED
@@ -39,12 +41,12 @@ def _rereads_what_fits_memory(run: MeasuredRun) -> bool:
 
 def _writes_small_files_to_busy_disks(run: MeasuredRun) -> bool:
     sizes = (load.file_size for load in run.scenario.load if load.kind in ("write", "mix") and load.file_size)
-    has_small_pieces = any(size.expected() / run.scenario.pangu.stripe_chunks < _SMALL_PIECE_BYTES for size in sizes)
+    has_small_pieces = any(size.expected() / run.config(PanguConfig).stripe_chunks < _SMALL_PIECE_BYTES for size in sizes)
     return has_small_pieces and not run.has_only_ssds and run.utilization("disk") > BUSY
 
 
 def _stops_above_the_minimum(run: MeasuredRun) -> bool:
-    pangu = run.scenario.pangu
+    pangu = run.config(PanguConfig)
     servers = run.scenario.cluster.server_count - run.value("hardware.machine_crashes_count")
     if pangu.min_replicas == pangu.replicas or servers >= pangu.replicas:
         return False
@@ -58,7 +60,7 @@ def _stops_above_the_minimum(run: MeasuredRun) -> bool:
 
 
 def _gains_from_the_journal(run: MeasuredRun) -> bool:
-    pangu, writes = run.scenario.pangu, run.value("pangu.block_write_latency_s.count")
+    pangu, writes = run.config(PanguConfig), run.value("pangu.block_write_latency_s.count")
     if pangu.block_file.write_through or not writes:
         return False
     operations = sum(run.value(f"pangu.{op}_latency_s.count") for op in ("read", "write", "block_flush", *_ONLINE))
@@ -72,14 +74,14 @@ def _gains_from_the_journal(run: MeasuredRun) -> bool:
 
 
 def _codes_writes_later(run: MeasuredRun) -> bool:
-    pangu = run.scenario.pangu
+    pangu = run.config(PanguConfig)
     if pangu.code is None or run.scenario.is_batched:
         return False
     return not pangu.codes_on_write or "pangu.write_latency_s.mean" not in run.values
 
 
 def _rebuilds_several_pieces(run: MeasuredRun) -> bool:
-    pangu, stripes = run.scenario.pangu, run.value("pangu.groups_degraded_max_count")
+    pangu, stripes = run.config(PanguConfig), run.value("pangu.groups_degraded_max_count")
     if pangu.code is None or pangu.scheme.fewest_fatal < 3 or not run.value("pangu.replicas_repaired_count"):
         return False
     # Over a long run, pieces that are lost one after the other also outnumber the stripes that are degraded at once.
@@ -92,66 +94,67 @@ LIMITATIONS = (
     Limitation(
         "low-fill",
         _REPAIR,
-        f"repair times hold for this fill only: the disks are less than {100 * LOW_FILL:g} % full (pangu.dataset)",
+        "the disks are mostly empty, and fuller ones take longer to repair: see pangu.dataset",
         lambda run: run.value("pangu.replicas_repaired_count") > 0 and 0 < run.value("pangu.fill_ratio") < LOW_FILL,
         factor=lambda run, _: _USUAL_FILL / run.value("pangu.fill_ratio"),
     ),
     Limitation(
         "page-cache",
         "pangu.read_latency_s.* pangu.read_bytes_per_s pangu.goodput_per_s hardware.disk_read_bytes",
-        "reads are pessimistic: data that fits in memory is reread from disk (pangu.page_cache)",
+        "real reads would be faster: the data fits in memory, but is read from disk unless you set pangu.page_cache",
         _rereads_what_fits_memory,
         factor=lambda run, _: 2 if run.has_only_ssds else 10,
     ),
     Limitation(
         "direct-path",
         _THROUGHPUT,
-        "throughput is optimistic for a product with a gateway, or whose client sends each replica",
+        "throughput would be lower in a product with a gateway, or whose client sends each replica",
         # A client already sends each replica of a log or a random access file.
         lambda run: (
             run.utilization("nic", "client_nic") > SATURATED
-            and not run.scenario.pangu.client.via_primary
+            and not run.config(PanguConfig).client.via_primary
             and any(load.kind in ("read", "write", "mix") for load in run.scenario.load)
         ),
     ),
     Limitation(
         "coded-later",
         "pangu.write_latency_s.* pangu.write_bytes_per_s pangu.append_latency_s.*",
-        "these writes cost what replicas cost: the erasure code is applied later (pangu.coding)",
+        "these writes are stored as replicas and erasure-coded later: see pangu.coding.on_write",
         _codes_writes_later,
     ),
     Limitation(
         "file-metadata",
         "pangu.write_latency_s.* pangu.write_bytes_per_s pangu.goodput_per_s",
-        "writes are optimistic: the file metadata of a small replica or piece costs no seeks",
+        "real writes of small files would be slower: updating their metadata costs no disk time here",
         _writes_small_files_to_busy_disks,
         factor=6,
     ),
     Limitation(
         "no-spare-server",
         f"pangu.append_latency_s.* pangu.block_write_latency_s.* {_FAILED}",
-        "appends and block writes are pessimistic: pangu.min_pieces does not apply to them",
+        "appends and block writes stop here for lack of servers, where a real system may continue with fewer replicas",
         _stops_above_the_minimum,
         factor=100,
     ),
     Limitation(
         "journaled-writes",
         "pangu.block_write_latency_s.* pangu.goodput_per_s",
-        "block writes are optimistic: one access serves many (pangu.block_file.write_through)",
+        "real block writes may be slower: here many share one disk access, unless you set pangu.block_file.write_through",
         _gains_from_the_journal,
         factor=10,
     ),
     Limitation(
         "remote-reads",
         "pangu.read_latency_s.* pangu.block_read_latency_s.* pangu.block_write_latency_s.* pangu.append_latency_s.*",
-        "latency is pessimistic for a local SSD or a lean stack: RPC and the network are much of it",
+        "a local SSD would answer faster: much of this latency is spent in the network and in RPC",
         lambda run: run.has_only_ssds,
         factor=lambda _, latency_s: weigh_delay(_REMOTE_S, latency_s),
     ),
     Limitation(
         "batched-master",
         "pangu.*_latency_s.max",
-        "the longest latency is optimistic if a master has failed: batched requests skip elections",
+        "if a master has failed, the slowest request would really take longer: the batched model does not wait for an "
+        "election",
         lambda run: (
             run.scenario.is_batched
             and run.value("pangu.requests_simulated_count") > 0
@@ -161,7 +164,7 @@ LIMITATIONS = (
     Limitation(
         "piecewise-repair",
         f"{_REPAIR} pangu.repair_read_bytes pangu.repair_amplification_ratio",
-        "the cost of repair is pessimistic: stripes that miss several pieces are read once for each",
+        "real repair may be cheaper: here a stripe that lacks several pieces is read once for each",
         _rebuilds_several_pieces,
         factor=1.5,
     ),

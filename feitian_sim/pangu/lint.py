@@ -11,6 +11,7 @@ import numpy as np
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.cache_model import SteadyCaches
@@ -32,7 +33,7 @@ from feitian_sim.pangu.spread_lint import (
     rule_can_be_kept,
     rule_survives_a_domain,
 )
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, dotted, shortened
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, dotted, shortened
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys, models_in
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit
 from feitian_sim.workloads.popularity_config import ZipfPopularity

@@ -5,20 +5,21 @@ from __future__ import annotations
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.location import CLIENT_RACK
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, list_log_costs, lowering, raising
+from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, list_log_costs
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
-def _measure_reads_s(run: MeteredRun) -> float:
+def _measure_reads_s(run: MeasuredRun) -> float:
     reads = run.values.get("pangu.read_latency_s.count", 0.0) + run.values.get("pangu.block_read_latency_s.count", 0.0)
     return float(reads * run.scenario.pangu.request.read_cost / SECOND)
 
 
-def _measure_writes_s(run: MeteredRun) -> float:
+def _measure_writes_s(run: MeasuredRun) -> float:
     writes = run.values.get("pangu.write_latency_s.count", 0.0) + run.values.get("pangu.append_latency_s.count", 0.0)
     return float(writes * run.scenario.pangu.request.write_cost / SECOND)
 
 
-def _busiest_proxy_writes_blocks(run: MeteredRun) -> bool:
+def _busiest_proxy_writes_blocks(run: MeasuredRun) -> bool:
     if not (run.values.get("pangu.block_write_latency_s.count") and run.scenario.pangu.block_file.write_cpu):
         return False
     busiest = run.tables.lookup(Busiest.kind, "resource_type", "resource").get("proxy", "")
@@ -26,11 +27,9 @@ def _busiest_proxy_writes_blocks(run: MeteredRun) -> bool:
 
 
 LOAD_LIMITS = (
-    ServiceCost("pangu.read", "the overhead of a read", lowering("pangu.request.read_cost"), measure=_measure_reads_s),
-    ServiceCost(
-        "pangu.write", "the overhead of a write", lowering("pangu.request.write_cost"), measure=_measure_writes_s
-    ),
+    ServiceCost("pangu.read", "the overhead of a read", ("pangu.request.read_cost",), measure=_measure_reads_s),
+    ServiceCost("pangu.write", "the overhead of a write", ("pangu.request.write_cost",), measure=_measure_writes_s),
     *list_log_costs("pangu", "the masters' CPU", members_key="masters"),
-    Relief(("disk",), raising("pangu.page_cache"), lambda run: run.misses_cache("pangu.cache_hits_ratio")),
-    Relief(("proxy",), lowering("pangu.block_file.write_cpu"), _busiest_proxy_writes_blocks),
+    RelatedKeys(("disk",), ("pangu.page_cache",), lambda run: run.misses_cache("pangu.cache_hits_ratio")),
+    RelatedKeys(("proxy",), ("pangu.block_file.write_cpu",), _busiest_proxy_writes_blocks),
 )

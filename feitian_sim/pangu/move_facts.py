@@ -35,16 +35,25 @@ class MoveFailed(Fact):
     error: str
 
 
-@fact("pangu.move_limited", canonical=False)
-class MoveLimited(Fact):
-    """Emitted at the end of a run: the share of the time of the moves for ``reason`` in which a limit bound them.
+@fact("pangu.copy_usage", canonical=False)
+class CopyUsage(Fact):
+    """Emitted at the end of a run: a utilisation while an ``activity`` (repair, drain or balance) was in progress.
 
-    ``limit`` is named as in ``pangu.repair_limited``.
+    For disks and links it includes all other traffic. For slots and starts it is the share of the time without free ones.
     """
 
-    reason: str
-    limit: str
-    share: float
+    activity: str
+    resource_type: str
+    mean_ratio: float
+    busiest_ratio: float
+
+
+@fact("pangu.slots_held", canonical=False)
+class SlotsHeld(Fact):
+    """Emitted at the end of a batched run, whose facts merge copies: the mean duration of one finished copy."""
+
+    activity: str
+    mean_ns: int
 
 
 @fact("pangu.balance_planned", canonical=False)

@@ -1,5 +1,7 @@
 """The limits on repair speed, and the rule that decides which limit is a copy's bottleneck.
 
+Only ``plan`` and ``durability`` name such a bottleneck; a run reports utilisation (:mod:`.copy_meter`).
+
 Both models of Pangu use this rule. By Little's law, copies end at the rate of the slots over the time of one copy, until
 a disk or link is saturated (Lazowska et al., Quantitative System Performance, 1984, ch. 5). A limit's share of the time
 estimates how much of a relative change of the limit reaches the duration. Time is divided equally among the running
@@ -25,9 +27,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.compiled import inlined
-from feitian_sim.kernel.remedy import Direction
 from feitian_sim.pangu.facts import RepairConditions, RepairLimited
-from feitian_sim.pangu.move_facts import MoveLimited
 
 if TYPE_CHECKING:
     from feitian_sim.pangu.config import PanguConfig
@@ -39,8 +39,6 @@ class Limit(NamedTuple):
     name: str
     label: str
     key: str
-    #: How to change the keys to relieve it; None if they are not quantities.
-    direction: Direction | None = "raise"
     other_keys: tuple[str, ...] = ()
 
 
@@ -49,11 +47,11 @@ LIMITS = (
     Limit("cluster_slots", "cluster slots", "pangu.repair.per_cluster"),
     Limit("server_slots", "server slots", "pangu.repair.per_server"),
     Limit("rate", "rate limit", "pangu.repair.rate"),
-    Limit("dispatch", "dispatch cost", "pangu.repair.dispatch_cost", "lower"),
+    Limit("dispatch", "dispatch cost", "pangu.repair.dispatch_cost"),
     Limit("disks", "disks", f"{_DISK}.write_bandwidth", other_keys=(f"{_DISK}.read_bandwidth",)),
     Limit("disk_reads", "disk reads", f"{_DISK}.read_bandwidth"),
     Limit("disk_writes", "disk writes", f"{_DISK}.write_bandwidth"),
-    Limit("disk_seeks", "disk seeks", f"{_DISK}.seek", "lower"),
+    Limit("disk_seeks", "disk seeks", f"{_DISK}.seek"),
     Limit("nics", "NICs", "cluster.machine.nic"),
     Limit("uplinks", "rack uplinks", "cluster.network.uplink"),
     Limit("core", "network core", "cluster.network.core"),
@@ -61,10 +59,10 @@ LIMITS = (
     Limit("zone_links", "zone links", "cluster.zones.bandwidth"),
     Limit("clients", "client requests", "cluster.sharing.background"),
     Limit("decoding", "decoding", "pangu.coding.core_rate"),
-    Limit("retries", "failed copies", "pangu.repair.retry_after", "lower"),
-    Limit("no_target", "no legal target", "cluster.racks", None),
-    Limit("delay", "repair delay", "pangu.repair.delay", "lower"),
-    Limit("other", "other waits", "", None),
+    Limit("retries", "failed copies", "pangu.repair.retry_after"),
+    Limit("no_target", "no legal target", "cluster.racks"),
+    Limit("delay", "repair delay", "pangu.repair.delay"),
+    Limit("other", "other waits", ""),
     Limit("disk_space", "full disks", f"{_DISK}.capacity"),
     Limit("starts", "starts in an interval", "pangu.repair.starts_per_server"),
     Limit("servers", "too few servers", "cluster.machines_per_rack", other_keys=("cluster.racks",)),
@@ -123,16 +121,6 @@ def separate_seeks(limit: int, seek_ratio: float, stretch: float, stream_seek_ns
     return DISK_SEEKS if (1 - seek_ratio) / compute_stream_slowdown(stretch, stream_seek_ns) < 0.5 else limit
 
 
-@inlined
-def compute_slot_ratio(slots: int, slowest: int, dispatch_ratio: float, is_backfill: bool) -> float:
-    """Return the share of an unsaturated move's time for which the exhausted ``slots`` bind.
-
-    Except in a backfill, a server's slots divide its bandwidth limit. If that is the ``slowest`` limit of a move
-    without rivals, more of them hide only the dispatch cost.
-    """
-    return dispatch_ratio if slots == SERVER_SLOTS and slowest == RATE and not is_backfill else 1.0
-
-
 def compute_shares(durations: Sequence[float]) -> list[float]:
     """Return the share of the time of each of ``LIMITS``, given how long each was binding; empty if none was."""
     total = math.fsum(durations[RATE:])
@@ -147,13 +135,6 @@ def emit_limits(sim: Simulation, config: PanguConfig, durations_s: Iterable[floa
     for limit, duration_s in zip(LIMITS, durations_s, strict=True):
         if duration_s > 0:
             sim.emit(RepairLimited(limit.name, round(duration_s * SECOND)))
-
-
-def emit_move_limits(sim: Simulation, reason: str, durations_ns: Sequence[float]) -> None:
-    """Emit a fact for each of ``LIMITS`` that bound moves for ``reason``, given the summed durations by limit."""
-    for limit, share in zip(LIMITS, compute_shares(durations_ns), strict=False):
-        if share > 0:
-            sim.emit(MoveLimited(reason, limit.name, share))
 
 
 def count_max_checks(servers: int) -> int:

@@ -11,6 +11,7 @@ import numpy as np
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.config import MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.placement import PlacementPolicy
@@ -18,7 +19,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import SpreadRule, domains
 from feitian_sim.pangu.placement.spread import home_rules, rule_for, under_rule
 from feitian_sim.pangu.redundancy import Redundancy, Replication
-from feitian_sim.runtime.lint import KeyPath, LintContext, Problem, dotted
+from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
 
 _SPREAD: KeyPath = ("pangu", "spread")
 _READS = (("cluster",), _SPREAD, ("pangu", "replicas"), ("pangu", "redundancy"), ("pangu", "placement"))

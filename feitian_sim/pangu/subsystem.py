@@ -58,6 +58,7 @@ PANGU = Subsystem(
     description="The distributed file system.",
     lint="feitian_sim.pangu.lint:ERRORS",
     warnings="feitian_sim.pangu.lint:WARNINGS",
+    title="Pangu (storage)",
     build=_build,
     invariants="feitian_sim.pangu.invariants:invariants",
     needs=("nuwa",),
@@ -65,9 +66,7 @@ PANGU = Subsystem(
     quorums=("pangu.master",),
     decisions=lambda tables: describe_log_catch_ups("pangu.masters", tables),
     health=lambda cell: cell.inspect_health(),
-    degraded="feitian_sim.pangu.metrics.core:find_degraded",
-    limitations="feitian_sim.pangu.limitations:LIMITATIONS",
-    run_warnings="feitian_sim.pangu.metrics.core:warn_of_cold_caches",
+    diagnose="feitian_sim.pangu.diagnostics:diagnose",
     choices=(
         Choice(
             "pangu.placement", "placement", POLICIES, PlacementPolicy, ("prepare", "place", "place_many", "satisfied")
@@ -121,7 +120,6 @@ PANGU = Subsystem(
     ),
     load_metrics="pangu.*_latency_s pangu.goodput_per_s pangu.read_bytes_per_s pangu.write_bytes_per_s "
     "pangu.operations_failed_count",
-    timeline_metrics=(("chunks at risk", "pangu.time_at_risk_s"), ("re-replication", "pangu.restore_after_detection_s")),
     loads=(
         LoadKind(WriteLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
         LoadKind(ReadLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),

@@ -42,6 +42,7 @@ from feitian_sim.pangu.observer.replica_witness import ReplicaWitness
 from feitian_sim.pangu.observer.risk import RiskObserver
 from feitian_sim.pangu.observer.short_chunks import ShortChunkSampling
 from feitian_sim.pangu.observer.shortfall import ANY_READABLE, Minimum
+from feitian_sim.pangu.observer.usage_monitor import UsageMonitor
 from feitian_sim.pangu.operator import OPERATOR_PORT, Operator
 from feitian_sim.pangu.placement import PlacementPolicy, placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -125,6 +126,7 @@ class PanguCell:
         self._election = context.election(SERVICE, ELECTION, config.election.session)
         quorums = context.quorums[MASTER_ROLE]
         self.masters = Masters(self._master_servers(context.machines(MASTER_ROLE), quorums), quorums)
+        self._usage = UsageMonitor(datacenter, self.masters)
         self._repair_limits = RepairLimitMonitor(datacenter.network, self.masters, config)
         self.disk_use = DiskUse(datacenter.machines)
         beat = config.heartbeat
@@ -195,11 +197,15 @@ class PanguCell:
             for machine in self._datacenter.machines:
                 if view.alive[machine.index] and roster.mode(machine.index) == "in-service":
                     server, is_open = f"{CHUNK_SERVER_ROLE} on {machine.name}", bool(view.accepting[machine.index])
-                    yield Condition(server, "takes no new replicas", is_open, (machine.name,))
+                    yield Condition(server, "takes no new replicas", is_open, (machine.name,), code="server-excluded")
 
     def _leading_machine(self) -> str | None:
         machine = self.masters.machine
         return machine.name if machine is not None else None
+
+    def _update_monitors(self) -> None:
+        self._repair_limits.update()
+        self._usage.update()
 
     def _master_servers(self, machines: Sequence[Machine], quorums: Quorums) -> list[MasterServer]:
         """Create one master server per machine, all members of the same replicated log."""
@@ -218,7 +224,7 @@ class PanguCell:
             identities=self._identities,
             on_turn=lambda: self.heartbeats.review(),
             before_decision=lambda: self._active_master.catch_up(),
-            after_decision=lambda: self._repair_limits.update(),
+            after_decision=self._update_monitors,
         )
         return [
             MasterServer(self._sim, datacenter, self._kuafu, machine, number, parts)

@@ -20,6 +20,7 @@ from feitian_sim.report import series
 from feitian_sim.report.byte_rates import align_to_samples, copy_rate
 from feitian_sim.report.latency_samples import LatencySample, sample_latencies, trace_percentile
 from feitian_sim.report.machine_views import STATES, Changes, states
+from feitian_sim.report.redundancy_levels import trace_redundancy
 from feitian_sim.report.series import Floats
 from feitian_sim.report.stored_run import NotRecorded, StoredRun, failed
 
@@ -177,8 +178,8 @@ def _by_label(times_s: Column, labels: Column, values: Column) -> tuple[Floats, 
 
 
 def _storage(run: StoredRun) -> Iterator[Curves]:
-    at_s, levels = _by_label(*run.columns("pangu.redundancy", "time_s", "missing", "chunks"))
-    short = {f"{level} missing": y for level, y in levels.items() if level != "0" and y.any()}
+    at_s, levels = trace_redundancy(run.tables)
+    short = {f"{level} missing": chunks for level, chunks in levels.items()}
     is_coded = run.columns("pangu.space", "coded_bytes")[0].any()
     yield Curves(_SHORT_STRIPES if is_coded else _SHORT_CHUNKS, "", at_s, short)
     edges = align_to_samples(run.tables, _edges(run))
@@ -188,20 +189,6 @@ def _storage(run: StoredRun) -> Iterator[Curves]:
     if np.allclose(rates["read for repairs"], rates["repairs"]):
         del rates["read for repairs"]
     yield Curves("Repair traffic", "B/s", edges[:-1], {label: y for label, y in rates.items() if y.any()})
-
-
-def unseen_repairs_ratio(run: StoredRun) -> float:
-    """Return the share of chunk repairs that sampling missed: the previous sample showed full redundancy."""
-    try:
-        at_s, missing, chunks = run.columns("pangu.redundancy", "time_s", "missing", "chunks")
-        end_s, repaired = run.columns("pangu.repair", "time_s", "chunks")
-    except NotRecorded:
-        return 0.0
-    if not len(at_s) or not len(end_s):
-        return 0.0
-    last_sample_s = at_s[np.maximum(np.searchsorted(at_s, end_s) - 1, 0)]
-    is_seen = np.isin(last_sample_s, at_s[(missing > 0) & (chunks > 0)])
-    return float(repaired[~is_seen].sum() / repaired.sum())
 
 
 def _alarms(run: StoredRun) -> Iterator[Curves]:

@@ -1,32 +1,24 @@
-"""Draws the figures and the one-page report of a purchase plan from its ``decision.json``."""
+"""Draws the figures of a purchase plan from its ``decision.json``."""
 
 from __future__ import annotations
 
 import math
-import re
-from collections.abc import Sequence
-from pathlib import Path
 
 import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FuncFormatter, MaxNLocator
-from pydantic import ValidationError
 
-from feitian_sim.experiments.planning import text
-from feitian_sim.experiments.planning.document import DECISION_FILE, Decision, read_decision
+from feitian_sim.experiments.answer.goals import get_label
+from feitian_sim.experiments.planning.document import Decision
 from feitian_sim.experiments.planning.formulas import NINES
-from feitian_sim.experiments.planning.text import name_axis
-from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.report.axis_units import Scale, amount, scale_of
 from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, short_count
-from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, SeriesStyle, paper_style
 
 _PLAIN = Scale(1.0, "")
 _HEIGHT_IN = 1.75
-_NINES_TARGET = re.compile(rf"{re.escape(NINES)}\s*>=?\s*(\d+(?:\.\d+)?)")
 
 
 def capacity(document: Decision) -> Drawing | Omitted:
@@ -46,7 +38,7 @@ def capacity(document: Decision) -> Drawing | Omitted:
         panel = builder.panel("capacity", _PLAIN, scale, "data")
         panel.line("usable capacity", Series(times, usable), CYCLE[0], steps=True)
         panel.line("demand", Series(smooth, demand), CYCLE[1])
-        for start, units in text.purchases(document).items():
+        for start, units in document.orders.items():
             corner = (start, usable[np.searchsorted(times, start)] / scale.factor)
             panel.axes.annotate(f"+{units}", corner, (2, 2), textcoords="offset points", color=CYCLE[0].colour)
         panel.axes.set(xlabel="years from today", xlim=(0, times[-1]), ylim=(0, 1.15 * top / scale.factor))
@@ -85,9 +77,10 @@ def cost(document: Decision) -> Drawing | Omitted:
                     builder.mark("recommended", Line2D([], [], linestyle="none", **{**RING, "markersize": 7}))
         if not panel.axes.containers:
             return Omitted("no candidate has both a price and a finite number of nines")
-        for target in _NINES_TARGET.findall("\n".join(document.requirements)):
-            line = panel.axes.axhline(float(target), color=MARK_GREY, linestyle=DASHED, linewidth=0.7)
-            builder.mark(f"required: {target}", line)
+        findings = (finding for variant in document.variants for tried in variant.evaluated for finding in tried.findings)
+        for target in sorted({finding.limit for finding in findings if finding.metric == NINES and finding.limit}):
+            line = panel.axes.axhline(target, color=MARK_GREY, linestyle=DASHED, linewidth=0.7)
+            builder.mark(f"required: {target:g}", line)
         panel.axes.set_xlabel("purchase price (USD)")
         panel.axes.xaxis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
         panel.axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 5, 10]))
@@ -115,7 +108,7 @@ def binding(document: Decision) -> Drawing | Omitted:
     values = [estimate.value for _, _, estimate in points]
     scale, builder, colour = scale_of(bound.unit, max(values)), FigureBuilder([_HEIGHT_IN]), CYCLE[0].colour
     with paper_style():
-        panel = builder.panel("binding", _PLAIN, scale, name_axis(bound.metric))
+        panel = builder.panel("binding", _PLAIN, scale, get_label(bound.metric))
         for found, verdict, estimate in points:
             row = np.array([found.units, estimate.value, estimate.low, estimate.high], dtype=float)
             builder.note(panel, variant.name, Series(*row[:, None]))
@@ -141,39 +134,3 @@ def binding(document: Decision) -> Drawing | Omitted:
 
 
 FIGURES = {"capacity": capacity, "cost": cost, "binding": binding}
-
-
-def _read(folder: Path) -> Decision:
-    try:
-        return read_decision(folder)
-    except ValidationError as error:
-        first = error.errors()[0]
-        where = ".".join(map(str, first["loc"])) or "the file"
-        raise EnvironmentFailure(
-            f"{folder / DECISION_FILE} is damaged or from another version ({where}: {first['msg']}): "
-            "run `feitian plan` again"
-        ) from error
-
-
-def drawings(folder: Path) -> list[Drawing]:
-    """Return all figures that have data. Raise EnvironmentFailure if ``decision.json`` is not valid."""
-    document = _read(folder)
-    return [figure for figure in (draw(document) for draw in FIGURES.values()) if not isinstance(figure, Omitted)]
-
-
-def page(folder: Path, drawn: Sequence[Drawing]) -> str:
-    """Return the content of report.html."""
-    document = _read(folder)
-    return filled(
-        "decision.html.j2",
-        document=document,
-        risks=text.risk_lines(document.risks) if document.risks else [],
-        answer=text.recommendation(document),
-        options=text.decision_table(document),
-        remarks=text.variant_remarks(document),
-        prices=text.price_lines(document),
-        schedule=text.schedule_table(document),
-        sensitivity=text.sensitivity_lines(document),
-        quantity=format_quantity,
-        figures=[shown_figure(figure) for figure in drawn],
-    )

@@ -1,4 +1,4 @@
-"""Draws the figures and page of a durability study from its ``durability.json``.
+"""Draws the figures of a durability study from its ``durability.json``.
 
 The figures show the Pareto front and compare the three estimation methods.
 """
@@ -13,17 +13,9 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.experiments.durability.formatting import (
-    METHODS,
-    answer_lines,
-    format_cell,
-    format_samples,
-    remarks,
-    table_rows,
-)
+from feitian_sim.experiments.durability.methods import NAMES
 from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, Panel
-from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.plots import Plotter
 from feitian_sim.report.run_data import read_document
 from feitian_sim.report.series import Series
@@ -127,7 +119,7 @@ def methods(document: Part) -> Drawing | Omitted:
     with paper_style():
         panel = builder.panel("methods", _PLAIN, _PLAIN, "")
         panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7)
-        for place, (method, name) in enumerate(METHODS.items()):
+        for place, (method, name) in enumerate(NAMES.items()):
             series_style: dict[str, Any] = {
                 "color": CYCLE[place].colour,
                 "marker": MARKERS[place],
@@ -165,43 +157,3 @@ FIGURES = {"pareto": pareto, "methods": methods}
 def create_plotter(folder: Path) -> Plotter:
     """Return what draws the figures of a results folder by name."""
     return Plotter(FIGURES, read_document(folder / DOCUMENT))
-
-
-def drawings(folder: Path) -> list[Drawing]:
-    """All figures that have data."""
-    document = read_document(folder / DOCUMENT)
-    return [figure for figure in (draw(document) for draw in FIGURES.values()) if not isinstance(figure, Omitted)]
-
-
-def page(folder: Path, drawn: Sequence[Drawing]) -> str:
-    """The content of report.html."""
-    document = read_document(folder / DOCUMENT)
-    of_losses = [
-        definition for definition in document["metrics"] if definition["name"] in (_NINES, _ANY, "durability.lost_bytes")
-    ]
-    checks = [
-        {
-            "variant": variant["label"],
-            "method": METHODS[name] + (" (the answer)" if name == variant["method"] else ""),
-            "cells": [
-                *(format_cell(metric, found["figures"], found["left_out"]) for metric in of_losses),
-                format_samples(found),
-            ],
-            "remark": f"rejected: {found['rejection_reason']}"
-            if found["rejection_reason"]
-            else found["left_out"] and f"leaves out {found['left_out']}",
-        }
-        for variant in document["variants"]
-        for name, found in variant["methods"].items()
-    ]
-    return filled(
-        "durability.html.j2",
-        document=document,
-        rows=table_rows(document),
-        remarks=remarks(document),
-        answer=answer_lines(document),
-        of_losses=of_losses,
-        checks=checks,
-        figures=[shown_figure(figure) for figure in drawn],
-        scenario=(folder / "scenario.resolved.yaml").read_text(encoding="utf-8"),
-    )

@@ -33,7 +33,17 @@ from feitian_sim.kernel.metric import Column
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import CHOSEN_WINDOW_S, Scale
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import COLUMN_IN, FORMATS, MARK_GREY, PAGE_IN, SeriesStyle, image, paper_style
+from feitian_sim.report.style import (
+    BASELINE_GREY,
+    COLUMN_IN,
+    FORMATS,
+    MARK_GREY,
+    PAGE_IN,
+    SOLID,
+    SeriesStyle,
+    image,
+    paper_style,
+)
 
 #: Height of one row of a legend.
 _LEGEND_ROW_IN = 0.135
@@ -122,6 +132,7 @@ class Panel:
         self.builder, self.axes, self.name = builder, axes, name
         self.x_scale, self.y_scale = x_scale, y_scale
         self.entries: dict[str, Artist] = {}
+        self.curves: list[Line2D] = []
         #: Minimum number of series for a legend: a single series is explained by the label of its axis.
         self.min_named = 2
         axes.set_ylabel(f"{y_label}{builder.label_break}({y_scale.unit})" if y_scale.unit else y_label)
@@ -154,6 +165,7 @@ class Panel:
             label=label,
         )
         self.entries.setdefault(label, line)
+        self.curves.append(line)
         if series.low is not None and series.high is not None:
             factor = (self.x_scale if spread == "x-band" else self.y_scale).factor
             low, high = series.low / factor, series.high / factor
@@ -229,6 +241,13 @@ class Panel:
             x, y = np.asarray(line.get_xydata(), dtype=np.float64).T
             if not np.any((x < left) | (x > right) | (y < bottom) | (y > top + 1e-6)):
                 line.set_clip_on(False)
+
+    def make_single_curve_solid(self) -> None:
+        """Remove the dashes of the only curve and of its fault-free baseline: there is nothing to tell apart."""
+        lines = [curve for curve in self.curves if curve.get_linestyle() != "None"]
+        if sum(line.get_color() != BASELINE_GREY for line in lines) == 1:
+            for line in lines:
+                line.set_linestyle(SOLID)
 
     def legend(self, lift_points: float) -> int:
         """Draw the legend ``lift_points`` above the panel; returns the number of its rows."""
@@ -353,6 +372,8 @@ class FigureBuilder:
         drawing.name, drawing.title, drawing.caption, drawing.rows = name, title, caption, tuple(self._rows)
         with paper_style():
             for panel in self.panels:
+                if not any(curve.get_label() in self._marks for curve in panel.curves):
+                    panel.make_single_curve_solid()
                 panel.limit_axes([row for row in self._rows if row[0] == panel.name])
             marks_points = 1.0 + MARK_ROW_POINTS * self.mark_rows if self.mark_rows else 0.0
             for panel in self.panels if drawing.host else ():

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from typing import TypeVar
 
 from feitian_sim.experiments.answer.shown_metrics import part_of
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.incident import Effect
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES, SUBJECTS
 from feitian_sim.report.run_data import RunData
@@ -14,6 +17,7 @@ from feitian_sim.report.style import COLUMN_IN, DRAWN
 
 #: A subsystem that the scenario focuses on gets this many figures for each figure of any other subsystem.
 _HEAD_START = 2
+_T = TypeVar("_T")
 
 
 @dataclass(frozen=True)
@@ -40,11 +44,25 @@ def gallery(data: RunData, width_in: float = COLUMN_IN, baseline: bool = True) -
     return Gallery(tuple(drawings), omitted)
 
 
+def draw_at_fixed_width(
+    figures: Mapping[str, Callable[[_T], Drawing | Omitted]], document: _T, width_in: float | None
+) -> Gallery:
+    """Draw every figure of a document that has data. Raises ScenarioError if a width is requested."""
+    if width_in is not None:
+        raise ScenarioError("the figures of this kind of study have a fixed width: leave out --width")
+    drawn = {name: draw(document) for name, draw in figures.items()}
+    return Gallery(
+        tuple(figure for figure in drawn.values() if isinstance(figure, Drawing)),
+        {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)},
+    )
+
+
 def by_relevance(drawings: Sequence[Drawing], data: RunData) -> list[Drawing]:
     """Sort figures by relevance: the fault's effects by layer, then the subsystems the scenario focuses on.
 
     A scenario focuses on the subsystems that ``show:`` and ``expect:`` name. Figures of different subsystems are
-    interleaved, so that no single subsystem fills the page.
+    interleaved, so that no single subsystem fills the page. After a storage failure, recovery and throughput come first,
+    unless the scenario focuses only on other subsystems, or a service was down.
     """
     names = (*(data.scenario.get("show") or ()), *(expectation.text for expectation in data.expectations))
     focus = {"faults", *(part_of(name.strip()) for name in names)}
@@ -54,4 +72,7 @@ def by_relevance(drawings: Sequence[Drawing], data: RunData) -> list[Drawing]:
         for place, (subject, figures) in enumerate(SUBJECTS.items())
         for turn, name in enumerate(name for name in figures if name in drawn)
     }
+    effects = {link.effect for link in data.answer.timeline}
+    if {Effect.FAULT, Effect.AT_RISK} <= effects and Effect.OUTAGE not in effects and ("pangu" in focus or not names):
+        rank |= {"recovery": (-2, 0), "throughput": (-1, 0)}
     return sorted(drawings, key=lambda drawing: rank[drawing.name])

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
-from feitian_sim.experiments.answer.phases import Window, fault_windows, missing_over_time
+from feitian_sim.experiments.answer.phases import Window, fault_windows
 from feitian_sim.experiments.answer.requests import collect_loads, measure_durations, measure_rate
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.runs.run_folder import stored_tables
@@ -18,6 +18,7 @@ from feitian_sim.report.axis_units import CHOSEN_WINDOW_S, round_window_s
 from feitian_sim.report.byte_rates import align_to_samples, operation_rate
 from feitian_sim.report.figures import plugin_metrics
 from feitian_sim.report.figures.operations import step_series
+from feitian_sim.report.redundancy_levels import trace_redundancy
 from feitian_sim.report.run_data import read_document
 from feitian_sim.report.series import Floats, Series, add_sampling_error, counts, edges, held, window_largest
 
@@ -90,9 +91,9 @@ def reduce_run(run: Tables, request_kinds: Sequence[str]) -> RunCurves:
     for metric, fact in _DURATIONS.items():
         if run.count(fact) and (sample := measure_durations(metric, run)) is not None:
             curves.durations[metric] = Quantiles.of(sample)
-    if missing := missing_over_time(run):
-        fine = edges(run.duration_s, round_window_s(run.duration_s, _LEVEL_WINDOWS))
-        curves.missing["chunks"] = step_series(fine, [np.fmax(window_largest(*missing, fine), held(*missing, fine[:-1]))])
+    levels = trace_redundancy(run)
+    if len(levels.times_s):
+        curves.missing["chunks"] = _reduce_steps(levels.times_s, levels.total, curves)
     usage = run.columns("fuxi.usage")
     # By the totals: short jobs may fall between all samples.
     for resource in dict.fromkeys(usage["resource"][usage["wanted_seconds"] > 0]) if usage else ():
@@ -106,6 +107,17 @@ def reduce_run(run: Tables, request_kinds: Sequence[str]) -> RunCurves:
     for name, values in plugin_metrics.measure_windows(run, windows).items():
         curves.recorded[name] = step_series(windows, [values])
     return curves
+
+
+def _reduce_steps(times_s: Floats, values: Floats, curves: RunCurves) -> Series:
+    """Return the steps of a curve, or else its maximum in windows. These start at the faults, unless there are many."""
+    starts_s = times_s[np.diff(values, prepend=0) != 0]
+    if len(starts_s) > _LEVEL_WINDOWS:
+        faults_s = np.unique([fault.start_s for fault in curves.faults])
+        windows = np.linspace(starts_s[0], starts_s[-1], _LEVEL_WINDOWS)
+        starts_s = windows if len(faults_s) > _LEVEL_WINDOWS else np.union1d(windows, faults_s)
+    steps_s = np.union1d(starts_s[starts_s < curves.duration_s], [0.0, curves.duration_s])
+    return step_series(steps_s, [np.fmax(window_largest(times_s, values, steps_s), held(times_s, values, steps_s[:-1]))])
 
 
 def _add_loads(curves: RunCurves, run: Tables, request_kinds: Sequence[str], windows: Floats) -> None:

@@ -51,7 +51,8 @@ _METRICS: _Figures = {
     "scaling": lambda variants, layout: scaling.draw(variants.folder, layout.width_in or COLUMN_IN),
     "sweep": sweep_figure.draw,
 }
-#: The figures of each kind of study, in the order of its page.
+_MAIN_FIGURE = "recovery"
+#: The figures of each kind of study, in the order in which they follow the main one.
 FIGURES: Mapping[str, _Figures] = {
     "find": _METRICS,
     "sweep": {**_METRICS, **OVERLAYS},
@@ -68,7 +69,8 @@ FIGURES: Mapping[str, _Figures] = {
 def draw_study(kind: str, folder: Path, width_in: float | None = None) -> Gallery:
     """Draw every figure of a kind of study that has data."""
     variants = comparison.Compared(folder)
-    drawn = {name: draw(variants, Layout(width_in)) for name, draw in FIGURES[kind].items()}
+    names = sorted(FIGURES[kind], key=lambda name: name != _MAIN_FIGURE)
+    drawn = {name: FIGURES[kind][name](variants, Layout(width_in)) for name in names}
     return Gallery(
         tuple(figure for figure in drawn.values() if isinstance(figure, Drawing)),
         {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)},

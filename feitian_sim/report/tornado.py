@@ -9,9 +9,9 @@ from matplotlib.patches import Patch
 
 from feitian_sim.experiments.sensitivity.effects import MIN_SIZE
 from feitian_sim.experiments.sensitivity.findings import Effect, Findings
-from feitian_sim.experiments.sensitivity.settings import YOURS
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.experiments.sensitivity.text import format_change
+from feitian_sim.experiments.settings import YOURS
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.gallery import Gallery

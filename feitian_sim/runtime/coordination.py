@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.diagnostic import Diagnostic
 from feitian_sim.nuwa import metrics
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.nuwa.results import SERVER_ERRORS
 from feitian_sim.replog import metrics as log_metrics
 from feitian_sim.runtime.decisions import describe_log_catch_ups
-from feitian_sim.runtime.health import inspect_log
-from feitian_sim.runtime.limitations import Limitation, MeasuredRun
+from feitian_sim.runtime.health import diagnose_loss, inspect_log
+from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
+from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import ComponentKind, Number, Subsystem, log_window, one_per_rack, quorum_choice
 
 if TYPE_CHECKING:
@@ -53,7 +56,7 @@ _EXPIRIES = "nuwa.session_expiry_s.* nuwa.sessions_expired_count nuwa.locks_lost
 
 
 def _list_session_timeouts_s(run: MeasuredRun) -> list[float]:
-    default_ns = (run.scenario.nuwa or NuwaConfig()).session
+    default_ns = run.config(NuwaConfig).session
     loads = [load for load in run.scenario.load if load.kind in ("nuwa", "nuwa-history", "lock")]
     return [(getattr(load, "session", None) or default_ns) / SECOND for load in loads]
 
@@ -69,44 +72,51 @@ def _outlasts_a_session(run: MeasuredRun) -> bool:
     return any(pause_s > 2 / 3 * timeout_s for timeout_s in _list_session_timeouts_s(run))
 
 
-_LIMITATIONS = (
+LIMITATIONS = (
     Limitation(
         "lease-outage",
         _EXPIRIES,
-        "sessions expire sooner than etcd's leases, which outlast an outage: Nuwa's clients give up",
+        "sessions expire sooner than in etcd: Nuwa's clients give them up during a long outage",
         lambda run: _expires_after_an_election(run) and _outlasts_a_session(run),
         factor=10,
     ),
     Limitation(
         "lease-extension",
         _EXPIRIES,
-        "sessions expire sooner than etcd's leases, which a failover extends (nuwa.extends_sessions)",
+        "sessions expire sooner than in etcd, where a new leader extends them: see nuwa.extends_sessions",
         lambda run: (
             _expires_after_an_election(run)
             and not _outlasts_a_session(run)
-            and not (run.scenario.nuwa or NuwaConfig()).extends_sessions
+            and not run.config(NuwaConfig).extends_sessions
         ),
         factor=3,
     ),
     Limitation(
         "nuwa-log-disk",
         "nuwa.write_latency_s.* nuwa.writes_per_s",
-        "Nuwa's writes wait for a hard disk; etcd and ZooKeeper usually log to SSDs (nuwa.log.nvram)",
-        lambda run: not (run.has_only_ssds or (run.scenario.nuwa or NuwaConfig()).log.nvram),
+        "writes to Nuwa wait for a hard disk, whereas etcd and ZooKeeper usually have SSDs: see nuwa.log.nvram",
+        lambda run: not (run.has_only_ssds or run.config(NuwaConfig).log.nvram),
         factor=10,
     ),
 )
+
+
+def _diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
+    yield from diagnose_loss(run, "nuwa.acknowledged_lost_count", "Nuwa", "acknowledged write")
+    yield from diagnose_limitations(run, LIMITATIONS)
+
 
 NUWA = Subsystem(
     name="nuwa",
     config=NuwaConfig,
     description="The coordination service; default: with its defaults where Pangu or Fuxi is, else none.",
+    title="Nuwa (coordination)",
     build=build,
     invariants="feitian_sim.nuwa.invariants:invariants",
     roles={ROLE: one_per_rack("servers", place=1, has_first_leader=True)},
     quorums=(ROLE,),
     resources=(
-        ResourceType("nuwa_apply", "Nuwa's apply thread", "nuwa.apply_cpu", direction="lower"),
+        ResourceType("nuwa_apply", "Nuwa's apply thread", "nuwa.apply_cpu"),
         log_window("nuwa", "Nuwa log"),
     ),
     load_limits="feitian_sim.runtime.coordination_limits:LOAD_LIMITS",
@@ -126,7 +136,7 @@ NUWA = Subsystem(
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     is_failure="feitian_sim.nuwa.metrics:is_failure",
     load_metrics="nuwa.*_latency_s nuwa.reads_per_s nuwa.writes_per_s",
-    limitations=_LIMITATIONS,
+    diagnose=_diagnose,
     invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     error_codes=SERVER_ERRORS,
     error_codes_in="feitian_sim.nuwa.messages:error_codes_in",

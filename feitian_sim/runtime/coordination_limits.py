@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import MeteredRun, ServiceCost, Wait, list_log_costs, lowering, raising
+from feitian_sim.runtime.load_limits import ServiceCost, Wait, list_log_costs
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
-def _measure_lock_waits(run: MeteredRun) -> float:
+def _measure_lock_waits(run: MeasuredRun) -> float:
     # A client also waits for a free lock, while Nuwa records the request: only locks that are mostly held limit.
     held = run.tables.settled("nuwa.lock_held")
     if not held or not len(held["lock"]):
@@ -17,8 +18,8 @@ def _measure_lock_waits(run: MeteredRun) -> float:
 
 
 LOAD_LIMITS = (
-    ServiceCost("nuwa.read", "Nuwa's CPU for reads", lowering("nuwa.read_cpu"), "cpu"),
-    ServiceCost("nuwa.write", "Nuwa's CPU for writes", lowering("nuwa.write_cpu"), "cpu"),
+    ServiceCost("nuwa.read", "Nuwa's CPU for reads", ("nuwa.read_cpu",), "cpu"),
+    ServiceCost("nuwa.write", "Nuwa's CPU for writes", ("nuwa.write_cpu",), "cpu"),
     *list_log_costs("nuwa", "Nuwa's CPU", members_key="servers"),
-    Wait("locks", raising("load.lock.locks") + lowering("load.lock.hold"), _measure_lock_waits, "of the time held"),
+    Wait("locks", ("load.lock.locks", "load.lock.hold"), _measure_lock_waits, "of the time held"),
 )

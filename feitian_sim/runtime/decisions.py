@@ -11,6 +11,17 @@ from feitian_sim.kernel.number_format import counted, format_quantity, format_se
 from feitian_sim.kernel.phrases import format_list
 
 
+@dataclass(frozen=True, slots=True)
+class Action:
+    """A decision that can be the subject of a run, and so is a row of its timeline."""
+
+    #: What follows the name of the system in a sentence, such as ``scales shop from 2 to 4 instances``.
+    text: str
+    start_s: float
+    #: None if it was still in force when the run ended.
+    end_s: float | None
+
+
 def iterate_facts(tables: Tables, kind: str, /, **values: object) -> Iterator[SimpleNamespace]:
     """Yield the facts of a kind that have these values, with their columns as attributes. For short tables."""
     columns = rows(tables.columns(kind), **values)

@@ -6,16 +6,22 @@ and the summary of every run lists those that are not met at its end.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from feitian_sim.kernel import Fact, fact
+from feitian_sim.kernel import SECOND, Stalled
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded, create_warning
+from feitian_sim.kernel.number_format import counted, format_seconds
+from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.subsystem import Subsystem, every_server
 
 if TYPE_CHECKING:
-    from feitian_sim.kernel.metric import Tables
     from feitian_sim.replog import Group
     from feitian_sim.runtime.cell_context import CellContext
+
+#: The weights of diagnostics: lost data comes first, and then data that could not be read.
+LOSS_WEIGHT = 3.0
+UNREADABLE_WEIGHT = 2.0
 
 
 class Condition(NamedTuple):
@@ -33,36 +39,36 @@ class Condition(NamedTuple):
     machines: tuple[str, ...] = ()
     backlog: int = 0
     progress: int = 0
-
-
-@fact("run.degraded", canonical=False)
-class Degraded(Fact):
-    """At the end of the run, ``subject`` of the subsystem ``part`` has the ``problem``."""
-
-    part: str
-    subject: str
-    problem: str
+    #: The code of its diagnostic, if a run ends without it.
+    code: str = "unhealthy"
+    #: Whether it is only a stopped server, without which the service works and which no protocol replaces.
+    is_tolerated: bool = False
 
 
 def inspect_log(role: str, group: Group) -> Iterator[Condition]:
     """Yield the conditions of a replicated log: it has a leader (required by RG2), and each member runs and keeps up."""
     leader = max((log for log in group.running.values() if log.is_leader), key=lambda log: log.epoch, default=None)
-    yield Condition(role, "has no leader", leader is not None)
+    yield Condition(role, "has no leader", leader is not None, code="no-leader")
     if leader is None:
         return
     for number in leader.replica.members:
         machine = group.machine_of(number)
         subject, member = f"{role} on {machine}", group.running.get(number)
-        yield Condition(subject, "is down", member is not None)
+        yield Condition(subject, "is down", member is not None, code="member-down", is_tolerated=True)
         if member is not None and member.ready:
             yield Condition(
-                subject, "has lost its log and does not vote until the member is replaced", member.replica.is_voter
+                subject,
+                "has lost its log and does not vote until the member is replaced",
+                member.replica.is_voter,
+                code="log-lost",
             )
-            yield Condition(subject, "cannot write to its disk", member.has_working_disk)
+            yield Condition(subject, "cannot write to its disk", member.has_working_disk, code="log-disk-failed")
         if member is not None:
             backlog = max(0, leader.applied - member.applied)
             keeps_up = member.is_up_to_date and backlog <= leader.replica.max_follower_lag
-            yield Condition(subject, "is behind its leader", keeps_up, (machine, leader.machine.name), backlog)
+            yield Condition(
+                subject, "is behind its leader", keeps_up, (machine, leader.machine.name), backlog, code="member-behind"
+            )
 
 
 def inspect_roles(context: CellContext, subsystem: Subsystem) -> Iterator[Condition]:
@@ -72,17 +78,41 @@ def inspect_roles(context: CellContext, subsystem: Subsystem) -> Iterator[Condit
         running = sum(daemon.alive for daemon in daemons)
         if not daemons or role in subsystem.quorums:
             continue
-        yield Condition(role, "is down", running > 0)
+        yield Condition(role, "is down", running > 0, code="role-down")
         if running and role in subsystem.elected and placement is not every_server:
-            yield Condition(role, "has no leader", role not in context.leaders or context.leaders[role]() is not None)
-            yield Condition(role, "has no standby", running >= min(2, len(daemons)))
+            has_leader = role not in context.leaders or context.leaders[role]() is not None
+            yield Condition(role, "has no leader", has_leader, code="no-leader")
+            yield Condition(
+                role, "has no standby", running >= min(2, len(daemons)), code="no-standby", is_tolerated=has_leader
+            )
 
 
-def format_degraded(tables: Tables) -> Iterator[str]:
-    """Yield a phrase for each kind of problem, which names its first subject and counts the others."""
-    subjects: dict[tuple[str, str], list[str]] = {}
-    columns = (tables.column(Degraded.kind, name).tolist() for name in ("part", "subject", "problem"))
-    for part, subject, problem in zip(*columns, strict=True):
-        subjects.setdefault((part, problem), []).append(subject)
-    for (_, problem), (first, *others) in subjects.items():
-        yield f"{first} {problem}" + (f" (and {len(others):,} more)" if others else "")
+def diagnose_conditions(conditions: Iterable[tuple[str, Condition]]) -> Iterator[Diagnostic]:
+    """Yield a diagnostic for each kind of unmet condition. Each condition comes with the name of its subsystem."""
+    unmet: dict[tuple[str, str], list[Condition]] = {}
+    for subsystem, condition in conditions:
+        if not condition.is_met:
+            unmet.setdefault((subsystem, condition.code), []).append(condition)
+    for (subsystem, code), (first, *others) in unmet.items():
+        message = f"{first.subject} {first.problem}"
+        if others:
+            message += f" (and {len(others):,} more)"
+        if first.is_tolerated:
+            message = f"{message} at the end, which is tolerated"
+            yield Diagnostic(code=code, severity=Severity.NOTE, message=message, subject=subsystem)
+        else:
+            yield create_degraded(code, f"at the end, {message}", subject=subsystem)
+
+
+def diagnose_loss(run: MeasuredRun, metric: str, system: str, noun: str) -> Iterator[Diagnostic]:
+    """Yield a diagnostic if ``metric``, which counts what ``system`` has lost, is above zero."""
+    if count := round(run.value(metric)):
+        yield create_degraded("data-lost", f"{system} lost {counted(count, noun)}", subject=metric, weight=LOSS_WEIGHT)
+
+
+def diagnose_stalls(run: MeasuredRun, stalls: Iterable[Stalled]) -> Iterator[Diagnostic]:
+    """Yield a warning for each kind of stalled work."""
+    for stall in stalls:
+        lasted = format_seconds(run.tables.duration_s - stall.since_ns / SECOND)
+        message = f"{stall.part}: {stall.count} {stall.what} had made no progress for {lasted} at the end: {stall.reason}"
+        yield create_warning("stalled", message, subject=stall.part)

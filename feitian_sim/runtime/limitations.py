@@ -1,18 +1,18 @@
 """Known limitations of the model, with the conditions under which they affect a run's results.
 
-Each is a row of ``docs/explanation/limitations.md``. A subsystem declares its own in ``Subsystem.limitations``; those
+Each is a row of ``docs/explanation/limitations.md``. A subsystem notes its own in ``Subsystem.diagnose``; those
 here concern the hardware or several subsystems. A note is no warning: the scenario is fine, but the model is known to
 differ from a real system there. All thresholds are own choices.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
-from typing import Any
 
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 #: A resource counts as busy above the first utilisation, and as saturated above the second.
 BUSY, SATURATED = 0.5, 0.8
@@ -22,49 +22,10 @@ MATERIAL_FACTOR = 1.25
 _RETRANSMISSION_S = 0.2
 _ERASURE_S = 0.005
 LINKS = ("nic", "uplink", "core", "zone_link", "fabric", "client_nic", "client_uplink")
-#: A disk that seeks for less is an SSD, in nanoseconds.
-_MAX_SSD_SEEK_NS = 1_000_000
 #: The bytes of heartbeats that a server sends and receives each second, as an order of magnitude.
 _HEARTBEAT_BYTES_PER_S = 1_000
 #: From this number of servers, their heartbeats take a noticeable share of a master's core.
 _MANY_SERVERS = 2_000
-
-
-@dataclass(frozen=True, slots=True)
-class MeasuredRun:
-    """A :class:`~feitian_sim.scenario.Scenario`, and the metric values of one of its runs by name."""
-
-    scenario: Any
-    values: Mapping[str, float]
-    #: Returns a new object of the policy at a key such as ``pangu.placement``; None if it is unknown.
-    create_policy: Callable[[str], Any]
-
-    def value(self, name: str) -> float:
-        """Return the value of a metric, or 0 if the run has not measured it."""
-        return self.values.get(name, 0.0)
-
-    def utilization(self, *resource_types: str) -> float:
-        """Return the mean utilisation, in [0, 1], of the busiest resource of these types."""
-        return max(self.value(f"hardware.busiest_{name}_ratio") for name in resource_types)
-
-    @property
-    def duration_s(self) -> float:
-        """The duration of a run."""
-        return float(self.scenario.duration / SECOND)
-
-    @property
-    def zone_round_trip_s(self) -> float:
-        """The longest time that crossing zones adds to a round trip; 0 without zones."""
-        zones = self.scenario.cluster.zones
-        if zones is None:
-            return 0.0
-        return float(2 * max([zones.latency, *(pair.latency for pair in zones.pairs)]) / SECOND)
-
-    @property
-    def has_only_ssds(self) -> bool:
-        """Whether no server has a hard disk."""
-        kinds = self.scenario.cluster.kinds
-        return all(disk.seek < _MAX_SSD_SEEK_NS for kind in kinds for disk in kind.machine.disk_configs)
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,6 +50,19 @@ class Limitation:
             return {}
         factors = {name: self.factor(run, run.values[name]) if callable(self.factor) else self.factor for name in names}
         return {name: factor for name, factor in factors.items() if factor >= MATERIAL_FACTOR}
+
+
+def diagnose_limitations(run: MeasuredRun, limitations: Iterable[Limitation]) -> Iterator[Diagnostic]:
+    """Yield a note for each of the limitations that can change a value of the run materially."""
+    for limitation in limitations:
+        if factors := limitation.find_affected(run):
+            yield Diagnostic(
+                code=limitation.name,
+                severity=Severity.NOTE,
+                message=limitation.note,
+                metrics=tuple(sorted(factors)),
+                weight=float(max(factors.values())),
+            )
 
 
 def select_names(names: Iterable[str], patterns: str) -> list[str]:
@@ -125,47 +99,49 @@ GENERAL = (
         "rpc-threads",
         "*_latency_s.* *.latency_s.* *operations_per_s *.goodput_per_s "
         "kuafu.rpc_per_s nuwa.reads_per_s nuwa.writes_per_s",
-        "requests are optimistic: the cores are busy, but RPC threads do not compete for them",
+        "real requests would be slower: the cores are busy, but simulated requests do not wait for them",
         lambda run: run.utilization("cpu") > BUSY and run.utilization("proxy", "rpc_server") > BUSY / 2,
         factor=lambda run, _: 1 + run.utilization("proxy", "rpc_server"),
     ),
     Limitation(
         "cpu-costs",
         "*operations_per_s *.goodput_per_s nuwa.reads_per_s nuwa.writes_per_s rds.transactions_per_s",
-        "this rate rests on CPU costs, which vary widely by product and processor: fit yours",
+        "this rate rests on assumed CPU costs of requests, which vary widely: measure your own",
         lambda run: run.utilization("proxy", "nuwa_apply", "ots_worker", "rds_vcpu") > SATURATED,
         factor=3,
     ),
     Limitation(
         "congestion",
         "*latency_s.p99* *latency_s.max",
-        "tail latency is optimistic: a saturated link or SSD has no packet loss or GC pauses",
+        "the slowest requests would really take longer: a saturated link loses packets and a saturated SSD pauses, "
+        "which is not simulated",
         lambda run: run.utilization(*LINKS) > SATURATED or (run.utilization("disk") > SATURATED and run.has_only_ssds),
         factor=_weigh_congestion,
     ),
     Limitation(
         "heartbeat-traffic",
         "hardware.cross_zone_*",
-        "traffic between zones is too low: elided heartbeats, which are as much, are not counted",
+        "real traffic between zones would be higher: routine heartbeats are not counted",
         _has_mostly_heartbeats,
     ),
     Limitation(
         "client-zone",
         "*_latency_s.* *.latency_s.*",
-        "latency omits some zones: a load's few clients are in the first (clients_on, first_leader)",
+        "latency is measured from some zones only, because a load has fewer clients than there are zones: choose "
+        "their zone with clients_on",
         _has_zones_without_clients,
         factor=lambda run, latency_s: weigh_delay(run.zone_round_trip_s, latency_s),
     ),
     Limitation(
         "heartbeat-load",
         "hardware.busiest_cpu_ratio hardware.busiest_rpc_server_ratio hardware.busiest_scheduler_ratio fuxi.decision_*",
-        "the load on masters is optimistic: the elided heartbeats of these many servers cost nothing",
+        "real masters would be busier: the heartbeats of this many servers cost them nothing here",
         lambda run: run.scenario.cluster.server_count >= _MANY_SERVERS,
     ),
     Limitation(
         "gpu-energy",
         "*energy_kwh*",
-        "energy is too low: GPUs are left out",
+        "real energy use would be higher: GPUs are not counted",
         lambda run: any(kind.machine.gpus for kind in run.scenario.cluster.kinds),
         factor=5,
     ),

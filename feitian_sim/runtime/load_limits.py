@@ -1,65 +1,14 @@
 """The types with which a subsystem declares where its requests spend time, and the costs of hardware and RPC.
 
-``docs/explanation/bottlenecks.md`` describes how the limit of a load is chosen from these and from the resources.
+``docs/explanation/bottlenecks.md`` describes how a report shows these and the resources.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
-from functools import cached_property
+from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
-from feitian_sim.hardware.facts import Metered
-from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.remedy import Remedy
-
-
-@dataclass(frozen=True)
-class MeteredRun:
-    """A :class:`~feitian_sim.scenario.Scenario`, and the metric values and the facts of its run."""
-
-    scenario: Any
-    values: Mapping[str, float]
-    tables: Tables
-
-    @cached_property
-    def _totals(self) -> dict[tuple[str, str], float]:
-        facts = self.tables.columns(Metered.kind)
-        if not facts:
-            return {}
-        return dict(zip(zip(facts["meter"], facts["resource"], strict=True), facts["total"].tolist(), strict=True))
-
-    def read_meter(self, meter: str, resource: str = "") -> float:
-        """Return a total of :class:`~feitian_sim.hardware.facts.Metered`, or 0 if there is none."""
-        return self._totals.get((meter, resource), 0.0)
-
-    def sum_durations_s(self, metric: str) -> float:
-        """Return the sum of the sample of a metric of durations."""
-        return self.values.get(f"{metric}.mean", 0.0) * self.values.get(f"{metric}.count", 0.0)
-
-    @cached_property
-    def request_s(self) -> float:
-        """The time for which the loads' requests were in flight, summed over them; 0 if it is unknown."""
-        if self.scenario.is_batched:
-            return self.sum_durations_s("pangu.read_latency_s") + self.sum_durations_s("pangu.write_latency_s")
-        return self.read_meter("load.in_flight")
-
-    @cached_property
-    def clients(self) -> float:
-        """The mean number of requests in flight and of clients that think; 0 if it is unknown."""
-        if not self.request_s or not self.read_meter("measured"):
-            return 0.0
-        return self.request_s / (1 - _measure_thinking(self)) / self.read_meter("measured")
-
-    def misses_cache(self, metric: str) -> bool:
-        """Whether the cache whose hit ratio is ``metric`` has misses, and the disks mostly read."""
-        writes_s = self.read_meter("disk.write") + self.read_meter("disk.sync")
-        return self.values.get(metric, 1.0) < 1 and self.read_meter("disk.read") > writes_s
-
-    def divide_by_requests(self, time_s: float) -> float:
-        """Return ``time_s`` as a share of :attr:`request_s`, at most 1."""
-        return min(1.0, time_s / self.request_s) if self.request_s else 0.0
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
 class ServiceCost(NamedTuple):
@@ -68,17 +17,17 @@ class ServiceCost(NamedTuple):
     meter: str
     label: str
     #: Those that the scenario has no use for are left out.
-    remedies: tuple[Remedy, ...]
+    keys: tuple[str, ...]
     #: The type of resource that is busy meanwhile, if any.
     resource_type: str = ""
     #: Returns its seconds, if they are not just those of ``meter``.
-    measure: Callable[[MeteredRun], float] | None = None
+    measure: Callable[[MeasuredRun], float] | None = None
     #: Whether every message pays it, including heartbeats and others for which no request waits.
     is_per_message: bool = False
     #: Returns the factor from ``meter`` to this cost in a scenario, if the meter is that of a proportional cost.
     scale: Callable[[Any], float] | None = None
 
-    def read_s(self, run: MeteredRun, resource: str = "") -> float:
+    def read_s(self, run: MeasuredRun, resource: str = "") -> float:
         """Return the metered seconds at one of the busiest resources, or by default at all."""
         time_s = run.read_meter(self.meter, resource)
         return time_s * self.scale(run.scenario) if time_s and self.scale else time_s
@@ -88,32 +37,20 @@ class Wait(NamedTuple):
     """A wait or a rejection of requests. ``measure`` returns its share, from 0 to 1, of what ``phrase`` says."""
 
     label: str
-    remedies: tuple[Remedy, ...]
-    measure: Callable[[MeteredRun], float]
+    keys: tuple[str, ...]
+    measure: Callable[[MeasuredRun], float]
     phrase: str = "of the response time"
     #: Whether requests compete for something, such as a lock or a quota. Otherwise it is a step that each one takes.
     is_contention: bool = True
 
 
-class Relief(NamedTuple):
-    """Further remedies for a limit whose cause has no meter, as a small cache is the cause of a busy disk."""
+class RelatedKeys(NamedTuple):
+    """Settings without a meter that are shown with a resource, as a cache with misses is with the disks."""
 
-    #: The types of resources and the meters of costs that they relieve.
-    relieves: tuple[str, ...]
-    remedies: tuple[Remedy, ...]
-    applies: Callable[[MeteredRun], bool]
-    #: Whether they add parallel work, which gains nothing at a full resource.
-    needs_reserve: bool = False
-
-
-def raising(*keys: str) -> tuple[Remedy, ...]:
-    """Return the remedies that raise these keys."""
-    return tuple(Remedy("raise", key) for key in keys)
-
-
-def lowering(*keys: str) -> tuple[Remedy, ...]:
-    """Return the remedies that lower these keys."""
-    return tuple(Remedy("lower", key) for key in keys)
+    #: The types of resources and the meters of costs that they affect.
+    affects: tuple[str, ...]
+    keys: tuple[str, ...]
+    applies: Callable[[MeasuredRun], bool]
 
 
 def list_log_costs(subsystem: str, label: str, *, members_key: str) -> tuple[ServiceCost, ...]:
@@ -125,20 +62,31 @@ def list_log_costs(subsystem: str, label: str, *, members_key: str) -> tuple[Ser
 
     meter = f"{subsystem}.propose"
     return (
-        ServiceCost(meter, f"{label} for proposals", lowering(f"{subsystem}.log.propose_cpu"), "cpu"),
-        ServiceCost(
-            meter, f"{label} for replication", lowering(f"{subsystem}.log.send_cpu"), "cpu", scale=scale_to_sends
-        ),
+        ServiceCost(meter, f"{label} for proposals", (f"{subsystem}.log.propose_cpu",), "cpu"),
+        ServiceCost(meter, f"{label} for replication", (f"{subsystem}.log.send_cpu",), "cpu", scale=scale_to_sends),
     )
 
 
-def _measure_jitter_s(run: MeteredRun) -> float:
+def measure_costs_s(run: MeasuredRun, costs: Iterable[ServiceCost]) -> dict[ServiceCost, float]:
+    """Return the seconds that requests have spent on each cost; nothing if the meters include recovery or moves."""
+    if not run.request_s or run.scenario.faults or run.scenario.operations or run.values.get("pangu.moved_bytes"):
+        return {}
+    messages = run.read_meter("messages_count")
+    serial_ratio = min(1.0, _MAX_SERIAL_MESSAGES * run.read_meter("load.started_count") / messages) if messages else 0.0
+    times_s = {}
+    for cost in costs:
+        time_s = cost.measure(run) if cost.measure else cost.read_s(run)
+        times_s[cost] = time_s * serial_ratio if cost.is_per_message else time_s
+    return times_s
+
+
+def _measure_jitter_s(run: MeasuredRun) -> float:
     if run.scenario.is_batched:
         return 0.0
     return float(run.read_meter("messages_count") * run.scenario.cluster.network.latency.jitter / 2 / 1e9)
 
 
-def _measure_thinking(run: MeteredRun) -> float:
+def _measure_thinking(run: MeasuredRun) -> float:
     think_s = run.read_meter("load.think")
     if run.scenario.is_batched:
         for kind in ("read", "write"):
@@ -148,12 +96,15 @@ def _measure_thinking(run: MeteredRun) -> float:
     return think_s / (think_s + run.request_s) if think_s else 0.0
 
 
-def _measure_dropping(run: MeteredRun) -> float:
+def _measure_dropping(run: MeasuredRun) -> float:
     # During an outage, requests pile up to any limit.
     dropped = 0.0 if run.scenario.faults else run.read_meter("load.dropped_count")
     return dropped / (dropped + run.read_meter("load.started_count")) if dropped else 0.0
 
 
+#: The messages for which a request waits in sequence, at most; more are parallel or background work. Assumption: a
+#: replicated write through a service and its storage.
+_MAX_SERIAL_MESSAGES = 16
 _DISK = "cluster.machine.disk"
 _LATENCY = "cluster.network.latency"
 
@@ -162,44 +113,44 @@ LOAD_LIMITS: tuple[ServiceCost | Wait, ...] = (
     ServiceCost(
         "disk.seek",
         "disk access time",
-        lowering(f"{_DISK}.seek"),
+        (f"{_DISK}.seek",),
         "disk",
         measure=lambda run: run.read_meter("disk.seek") + run.read_meter("disk.parallel_seek"),
     ),
-    ServiceCost("disk.read", "reading from disk", raising(f"{_DISK}.read_bandwidth"), "disk"),
-    ServiceCost("disk.write", "writing to disk", raising(f"{_DISK}.write_bandwidth"), "disk"),
-    ServiceCost("disk.sync", "syncing to disk", lowering(f"{_DISK}.sync_latency"), "disk"),
-    ServiceCost("nic", "transmission by NICs", raising("cluster.machine.nic")),
-    ServiceCost("client_nic", "transmission by client NICs", raising("cluster.clients.nic")),
-    ServiceCost("latency.nic", "NIC latency", lowering(f"{_LATENCY}.nic"), is_per_message=True),
-    ServiceCost("latency.rack", "latency between racks", lowering(f"{_LATENCY}.rack"), is_per_message=True),
+    ServiceCost("disk.read", "reading from disk", (f"{_DISK}.read_bandwidth",), "disk"),
+    ServiceCost("disk.write", "writing to disk", (f"{_DISK}.write_bandwidth",), "disk"),
+    ServiceCost("disk.sync", "syncing to disk", (f"{_DISK}.sync_latency",), "disk"),
+    ServiceCost("nic", "transmission by servers' NICs", ("cluster.machine.nic",)),
+    ServiceCost("client_nic", "transmission by clients' NICs", ("cluster.clients.nic",)),
+    ServiceCost("latency.nic", "NIC latency", (f"{_LATENCY}.nic",), is_per_message=True),
+    ServiceCost("latency.rack", "latency between racks", (f"{_LATENCY}.rack",), is_per_message=True),
     ServiceCost(
-        "latency.jitter", "network jitter", lowering(f"{_LATENCY}.jitter"), measure=_measure_jitter_s, is_per_message=True
+        "latency.jitter", "network jitter", (f"{_LATENCY}.jitter",), measure=_measure_jitter_s, is_per_message=True
     ),
     ServiceCost(
         "latency.zone",
         "latency between zones",
-        lowering("cluster.zones.latency", "cluster.zones.pairs.latency"),
+        ("cluster.zones.latency", "cluster.zones.pairs.latency"),
         is_per_message=True,
     ),
     ServiceCost(
         "rpc.receive",
         "receiving messages",
-        lowering("kuafu.cpu_per_message"),
+        ("kuafu.cpu_per_message",),
         measure=lambda run: run.read_meter("messages_count") * run.scenario.kuafu.cpu_per_message / 1e9,
         is_per_message=True,
     ),
     ServiceCost(
         "rpc.send",
         "sending messages",
-        lowering("kuafu.send_cpu"),
+        ("kuafu.send_cpu",),
         measure=lambda run: run.read_meter("messages_count") * run.scenario.kuafu.send_cpu / 1e9,
         is_per_message=True,
     ),
     ServiceCost(
         "rpc.socket",
         "the socket to the RPC proxy",
-        lowering("kuafu.socket"),
+        ("kuafu.socket",),
         measure=lambda run: (
             run.read_meter("messages_count") * 2 * run.scenario.kuafu.socket * run.scenario.kuafu.proxies / 1e9
         ),
@@ -208,11 +159,11 @@ LOAD_LIMITS: tuple[ServiceCost | Wait, ...] = (
     ServiceCost(
         "rpc.guard",
         "checking capabilities",
-        lowering("zhongkui.verify_cpu", "zhongkui.check_cpu"),
+        ("zhongkui.verify_cpu", "zhongkui.check_cpu"),
         "cpu",
         is_per_message=True,
     ),
-    ServiceCost("rpc_server", "the servers' work", lowering("load.rpc.service")),
-    Wait("the limit of requests in flight", raising("load.max_in_flight"), _measure_dropping, "of the arrivals dropped"),
-    Wait("think time", lowering("load.think"), _measure_thinking, "of the clients' time", is_contention=False),
+    ServiceCost("rpc_server", "the servers' work", ("load.rpc.service",)),
+    Wait("the limit of requests in flight", ("load.max_in_flight",), _measure_dropping, "of the arrivals dropped"),
+    Wait("think time", ("load.think",), _measure_thinking, "of the clients' time", is_contention=False),
 )

@@ -6,8 +6,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from feitian_sim.kernel import Distribution
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_size, rounded_size
-from feitian_sim.runtime.lint import KeyPath, LintContext, Problem
+from feitian_sim.runtime.lint import KeyPath, LintContext
 
 #: A distribution gets a warning if at least this share of its draws is too large. Source: own assumption.
 _WARNING_SHARE = 0.001

@@ -18,12 +18,10 @@ from pydantic import BaseModel
 from feitian_sim.hardware.resources import RESOURCE_TYPES, ResourceType
 from feitian_sim.hardware.server_placement import place_leader_first, spread_over_racks
 from feitian_sim.kernel.metric import Metric
-from feitian_sim.kernel.remedy import Remedy
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.config import ClusterConfig
-    from feitian_sim.runtime.limitations import Limitation
-    from feitian_sim.runtime.load_limits import Relief, ServiceCost, Wait
+    from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
 
 #: An object, or where it is: ``"module:name"``, imported when it is first needed.
 Reference = str | Callable[..., Any]
@@ -139,6 +137,8 @@ class LoadKind:
     classes: Reference | None = None
     #: The value of ``kind`` in its configuration. State it if ``config`` is a reference, which is otherwise imported.
     kind: str = ""
+    #: What a report calls one of its requests.
+    noun: str = "request"
 
     @property
     def name(self) -> str:
@@ -206,6 +206,8 @@ class Subsystem:
     description: str  # type: ignore[misc]
     #: Builds its cell: called with a :class:`~feitian_sim.runtime.cell_context.CellContext` and the configuration.
     build: Reference  # type: ignore[misc]
+    #: Its name and purpose for a reader who does not know it, such as ``Nuwa (coordination)``; ``name`` if empty.
+    title: str = ""
     #: Where its lint rules are, as ``"module:name"`` of a tuple of :data:`~feitian_sim.runtime.lint.LintRule`. The
     #: problems that they find reject the scenario.
     lint: str | None = None
@@ -230,7 +232,7 @@ class Subsystem:
     #: gets a metric of utilisation, ``hardware.busiest_NAME_ratio``, and can be named as the limit of a load.
     resources: tuple[ResourceType, ...] = ()
     #: The costs and waits that can be named as well.
-    load_limits: Lazy[tuple[ServiceCost | Wait | Relief, ...]] = Lazy(())
+    load_limits: Lazy[tuple[ServiceCost | Wait | RelatedKeys, ...]] = Lazy(())
     #: Gauges that its processes export to monitoring.
     numbers: tuple[Number, ...] = ()
     #: Whether it reads the accounts of machines (:mod:`feitian_sim.hardware.accounts`): they are kept only then.
@@ -259,25 +261,18 @@ class Subsystem:
     features: Callable[[Any, Collection[str]], Iterable[str]] = lambda config, names: ()
     #: Called with its cell; yields its :class:`~feitian_sim.runtime.health.Condition` objects beyond those of its roles.
     health: Reference = lambda cell: ()
-    #: Yields what had not recovered as :class:`~feitian_sim.runtime.health.Degraded`, from the tables of a finished run.
-    degraded: Reference = lambda tables: ()
     #: Called with its cell; returns the counts of what its clients hold, by a name that ``check.limits`` can have.
     cost: Reference = lambda cell: {}
-    #: Yields warnings about its results, from the tables of a finished run.
-    run_warnings: Reference = lambda tables: ()
-    #: The known errors of its model that a run can detect.
-    limitations: Lazy[tuple[Limitation, ...]] = Lazy(())
+    #: Called with a :class:`~feitian_sim.runtime.measured_run.MeasuredRun`; yields a
+    #: :class:`~feitian_sim.kernel.diagnostic.Diagnostic` for lost data, stalled work, limitations and the like.
+    diagnose: Reference = lambda run: ()
     #: The metrics that measure what the summary's table of loads shows for its loads, as shell patterns separated by
     #: spaces. A limitation of one of them is noted below that table.
     load_metrics: str = ""
-    #: Likewise the metric that an event of the timeline stands for, as pairs of the event and the metric.
-    timeline_metrics: tuple[tuple[str, str], ...] = ()
-    #: Finds the work that had stopped making progress, in the tables of a finished run.
-    stalled: Reference | None = None
-    #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.runtime.incident.Incident`.
+    #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.kernel.incident.Incident`.
     timeline: Reference | None = None
-    #: Yields short sentences for the summary about what it decided, from the tables of a finished run: the most
-    #: important first, without a final period. Events of one kind share a sentence (``kernel.phrases.format_list``).
+    #: Yields what it decided, from the tables of a finished run: an :class:`~feitian_sim.runtime.decisions.Action` for
+    #: the timeline, or a sentence without a final period for the details. Many events of one kind share one.
     decisions: Reference = lambda tables: ()
     #: Collects the :class:`~feitian_sim.runtime.load_requests.LoadRequests` of a run, for its metrics and the summary.
     requests: Reference | None = None
@@ -299,10 +294,8 @@ class Subsystem:
 
 def log_window(subsystem: str, label: str) -> ResourceType:
     """Return the type of the pipeline of a subsystem's replicated log, which its section ``log`` configures."""
-    remedies = [Remedy("raise", f"{subsystem}.log.{key}") for key in ("batch_commands", "batch_bytes", "window")]
-    return ResourceType(
-        f"{subsystem}_log", label, remedies[0].key, meter="queue", advise=lambda _: remedies, is_batching=True
-    )
+    keys = [f"{subsystem}.log.{name}" for name in ("batch_commands", "batch_bytes", "window")]
+    return ResourceType(f"{subsystem}_log", label, keys[0], meter="queue", find_keys=lambda _: keys)
 
 
 def resource_types(subsystems: Iterable[Subsystem]) -> tuple[ResourceType, ...]:

@@ -14,8 +14,10 @@ from itertools import islice
 
 import numpy as np
 
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import Measured, Tables, ratio
-from feitian_sim.runtime.limitations import Limitation, MeasuredRun
+from feitian_sim.runtime.limitations import Limitation
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 #: Most accesses that are sampled for one load. Source: own choice; they cost a few CPU seconds.
 MAX_SAMPLE = 300_000
@@ -85,7 +87,7 @@ def measure_hit_ratio(kind: str, tables: Tables) -> Measured:
     return ratio(hits, hits + misses)
 
 
-def warn_of_rising_hits(kind: str, cache: str, tables: Tables) -> Iterator[str]:
+def warn_of_rising_hits(kind: str, cache: str, tables: Tables) -> Iterator[Diagnostic]:
     """Yield a warning if the hit rate is clearly higher in the last quarter of the accesses than in the second."""
     hits, misses = (np.cumsum(tables.column(kind, column)) for column in ("hits", "misses"))
     if not len(hits):
@@ -100,9 +102,11 @@ def warn_of_rising_hits(kind: str, cache: str, tables: Tables) -> Iterator[str]:
     before, after = np.diff(misses[cuts])[::2] / counts
     error = math.sqrt(before * (1 - before) / counts[0] + after * (1 - after) / counts[1])
     if before - after > max(_STANDARD_ERRORS * error, min(_OF_ACCESSES, _OF_MISSES * before)):
-        yield (
+        yield create_warning(
+            "cold-cache",
             f"the hit rate of {cache} is still rising, from {100 * (1 - before):.1f} % to {100 * (1 - after):.1f} % in "
-            "the last quarter of the accesses; for the latency of the steady state, raise duration and warmup"
+            "the last quarter of the accesses; for the latency of the steady state, raise duration and warmup",
+            subject=kind,
         )
 
 
@@ -112,6 +116,6 @@ def declare_sample_limit(subsystem: str, count_items: Callable[[MeasuredRun], in
     return Limitation(
         "warm-start",
         f"{hits} {subsystem}.*latency_s.*",
-        "the hit rate of a skewed load is pessimistic: so large a cache is warmed only in part",
+        "a real cache would hit more often if some data is popular: one this large starts only partly warm",
         lambda run: 0 < run.value(hits) < 0.99 and count_items(run) > MAX_SAMPLE,
     )

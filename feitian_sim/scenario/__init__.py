@@ -23,7 +23,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems
+from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.expectations import Expectation, Outcome, parse_expectation
 from feitian_sim.scenario.explain import explain, keys
 from feitian_sim.scenario.load import Loaded, load, load_text

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.lint import Problem, suggestion
+from feitian_sim.runtime.lint import suggestion
 from feitian_sim.runtime.subsystem import ComponentKind, Subsystem
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario

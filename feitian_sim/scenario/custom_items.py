@@ -9,8 +9,9 @@ from typing import Any
 
 from feitian_sim.faults.custom import CustomFault, FaultReference
 from feitian_sim.kernel.plugin_errors import place_of
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.runtime.custom_classes import Named, short_kind
-from feitian_sim.runtime.lint import Problem, suggestion
+from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import list_spares

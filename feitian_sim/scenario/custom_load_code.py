@@ -13,8 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.problem import Position
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.lint import Position
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.load_kinds import kind_of

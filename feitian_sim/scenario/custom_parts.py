@@ -10,9 +10,10 @@ from typing import Any
 from pydantic import BaseModel
 
 from feitian_sim.kernel.config_types import WithOwnPolicy
+from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.runtime.custom_classes import Named, split_reference
-from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted, in_order
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.plugin_checks import check_class

@@ -6,10 +6,10 @@ from dataclasses import replace
 
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.operations.wiring import select_machines
 from feitian_sim.pangu.config import DatasetConfig
 from feitian_sim.pangu.dataset import estimate_data_bytes
-from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import list_spares, machines_added_later, roles

@@ -20,6 +20,7 @@ from feitian_sim.faults.kinds.power import RackPowerLoss
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.kernel import SECOND, ScenarioError, Stream
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.distributions import Constant, Distribution, Exponential
 from feitian_sim.pangu.durability.sources import BINS, QUANTILES, TAILED, Source, middles
 from feitian_sim.scenario.load import Loaded
@@ -72,8 +73,8 @@ class FailureSources:
     traced: tuple[str, ...]
 
 
-def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
-    """Return a scenario copy in which permanent machine and rack outages lose data, and a note per outage.
+def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[Diagnostic]]:
+    """Return a scenario copy in which permanent machine and rack outages lose data, and a warning per outage.
 
     A normal run counts data behind an outage that never ends as unavailable. Over a horizon of years, that data is
     effectively lost.
@@ -95,7 +96,8 @@ def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
                 update={"machine_loss_probability": 1.0, "duration": Constant(kind="constant", value=SECOND)}
             )
         counted = "lost" if isinstance(fault, MachineCrash | RackPowerLoss) else "unavailable, not as lost"
-        changes.append(f"faults[{position}], {fault.kind}, never ends: the data behind it counts as {counted}")
+        message = f"faults[{position}], {fault.kind}, never ends: the data behind it counts as {counted}"
+        changes.append(create_warning("endless-outage", message, subject=key))
     return scenario.model_copy(update={"faults": tuple(faults)}), changes
 
 

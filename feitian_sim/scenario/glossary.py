@@ -31,9 +31,7 @@ _OTHER_MODULES = (
     "kernel.plugin_metrics",
     "kernel.shortfall",
     "kernel.simulation",
-    "kernel.stalled",
     "kernel.unfinished",
-    "runtime.health",
 )
 #: The ids of policies by the key at which they are named.
 CHOICES: Mapping[str, Mapping[str, type[BaseModel]]] = {

@@ -12,8 +12,8 @@ from pydantic import BaseModel
 
 from feitian_sim.kernel.config_types import StrictModel
 
-#: Parts of the names of modules that only validate, lint or serialise a scenario.
-_NO_EFFECT = frozenset(("pydantic", "lint", "option_lint"))
+#: Parts of the names of modules that only validate, lint or serialise a scenario, or note its limitations.
+_NO_EFFECT = frozenset(("pydantic", "lint", "option_lint", "limitations"))
 
 
 def format_field(model: type[BaseModel], field: str) -> str:

@@ -17,13 +17,14 @@ from feitian_sim.hardware.machine_list import install_listed, problem_of_zones
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
+from feitian_sim.kernel.problem import DICT_NAME, Position, Problem
 from feitian_sim.kernel.value_errors import format_value_error
 from feitian_sim.pangu.loads.client_demand import count_client_machines
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.custom_classes import split_reference
-from feitian_sim.runtime.lint import DICT_NAME, Position, Problem, ScenarioProblems, in_order
+from feitian_sim.runtime.lint import ScenarioProblems, dotted, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
@@ -76,6 +77,8 @@ class Loaded:
     policies: tuple[OwnPart, ...] = ()
     #: The plain data after ``extends`` and ``--set``, as written.
     data: Mapping[str, Any] = field(default_factory=dict)
+    #: The keys that it takes from presets, each with the name of its preset.
+    preset_keys: dict[str, str] = field(default_factory=dict, kw_only=True)
     #: ``file:line`` of each fault; empty for one that is not written in a file.
     fault_lines: tuple[str, ...] = ()
     #: The ``key=value`` that were set over the file.
@@ -349,6 +352,11 @@ def _checked(
         unchecked=unchecked,
         policies=own,
         data=source.data,
+        preset_keys={
+            dotted(key): position.file.removeprefix(PRESET_FILE)
+            for key, position in source.values.items()
+            if position.file.startswith(PRESET_FILE)
+        },
         fault_lines=tuple(
             _line(source.values.get(("faults", index))) for index in range(len(partial_scenario.scenario.faults))
         ),

@@ -21,8 +21,9 @@ from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.outages import can_lose_domain
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kuafu.config import KuafuConfig
-from feitian_sim.runtime.lint import KeyPath, Problem, dotted
+from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario.chosen_policy import create_policy
 from feitian_sim.scenario.model import Scenario

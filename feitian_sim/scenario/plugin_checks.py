@@ -17,7 +17,8 @@ from pydantic import BaseModel
 
 from feitian_sim.faults.custom import CustomFault
 from feitian_sim.kernel.components import Component
-from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, nearest
+from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.runtime.lint import ScenarioProblems, nearest
 from feitian_sim.scenario.plugins import OwnClass, fields_of
 from feitian_sim.scenario.user_code import list_methods, list_user_bases
 from feitian_sim.workloads.custom import CustomLoad

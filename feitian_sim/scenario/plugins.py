@@ -31,7 +31,8 @@ from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.kernel.components import Component
 from feitian_sim.kernel.errors import FeitianError
 from feitian_sim.kernel.plugin_errors import find_code
-from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, nearest, suggestion
+from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.runtime.lint import ScenarioProblems, nearest, suggestion
 from feitian_sim.scenario.plugin_results import LAST_CALLED, guard_results
 from feitian_sim.scenario.session_classes import PREFIX, active_classes
 from feitian_sim.scenario.user_code import is_user_module, is_user_source, list_methods, list_user_bases

@@ -7,8 +7,9 @@ from typing import NamedTuple
 
 from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.paxos.quorums import MAX_MEMBERS, Quorums
-from feitian_sim.runtime.lint import KeyPath, Problem, ScenarioProblems, dotted
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario

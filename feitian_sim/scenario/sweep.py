@@ -9,7 +9,8 @@ from typing import Any
 
 from pydantic import ValidationError
 
-from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, suggestion
+from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, suggestion
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario

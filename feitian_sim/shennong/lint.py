@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from graphlib import CycleError, TopologicalSorter
 
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, suggestion
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, suggestion
 from feitian_sim.shennong.alarms import silencers
 from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.metric_catalogue import METRICS, list_unbatched

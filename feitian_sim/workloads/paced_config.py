@@ -72,10 +72,14 @@ class Load(StrictModel):
         return ()
 
     @property
+    def clients_key(self) -> str:
+        """The key that sets the number of its clients; empty if it has none."""
+        return next((key for key in ("clients", "clients_per_server", "outstanding") if getattr(self, key, None)), "")
+
+    @property
     def is_closed(self) -> bool:
         """Whether a fixed number of clients each wait for their operations, rather than operations arrive."""
-        has_clients = any(getattr(self, key, None) for key in ("clients", "clients_per_server", "outstanding"))
-        return has_clients and getattr(self, "arrival", None) is None
+        return bool(self.clients_key) and getattr(self, "arrival", None) is None
 
     def problems(self, scope: LoadScope) -> list[str]:
         """Return a message, with a suggested fix, for each conflict with the rest of the scenario."""

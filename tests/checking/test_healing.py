@@ -15,13 +15,14 @@ from feitian_sim.experiments.check.run_trial import evaluate_trial
 from feitian_sim.experiments.check.seed_search import search_seeds
 from feitian_sim.experiments.check.trial import Trial, TrialGenerator
 from feitian_sim.kernel import MILLISECOND, SECOND, ScenarioError, noop
+from feitian_sim.kernel.diagnostic import create_degraded
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.replog.replicated_log import ReplicatedLog
-from feitian_sim.runtime.health import format_degraded
 from feitian_sim.runtime.invariants.healing import CostReturns, HealthReturns
 from feitian_sim.runtime.status_facts import CostStatus, HealthStatus, Inspected
 from feitian_sim.scenario import build, load, load_text
+from tests.support.health import list_unhealthy
 from tests.support.paths import REPOSITORY
 
 CHECKS = REPOSITORY / "scenarios" / "check"
@@ -172,16 +173,16 @@ fuxi: {masters: 2}
 @pytest.mark.parametrize(
     ("target", "restart_after", "expected"),
     [
-        ("{role: nuwa.server, machine: r2/m0}", "1h", ["nuwa.server on r2/m0 is down"]),
+        ("{role: nuwa.server, machine: r2/m0}", "1h", ["nuwa.server on r2/m0 is down at the end, which is tolerated"]),
         ("{role: nuwa.server, machine: r2/m0}", "1s", []),
-        ("{role: pangu.master, mode: all}", "1h", ["pangu.master has no leader"]),
-        ("{follower: fuxi.master}", "1h", ["fuxi.master has no standby"]),
-        ("{role: fuxi.master, mode: all}", "1h", ["fuxi.master is down"]),
+        ("{role: pangu.master, mode: all}", "1h", ["at the end, pangu.master has no leader"]),
+        ("{follower: fuxi.master}", "1h", ["fuxi.master has no standby at the end, which is tolerated"]),
+        ("{role: fuxi.master, mode: all}", "1h", ["at the end, fuxi.master is down"]),
     ],
 )
 def test_a_run_reports_what_has_not_recovered(target, restart_after, expected):
     fault = f"faults: [{{kind: process-kill, at: 5s, restart_after: {restart_after}, target: {target}}}]"
-    assert list(format_degraded(build(load_text(CELL + fault)).run().tables)) == expected
+    assert list_unhealthy(build(load_text(CELL + fault)).run()) == expected
 
 
 @pytest.mark.parametrize("model", ["explicit", "batched"])
@@ -194,7 +195,7 @@ def test_the_first_screen_says_whether_the_run_ended_degraded(tmp_path, capsys, 
     )
     invoke(["run", str(tmp_path / "loss.yaml"), "--no-figures", "-o", str(tmp_path)])
     output = capsys.readouterr().out
-    assert ("the run ended degraded" in output, "below full redundancy" in output) == (is_degraded, is_degraded)
+    assert ("Degraded" in output, "below full redundancy" in output) == (is_degraded, is_degraded)
 
 
 @pytest.mark.parametrize("model", ["explicit", "batched"])
@@ -204,9 +205,9 @@ def test_lost_chunks_are_not_reported_as_waiting_for_repair(model):
         f"pangu: {{model: {model}, replicas: 1, dataset: {{bytes: 8GiB}}}}\n"
         "faults: [{kind: machine-loss, at: 5s, target: {machine: r5/m2}}]"
     )
-    tables = build(load_text(scenario)).run().tables
-    lost = int(tables.last("pangu.survival", "lost"))
-    assert list(format_degraded(tables)) == [f"{lost} of 128 chunks lost for good"]
+    result = build(load_text(scenario)).run()
+    lost = int(result.tables.last("pangu.survival", "lost"))
+    assert list_unhealthy(result) == [f"data was lost for good: {lost} of 128 chunks"]
 
 
 @pytest.mark.parametrize(
@@ -217,8 +218,8 @@ def test_lost_chunks_are_not_reported_as_waiting_for_repair(model):
     ],
 )
 def test_a_run_reports_redundancy_that_exists_but_is_unusable(fault, expected):
-    tables = build(load_text(f"{CELL}faults: [{{at: 5s, duration: 1h, {fault}}}]")).run().tables
-    assert any(phrase.startswith(expected) for phrase in format_degraded(tables))
+    result = build(load_text(f"{CELL}faults: [{{at: 5s, duration: 1h, {fault}}}]")).run()
+    assert any(expected in message for message in list_unhealthy(result))
 
 
 def test_an_unknown_limit_is_rejected_with_the_closest_name():
@@ -228,9 +229,10 @@ def test_an_unknown_limit_is_rejected_with_the_closest_name():
 
 @pytest.mark.parametrize(("options", "is_cut"), [([], True), (["--all"], False)])
 def test_all_prints_every_line_of_the_health(tmp_path, capsys, monkeypatch, options, is_cut):
-    monkeypatch.setattr("feitian_sim.cli.summary._degraded", lambda _: [f"problem {number}" for number in range(9)])
+    problems = tuple(create_degraded("planted", f"problem {number}") for number in range(40))
+    monkeypatch.setattr("feitian_sim.scenario.platform.wiring.diagnose_conditions", lambda _: problems)
     (tmp_path / "idle.yaml").write_text("name: idle\nduration: 1s\ncluster: {racks: 1, machines_per_rack: 1}")
     invoke(["run", str(tmp_path / "idle.yaml"), "--no-figures", "-o", str(tmp_path), *options])
     output = capsys.readouterr().out
-    assert ("more lines with --all" in output) == is_cut
+    assert ("more with --all" in output) == is_cut
     assert ("problem 8" in output) != is_cut

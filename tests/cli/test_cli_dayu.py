@@ -59,9 +59,9 @@ def test_a_rollout_that_would_be_rejected_has_its_line(tiny: Path, capsys: pytes
 def test_an_automatic_rollout_is_shown_with_the_summary_of_its_run(tiny: Path, capsys: pytest.CaptureFixture[str]):
     assert applied(tiny) == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
-    assert len(lines) <= 30
+    assert len(lines) <= 35
     assert lines[0].startswith("kuafu 1.1, started at 5.02 s: done after ")
-    assert lines[-1].startswith("Next     feitian explore")
+    assert lines[-1].startswith("Explore   feitian explore")
 
 
 def test_a_pause_says_whose_it_is_and_since_when(tiny: Path, capsys: pytest.CaptureFixture[str]):
@@ -103,7 +103,7 @@ def test_a_terminal_is_asked_at_each_gate(
 def test_a_rollback_orders_the_versions_from_before(tiny: Path, capsys: pytest.CaptureFixture[str]):
     assert applied(tiny) == ExitCode.DONE
     assert dayu("rollback", tiny, "-q", "--no-figures") == ExitCode.DONE
-    assert "kuafu 1.0, started at 1 min: done" in capsys.readouterr().out
+    assert "kuafu 1.0, started at 60 s: done" in capsys.readouterr().out
 
 
 def test_there_is_no_status_before_the_first_run(tiny: Path, capsys: pytest.CaptureFixture[str]):

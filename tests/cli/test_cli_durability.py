@@ -71,14 +71,14 @@ def test_too_few_cycles_are_rejected_with_the_method_that_serves(answer):
     document, reported = answer("--method", "biasing", "--set", "durability.cycles=60", code=ExitCode.REJECTED)
     assert "durability.nines" not in document["variants"][0]["figures"]
     assert "and 100 are needed" in reported
-    assert "counting serves: --method counting" in reported
+    assert "counting gives an estimate: --method counting" in reported
 
 
 @pytest.mark.slow
 def test_a_year_without_a_loss_gives_no_figure_by_plain_simulation(answer):
     document, reported = answer("--method", "plain", code=ExitCode.REJECTED)
     assert document["variants"][0]["methods"]["plain"]["incidents_seen"] == 0
-    assert "serves: --method" in reported
+    assert "gives an estimate: --method" in reported
 
 
 @pytest.mark.fast
@@ -109,7 +109,7 @@ def test_repairs_that_run_most_of_the_time_give_no_figure(answer):
     faults = f"faults=[{{kind: disk-fail, rate: 3/year, replace_after: 2d, {ALL}}}]"
     _, reported = answer("--set", cluster, "--set", faults, "--set", "pangu.repair.rate=0.05MB/s", code=ExitCode.REJECTED)
     assert "failures wait for each other" in reported
-    assert "plain simulation serves" in reported
+    assert "plain simulation works" in reported
 
 
 def test_a_trace_that_names_absent_machines_is_rejected(cell: Path, answer):
@@ -146,7 +146,7 @@ def test_a_fault_that_no_method_follows_makes_the_answer_a_bound(answer):
     faults = f"faults=[{{kind: disk-fail, rate: 4%/year, {ALL}}}, {slow}]"
     document, reported = answer("--set", faults, "--target", "3", code=ExitCode.FAILED)
     assert document["variants"][0]["reaches_target"] == "uncertain"
-    assert "only a bound" in reported
+    assert "only a lower bound" in reported
     assert "disk-slow" in reported
 
 
@@ -171,12 +171,12 @@ def test_a_machine_that_never_returns_loses_its_data(answer):
         for kind in ("machine-loss", "machine-crash")
     )
     assert crashed["figures"] == lost["figures"]
-    assert "never ends" in crashed["notes"][0]
+    assert crashed["diagnostics"][0]["code"] == "endless-outage"
 
 
 def test_notes_mention_a_small_dataset_and_no_rack_to_spare(cell: Path):
     small, large, tight = (
-        " ".join(Assessment(load(cell, settings)).notes)
+        " ".join(map(str, Assessment(load(cell, [*settings, "durability.repair.time=1h"])).diagnose(None)))
         for settings in ([], ["pangu.dataset.bytes=10TiB"], ["cluster.racks=3", "cluster.machines_per_rack=1"])
     )
     assert "the disks are less than 25 % full" in small
@@ -189,11 +189,11 @@ def test_the_target_names_the_cheapest_first_and_the_folder_repeats(cell: Path):
     vary = {"pangu.redundancy": ["replicas-2", "replicas-3", "rs-4-2"]}
     found = feitian_sim.durability(cell, vary, target=8, output=cell.parent, runs=2, figures=True)
     assert found.reached_by == ["rs-4-2", "replicas-3"]
-    assert "8 nines are reached by, cheapest first: rs-4-2" in (found.directory / "report.html").read_text(
+    assert "8 nines is reached by rs-4-2 and by replicas-3" in (found.directory / "report.html").read_text(
         encoding="utf-8"
     )
     assert {row[1] for row in found.plot("pareto").rows} == {"replicas-2", "replicas-3", "rs-4-2"}
-    assert found.table.loc["  method", "rs-4-2"] in ("counting", "failure biasing")
+    assert found.table.loc["method", "rs-4-2"] in ("counting", "failure biasing")
     assert invoke(["verify", str(found.directory)]) == ExitCode.DONE
     assert invoke(["explain", "durability.nines"]) == ExitCode.DONE
 

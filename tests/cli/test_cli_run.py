@@ -38,10 +38,10 @@ def test_the_answer_fits_on_a_screen_and_ends_with_what_to_type_next(
 ) -> None:
     assert _run(queue, "--runs", "2") == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
-    assert len(lines) <= 30
+    assert len(lines) <= 35
     assert any(line.startswith("Results") for line in lines[-5:])
-    assert lines[-1].startswith("Next     feitian verify")
-    assert ", or feitian sensitivity " in lines[-1]
+    assert lines[-1].startswith("Explore   feitian explore")
+    assert any(line.startswith("Load in run 0") for line in lines)
 
 
 def test_a_failed_expectation_is_exit_code_1(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -53,9 +53,10 @@ def test_what_had_not_ended_may_leave_an_expectation_open(queue: Path, capsys: p
     expected = "expect=[workloads.request_response_s.max < 1m, workloads.request_response_s.max < 1s]"
     never_served = "load[0].service={kind: constant, value: 1h}"
     assert _run(queue, "--set", expected, "--set", never_served) == ExitCode.FAILED
-    words = [line.split()[:4] for line in capsys.readouterr().out.splitlines()]
-    assert ["UNKNOWN", "workloads.request_response_s.max", "<", "1m"] in words
-    assert ["FAILED", "workloads.request_response_s.max", "<", "1s"] in words
+    text = " ".join(capsys.readouterr().out.split())
+    assert "1 of 2 expectations does not hold, and 1 cannot be decided." in text
+    assert "UNKNOWN: workloads.request_response_s.max < 1m" in text
+    assert "FAILED: workloads.request_response_s.max < 1s" in text
 
 
 @pytest.mark.parametrize(
@@ -172,7 +173,7 @@ def test_answers_of_queries_are_printed_and_kept(tmp_path: Path, capsys: pytest.
     assert _run(tmp_path / "q.yaml") == ExitCode.DONE
     (kept,) = tmp_path.glob("out/**/answers/*.csv")
     assert kept.read_text().splitlines() == ["item,amount", "cup,5", "pen,6"]
-    assert "\n  item,amount\n  cup,5\n  pen,6\n" in capsys.readouterr().out
+    assert "\n  item   amount\n  cup    5\n  pen    6\n" in capsys.readouterr().out
 
 
 @pytest.mark.slow

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -14,13 +13,15 @@ import pytest
 from feitian_sim.api import execution
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.cli.summary import print_footer, print_summary
-from feitian_sim.experiments.answer.answer import Headline, default_headlines
-from feitian_sim.experiments.answer.requests import requests_of, window_stats
-from feitian_sim.experiments.answer.timeline import Link
+from feitian_sim.experiments.answer.answer import default_headlines
+from feitian_sim.experiments.answer.requests import window_stats
 from feitian_sim.kernel.metric import AtLeast, Metric, Tables
+from feitian_sim.report.build import build_report
+from feitian_sim.report.renderers.terminal import format_footer, format_screen
+from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.load_requests import requests_at
+from tests.support.paths import REPOSITORY
 from tests.support.studies import run
 
 INCIDENT = """
@@ -60,20 +61,17 @@ def test_the_sections_come_in_order_and_before_the_figures(
     before_drawing = []
     monkeypatch.setattr(execution, "draw", lambda folder: before_drawing.append(capsys.readouterr().out) or [])
     assert _run(incident) == ExitCode.DONE
-    assert _heads(before_drawing[0]) == [
-        "What",
+    parts = (
+        "What do",
         "PASS",
-        "Health",
-        "Incident",
-        "Loads",
-        "Worst",
-        "Limit",
-        "Metrics",
+        "At 10 s, machine r3/m0 crashes and is down",
+        "Pangu (storage)",
+        "until detection",
         "Note",
-    ]
-    assert "machine-crash r3/m0 at 10 s" in before_drawing[0]
+    )
+    assert sorted(parts, key=before_drawing[0].index) == list(parts)
     footer = capsys.readouterr().out
-    assert _heads(footer) == ["Run", "Results", "Next"]
+    assert _heads(footer.strip()) == ["Results", "Explore"]
     assert "feitian explore" in footer
 
 
@@ -92,13 +90,15 @@ def test_show_replaces_the_headlines_and_all_prints_everything(
     incident: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     _run(incident, "--no-figures", "--set", "show=[pangu.servers_dead_count, pangu.read_latency_s]")
-    *shown, note = capsys.readouterr().out.partition("Metrics")[2].partition("Run ")[0].splitlines()[1:]
+    lines = capsys.readouterr().out.splitlines()
     # The timeline still shows the repair time.
-    assert note.startswith("Note     repair times hold for this fill only")
-    names = ["pangu.servers_dead_count", "pangu.read_latency_s.p99"]
-    assert [line.split()[-1] for line in shown] == names
+    assert any(line.startswith("Note") and "longer to repair" in line for line in lines)
+    names = [match[1] for line in lines if (match := re.search(r"\S   ([\w]+\.[a-z_.0-9]+)$", line)) and line[0] != " "]
+    assert names == ["pangu.servers_dead_count", "pangu.read_latency_s.p99"]
     _run(incident, "--no-figures", "--all")
-    assert "hardware.disk_read_bytes" in capsys.readouterr().out
+    everything = capsys.readouterr().out
+    assert "hardware.disk_read_bytes" in everything
+    assert re.search("digest +[0-9a-f]{32}", everything)
 
 
 @pytest.mark.parametrize(
@@ -119,20 +119,35 @@ def test_show_is_checked_before_the_run(
 @pytest.mark.slow
 def test_a_failed_expectation_suggests_why(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _run(incident, "--no-figures", "--set", "expect=[pangu.servers_dead_count == 0]") == ExitCode.FAILED
-    assert capsys.readouterr().out.splitlines()[-1].startswith("Next     feitian why")
+    assert capsys.readouterr().out.splitlines()[-1].startswith("Explain   feitian why")
 
 
-def test_a_large_answer_fits_on_the_screen(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    result = run(incident, output=incident.parent / "out")
-    done = result.details
-    links = [Link(f"layer{number // 2}", "down", 10.0, 20.0, "detail " * 20) for number in range(40)]
-    headlines = tuple(Headline(f"part{number // 4}.value_count", "a value") for number in range(48))
-    answer = replace(done.answer, timeline=tuple(links), loads=done.answer.loads * 20, headlines=headlines)
-    print_summary(replace(done, answer=answer))
-    print_footer(replace(result, directory=Path("results")))
-    lines = capsys.readouterr().out.splitlines()
-    assert len(lines) <= 30
+def test_a_large_answer_fits_on_the_screen(incident: Path) -> None:
+    folder = run(incident, output=incident.parent / "out").directory
+    summary = json.loads((folder / "summary.json").read_bytes())
+    summary["answer"]["timeline"] *= 10
+    summary["answer"]["loads"] *= 20
+    (folder / "summary.json").write_text(json.dumps(summary))
+    report = build_report(folder)
+    lines = [*format_screen(report).splitlines(), *format_footer(report, "results", None).splitlines()]
+    assert len(lines) <= 35
     assert [line for line in lines if len(line) > 100] == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("rack", "has_election"), [("r3", True), ("r0", False)])
+def test_the_tour_stalls_until_detection_with_or_without_an_election(
+    rack: str, has_election: bool, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    options = ["-q", "--no-figures", "-o", str(tmp_path), "--set", f"nuwa.first_leader.rack={rack}"]
+    assert invoke(["run", str(REPOSITORY / "scenarios/tour.yaml"), *options]) == ExitCode.DONE
+    screen = capsys.readouterr().out
+    assert len(screen.splitlines()) <= 35
+    assert "--all" not in screen
+    assert ("elects a new leader" in screen) == has_election
+    assert re.search('Load "serving" +before +until detection +during repair +after\n', screen)
+    before, undetected, repairing, after = map(float, screen.partition("requests per second")[2].split()[:4])
+    assert undetected < repairing < min(before, after)
 
 
 @pytest.mark.slow
@@ -202,8 +217,8 @@ expect: [workloads.request_response_s.max < 1m]
     )
     assert _run(path, "--no-figures") == ExitCode.FAILED
     shown = capsys.readouterr().out
-    assert shown.startswith("UNKNOWN")
-    assert "requests is not keeping up: 20" in shown
+    assert shown.startswith("FAILED  The expectation cannot be decided.")
+    assert 'Load "requests" is not keeping up: 20' in shown
 
 
 @pytest.mark.slow
@@ -226,16 +241,16 @@ def _zone_loss(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str, f
         "heartbeat: {timeout: 30s}, dataset: {bytes: 640MiB, file_size: 64MiB}}\n"
         f"faults: [{{at: 10s, {fault}}}]\n"
     )
-    assert invoke(["run", str(file), "--no-figures", "-o", str(tmp_path)]) == 0
-    return capsys.readouterr().out
+    assert invoke(["run", str(file), "--no-figures", "--all", "-o", str(tmp_path)]) == 0
+    return " ".join(capsys.readouterr().out.split())
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_misplaced_chunks_are_in_the_timeline(tmp_path: Path, capsys: pytest.CaptureFixture[str], model: str) -> None:
     out = _zone_loss(tmp_path, capsys, model, "kind: zone-loss, target: {zone: z1}")
-    assert re.search("chunks misplaced .* unfinished +10 still break the spread rule", out)
-    assert "full redundancy" not in out
+    assert re.search(r"> \d+ s Pangu \(storage\) leaves 10 chunks in too few racks or zones", out)
+    assert "redundancy was back" not in out
     assert "% full at the end" in out
 
 
@@ -243,7 +258,5 @@ def test_misplaced_chunks_are_in_the_timeline(tmp_path: Path, capsys: pytest.Cap
 @pytest.mark.parametrize("kind", ["zone-loss", "rack-power-loss, by: zone, duration: 2m"])
 def test_a_lost_majority_is_named_as_the_cause(tmp_path: Path, capsys: pytest.CaptureFixture[str], kind: str) -> None:
     out = _zone_loss(tmp_path, capsys, "explicit", f"kind: {kind}, target: {{zone: z0}}")
-    assert "Nuwa and the masters had no working quorum" in out
-    assert "no quorum to elect one" in out
-    assert "time at risk: detection" not in out
-    assert "time at risk: lost majority" in out or kind != "zone-loss"
+    assert "no working quorum of Nuwa or the masters" in out
+    assert "no quorum to elect a leader" in out

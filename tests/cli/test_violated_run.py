@@ -42,9 +42,9 @@ def test_a_violation_is_stored_and_explained(
     path = tmp_path / "broken.yaml"
     path.write_text(SCENARIO)
     assert invoke(["run", str(path), "-o", str(tmp_path / "cli")]) == ExitCode.FAILED
-    assert capsys.readouterr().out.startswith("FAILED   invariant violated: two owners")
+    assert capsys.readouterr().out.startswith("Does it hold?\n\nFAILED  An invariant was violated: two owners")
     (report,) = tmp_path.glob("cli/*/report.html")
-    assert "FAILED: invariant violated: two owners" in report.read_text(encoding="utf-8")
+    assert "An invariant was violated: two owners" in report.read_text(encoding="utf-8")
     assert invoke(["why", str(report.parent)]) == ExitCode.DONE
     assert "--fact run.violated:0" in capsys.readouterr().out
 

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from feitian_sim.fuxi import decisions as fuxi_decisions
-from feitian_sim.runtime.decisions import CatchUp, describe_catch_ups
+from feitian_sim.runtime.decisions import Action, CatchUp, describe_catch_ups
 from feitian_sim.services.ecs import decisions as ecs_decisions
 from feitian_sim.services.rds import catch_up as rds_catch_up
 from tests.support.decisions import run_and_describe
@@ -104,9 +104,9 @@ def test_instances_that_were_placed_again_are_listed_with_their_hosts():
         "reason": np.array(["created", "host-lost", "host-lost", "ended", "moved"]),
     }
     assert list(ecs_decisions.describe_decisions(tables(ecs_instance_placed=placed))) == [
-        "rescheduled 2 instances of lost hosts between 1 s and 2 s: a to w, b to x",
-        "rescheduled 1 instance that had gone down at 3 s: c to y",
-        "moved 1 instance at 4 s: d to z",
+        Action("reschedules 2 VMs of lost hosts: a to w, b to x", 1, 2),
+        Action("reschedules 1 VM that had gone down: c to y", 3, 3),
+        Action("moves 1 VM: d to z", 4, 4),
     ]
 
 
@@ -122,8 +122,7 @@ def test_many_catch_ups_take_a_sentence_for_each_method_and_one_for_the_unfinish
 @pytest.mark.parametrize("model", ["explicit", "batched"])
 def test_each_urgent_worker_preempts_one(model):
     _, (sentence,) = run_and_describe("fuxi", FUXI, f"fuxi.model={model}")
-    # The scheduler checks for preemption once a minute.
-    assert sentence == "preempted 3 workers for a higher priority at 1 min: 3 of batch.long-0"
+    assert sentence == "preempts 3 workers for a higher priority: 3 of batch.long-0"
 
 
 def test_revocations_are_summed_by_reason_and_application():
@@ -137,8 +136,8 @@ def test_revocations_are_summed_by_reason_and_application():
     assert list(
         fuxi_decisions.describe_decisions(tables(fuxi_units_revoked=revoked, fuxi_machine_disabled=disabled))
     ) == [
-        "preempted 15 workers for another group's quota between 1 s and 5 s: 6 of a, 4 of d, 3 of c and 1 more",
-        "stopped 6 workers with their preempted gang at 6 s: 6 of e",
-        "evicted 1 worker from drained machines at 7 s: 1 of f",
-        "disabled 1 machine at 2 s: y (slow)",
+        Action("preempts 15 workers for another group's quota: 6 of a, 4 of d, 3 of c and 1 more", 1, 5),
+        Action("stops 6 workers with their preempted gang: 6 of e", 6, 6),
+        Action("evicts 1 worker from drained machines: 1 of f", 7, 7),
+        Action("disables 1 machine: y (slow)", 2, 2),
     ]

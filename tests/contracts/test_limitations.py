@@ -10,16 +10,26 @@ import pytest
 
 import feitian_sim
 from feitian_sim.cli.main import invoke
-from feitian_sim.cli.summary import format_notes
-from feitian_sim.experiments.answer.notes import Note, find_notes, list_load_values
-from feitian_sim.kernel.metric import STATISTICS
-from feitian_sim.runtime.limitations import GENERAL, select_names
+from feitian_sim.experiments.answer.notes import list_load_values
+from feitian_sim.kernel.diagnostic import sort_diagnostics
+from feitian_sim.kernel.metric import STATISTICS, Tables
+from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations, select_names
+from feitian_sim.runtime.measured_run import MeasuredRun
+from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.metrics import declared
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.paths import REPOSITORY
 
-LIMITATIONS = (*GENERAL, *(limitation for subsystem in SUBSYSTEMS for limitation in subsystem.limitations))
+DECLARING = (
+    "runtime.coordination",
+    "pangu.limitations",
+    "fuxi.limitations",
+    "services.ace.metrics",
+    "services.ots.storage_metrics",
+    "services.rds.metrics",
+)
+LIMITATIONS = (*GENERAL, *(each for module in DECLARING for each in resolved(f"feitian_sim.{module}:LIMITATIONS")))
 BASE = "name: notes\nduration: 100s\ncluster: {racks: 4, machines_per_rack: 2, machine: {disks: 1}}\npangu: {}\n"
 SSD, BATCHED, ZONES = "cluster.machine.disk.seek=50us", "pangu.model=batched", "cluster.zones=2"
 DATASET, FUXI = "pangu.dataset={bytes: 1GB}", "fuxi={}"
@@ -111,7 +121,9 @@ def list_notes(settings: list[str], values: dict[str, float]) -> list[str]:
     loaded = load_text(BASE, overrides=list({setting.partition("=")[0]: setting for setting in settings}.values()))
     for name in values:
         loaded.metrics.split(name)
-    return [note.name for note in find_notes([(loaded, values)])]
+    run = MeasuredRun(loaded.scenario, values, Tables(lambda _: {}, duration_s=100), loaded.create_policy)
+    own = [each for subsystem in loaded.scenario.measured for each in resolved(subsystem.diagnose)(run)]
+    return [note.code for note in sort_diagnostics((*own, *diagnose_limitations(run, GENERAL)))]
 
 
 @pytest.mark.parametrize(("name", "settings", "values", "remedy"), CASES, ids=[case[0] for case in CASES])
@@ -129,21 +141,20 @@ def test_the_documentation_and_the_cases_have_exactly_the_declared_limitations()
     assert documented == {case[0] for case in CASES} == {limitation.name for limitation in LIMITATIONS}
 
 
-def test_every_pattern_matches_a_value_and_every_note_fits_a_line():
+def test_every_pattern_matches_a_value_and_every_note_fits_two_lines():
     suffixes = {True: [f".{statistic}" for statistic in STATISTICS], False: [""]}
     names = [metric.id + suffix for metric in declared(SUBSYSTEMS) for suffix in suffixes[metric.statistics]]
     patterns = [pattern for limitation in LIMITATIONS for pattern in limitation.patterns.split()]
     assert [pattern for pattern in patterns if not any(fnmatchcase(name, pattern) for name in names)] == []
-    lines = [format_notes([Note(each.name, each.note, ("value",))], ["value"])[0] for each in LIMITATIONS]
-    assert [line for line in lines if len(line) > 100] == []
+    assert [each.name for each in LIMITATIONS if len(each.note) > 140] == []
     ids = [metric.id for metric in declared(SUBSYSTEMS)]
     for subsystem in SUBSYSTEMS:
-        for pattern in (*subsystem.load_metrics.split(), *dict(subsystem.timeline_metrics).values()):
+        for pattern in subsystem.load_metrics.split():
             assert select_names(ids, pattern), pattern
 
 
 def test_no_note_or_warning_states_an_error_as_if_it_were_bounded():
-    size = re.compile(r"\d(?!\d* % full)|fold|twice|up to|at most|within")
+    size = re.compile(r"\d|fold|twice|up to|at most|within")
     assert [limitation.note for limitation in LIMITATIONS if size.search(limitation.note)] == []
     bound = re.compile(r'(?m)^ *(?:\w+ = |yield |return )?f?"[^"\n]*(?:off by|up to|can be) \d+ ?(?:%|times).*')
     files = [path for path in (REPOSITORY / "feitian_sim").rglob("*.py") if "config" not in path.name]
@@ -200,11 +211,14 @@ LEASES += ["--set=nuwa.log.election_timeout=1s", "--set=nuwa.log.election_spread
 @pytest.mark.parametrize(
     ("arguments", "note"),
     [
-        (["run", *FAST_SSD, "--set=show=[pangu.fill_ratio]"], "latency is pessimistic"),
-        (["run", *FAST_SSD, "--set=show=[pangu.fill_ratio]", *(f"--set={key}" for key in LOSS)], "repair times hold"),
-        ([*COMPARED, "--metric=pangu.block_read_latency_s.p50"], "latency is pessimistic"),
+        (["run", *FAST_SSD, "--set=show=[pangu.fill_ratio]"], "a local SSD"),
+        (
+            ["run", *FAST_SSD, "--set=show=[pangu.fill_ratio]", *(f"--set={key}" for key in LOSS)],
+            "the disks are mostly empty",
+        ),
+        ([*COMPARED, "--metric=pangu.block_read_latency_s.p50"], "a local SSD"),
         ([*COMPARED, "--metric=pangu.fill_ratio"], None),
-        (["run", *LEASES], "sessions expire sooner than etcd's leases, which outlast an outage"),
+        (["run", *LEASES], "sessions expire sooner than in etcd: Nuwa's clients"),
     ],
     ids=["loads", "timeline", "compared", "not-compared", "expired-sessions"],
 )
@@ -213,7 +227,7 @@ def test_a_note_is_printed_with_the_number_that_it_concerns(
 ):
     assert invoke([*arguments, "-o", str(tmp_path), "-j", "1", "--no-figures"]) == 0
     screen = capsys.readouterr().out
-    assert f"\nNote     {note}" in screen if note else "\nNote " not in screen, screen
+    assert note in " ".join(screen.split()) if note else "\nNote " not in screen, screen
 
 
 @pytest.mark.slow
@@ -223,7 +237,7 @@ def test_a_study_keeps_the_notes_of_its_variants(tmp_path: Path):
     path.write_text(BASE + fault, encoding="utf-8")
     settings = [BATCHED, DATASET, "pangu.heartbeat.timeout=10s"]
     results = feitian_sim.compare(path, vary={"pangu.replicas": [2, 3]}, overrides=settings, output=tmp_path)
-    assert any("% full" in text and "pangu.time_at_risk_s" in names for text, names in results.notes.items())
+    assert any("mostly empty" in text and "pangu.time_at_risk_s" in names for text, names in results.notes.items())
 
 
 @pytest.mark.parametrize("model", ["explicit", "batched"])
@@ -234,5 +248,5 @@ def test_both_models_note_several_missing_pieces_only_after_several_losses(model
         f"model: {model}, redundancy: rs-3-2, chunk_size: 1MiB, dataset: {{bytes: 120MiB}}, heartbeat: {{timeout: 9s}}"
     )
     loaded = load_text(BASE, overrides=[f"pangu={{{pangu}}}", "cluster.racks=5", f"faults=[{', '.join(faults)}]"])
-    names = [note.name for note in find_notes([(loaded, build(loaded).run().metrics)])]
+    names = [diagnostic.code for diagnostic in build(loaded).run().diagnostics]
     assert ("piecewise-repair" in names) == (lost > 1)

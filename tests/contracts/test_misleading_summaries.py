@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.answer.requests import requests_of
 from feitian_sim.experiments.check.checked import prepare
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel.request_latency import loads_of
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.overload_metrics import recovery_of
 from feitian_sim.scenario import build, load_text
+from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.platform.wiring import RunResult
 
 _BASE = "name: t\nduration: 2s\ncluster: {racks: 4, machines_per_rack: 1}\nnuwa: {servers: 3}\n"
@@ -34,7 +34,7 @@ def _failing(keys: str, role: str = "nuwa.server") -> str:
 
 
 def _requests(result: RunResult, load: str, kind: str) -> LoadRequests:
-    found = requests_of(result.tables, load, [kind], result.subsystems)
+    found = requests_of(result.tables, load, [kind], result.loaded.scenario.measured)
     assert found is not None
     return found
 

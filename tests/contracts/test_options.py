@@ -275,7 +275,7 @@ def test_the_batched_model_names_the_changed_keys_that_it_ignores():
         "cluster.sharing.online=4", "pangu.rebalance={kind: none, disks: {}}", "nuwa={servers: 7}",
     )  # fmt: skip
     keys = "pangu.report_every, pangu.client.hedge, cluster.sharing.online, nuwa.servers, pangu.rebalance.disks"
-    assert left_out(loaded.scenario) == (f"the batched model leaves out these keys: {keys}",)
+    assert list(map(str, left_out(loaded.scenario))) == [f"the batched model leaves out these keys: {keys}"]
     assert left_out(load_text(loaded.resolved_yaml()).scenario) == left_out(loaded.scenario)
     assert left_out(_loaded().scenario) == ()
 

@@ -9,10 +9,9 @@ from random import Random
 
 import pytest
 
-from feitian_sim.experiments.sensitivity.settings import (
+from feitian_sim.experiments.settings import (
     find_acts,
     find_basis,
-    find_preset_keys,
     list_overrides,
     list_settings,
     read_preset_bases,
@@ -97,7 +96,7 @@ def test_each_value_has_its_origin_and_source(tmp_path: Path) -> None:
         "cluster: {racks: 5, machines_per_rack: 1, machine: {disk: nvme-8tb, cores: 8}, machines: [{name: new}]}"
     )
     loaded = load(tmp_path / "cell.yaml", ["pangu.repair.weight=2", "zhongkui.check_cpu=2us"], lint=False)
-    settings = list_settings(loaded, find_preset_keys(loaded))
+    settings = list_settings(loaded, loaded.preset_keys)
     described = {setting.key: (setting.value, setting.origin, setting.source) for setting in settings}
     expected = {
         "kuafu.cpu_per_message": ("45us", "preset ceph-nvme", "fitted"),

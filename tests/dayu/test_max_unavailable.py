@@ -39,7 +39,6 @@ dayu:
   commands: [{kind: upgrade, at: 10s, versions: {pangu: '1.1'}}]
 """
 ROLE = "pangu.chunkserver"
-TIME = r"[\d.]+ (s|min)"
 
 
 def _crash(machines: str, duration: str = "1h") -> str:
@@ -55,7 +54,7 @@ def test_a_rollout_waits_and_says_why():
     reason = "max_unavailable is 2, with 4 already down (r2/m3, r2/m4, r3/m3 and 1 more)"
     assert not _list_restarts(result)
     assert result.metrics["dayu.completed_count"] == 0
-    assert re.fullmatch(f"restarts of {ROLE} have waited since {TIME}: {re.escape(reason)}", sentence)
+    assert re.fullmatch(f"waits to restart {ROLE}: {re.escape(reason)}", sentence)
     assert any(reason in warning for warning in result.warnings)
 
 
@@ -67,7 +66,7 @@ def test_dead_machines_leave_fewer_restarts_and_are_skipped(dead, at_once, skipp
     restarts = _list_restarts(result)
     assert max(sum(start_s <= time_s < end_s for start_s, end_s in restarts) for time_s, _ in restarts) == at_once
     assert result.metrics["dayu.completed_count"] == 1
-    assert sentences[1:] == [f"rollout 1 skipped {skipped} ({dead}); none caught up later"]
+    assert sentences[1:] == [f"skips {skipped} ({dead}), and updates none later"]
 
 
 def test_the_rollout_continues_when_the_machines_return():
@@ -76,7 +75,7 @@ def test_the_rollout_continues_when_the_machines_return():
     assert len(restarts) == 12
     assert 90 < min(restarts)[0] < 105
     reason = re.escape("max_unavailable is 3, with 3 already down (r3/m0, r3/m1, r3/m2)")
-    assert re.fullmatch(f"restarts of {ROLE} were deferred between {TIME} and {TIME}: {reason}", sentence)
+    assert re.fullmatch(f"defers restarts of {ROLE}: {reason}", sentence)
 
 
 @pytest.mark.parametrize(("rack", "restarts"), [("r3", 0), ("r0", 12)])
@@ -88,16 +87,16 @@ def test_dead_processes_count_but_may_be_restarted_themselves(rack, restarts):
 def test_without_the_key_offline_machines_are_skipped_and_catch_up():
     text = SMALL.replace(", max_unavailable: {pangu.chunkserver: 3}", "")
     _, sentences = run_and_describe("dayu", text, _crash("r3/*", "2m"))
-    assert sentences == ["rollout 1 skipped 3 offline machines (r3/m0, r3/m1, r3/m2); 3 caught up later"]
+    assert sentences == ["skips 3 offline machines (r3/m0, r3/m1, r3/m2), and updates 3 later"]
 
 
 def test_a_wait_for_a_quorum_says_why():
     _, sentences = run_and_describe("dayu", SMALL, _crash("r2/m0"))
     reason = "2 must serve, and a restart would leave 1"
-    assert re.fullmatch(f"restarts of pangu.master have waited since {TIME}: {reason}", sentences[0])
+    assert re.fullmatch(f"waits to restart pangu.master: {reason}", sentences[0])
 
 
 def test_a_waiting_rollout_can_be_rolled_back():
     text = SMALL.replace("'1.1'}}]", "'1.1'}}, {kind: rollback, at: 80s}]")
     _, sentences = run_and_describe("dayu", text, _crash("r3/*"))
-    assert re.fullmatch(f"rollout 1 was rolled back at {TIME}: .*operator.*", sentences[1])
+    assert re.fullmatch(r"has rolled back rollout 1: .*operator.*", sentences[1])

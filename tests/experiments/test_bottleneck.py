@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.experiments.bottleneck import Bottleneck, load_bottleneck, repair_bottleneck
-from feitian_sim.experiments.durability.formatting import remarks, table_rows
 from feitian_sim.hardware.resources import ResourceType
 from feitian_sim.kernel.metric import measure
 from feitian_sim.pangu.metrics import bottleneck as bottleneck_metrics
@@ -22,6 +21,7 @@ from feitian_sim.scenario.platform.wiring import RunResult
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.paths import TEST_DATA
 from tests.support.studies import durability
+from tests.support.utilisation import find_activity
 
 CASE = TEST_DATA / "metrics" / "repair-bottleneck.yaml"
 MODELS = ("explicit", "batched")
@@ -71,7 +71,7 @@ def test_doubling_the_named_limit_shortens_the_repair(
     found, repair_s = repair(model, limits, *overrides)
     assert found is not None
     assert found.key.startswith(key)
-    assert other not in found.advice
+    assert other not in found.other_keys
     assert found.share > 0.6
     assert repair_s / repair(model, limits | {key: 2 * limits[key]}, *overrides)[1] > 1.5
     assert repair_s / repair(model, limits | {other: 2 * limits[other]}, *overrides)[1] < 1.2
@@ -84,7 +84,7 @@ def test_waits_without_a_running_copy_have_their_reason(model: str) -> None:
     three = ("cluster.racks=3", "cluster.machines_per_rack=1", "faults[0].target.machine=r2/m0")
     found, _ = repair(model, {}, *three)
     assert found is not None
-    assert found.text == "too few servers, 100 % of the time (raise cluster.machines_per_rack or cluster.racks)"
+    assert (found.resource, found.share) == ("too few servers", pytest.approx(1, abs=0.005))
     found, repair_s = repair(model, {}, "pangu.repair.delay=10m")
     assert found is not None
     assert (found.key, found.share) == ("pangu.repair.delay", pytest.approx(600 / repair_s, rel=0.01))
@@ -118,9 +118,8 @@ def test_cpu_utilisation_is_integrated_after_the_warmup(overrides: tuple[str, ..
     later = "load[1]={kind: requests, machine: r0/m1, arrival: {kind: constant, rate: 20/s}, service: 20ms, start: 10s}"
     ran = run(REQUESTS, later, *overrides)
     assert ran.metrics["hardware.busiest_cpu_ratio"] == pytest.approx(expected, rel=0.02)
-    found = load_bottleneck(ran.metrics, ran.tables, load_text(REQUESTS).scenario)
-    assert found is not None
-    assert found.text == f"nothing is saturated on average; the busiest is CPU r0/m1, {100 * expected:.0f} % busy"
+    usage = find_activity(ran, "load").usages[0]
+    assert (usage.mean_ratio, usage.busiest_ratio) == pytest.approx((expected / 2, expected), rel=0.02)
 
 
 READS = """
@@ -197,8 +196,7 @@ def test_the_thread_of_an_rpc_server_can_be_the_busiest_resource(overrides: tupl
     ran = run(CALLS, *overrides)
     found = load_bottleneck(ran.metrics)
     assert found is not None
-    assert found.text.endswith(f"server thread, {percent} % busy (lower load.rpc.service)")
-    assert found.is_saturated == (percent == 100)
+    assert (found.key, round(100 * found.share)) == ("load.rpc.service", percent)
 
 
 def test_the_read_threads_of_a_chunk_server_can_be_the_busiest_resource() -> None:
@@ -223,12 +221,6 @@ def test_a_thread_pool_that_a_subsystem_declares_gets_a_metric() -> None:
     assert not library((PANGU,)).find("hardware.busiest_rds_member_ratio")
 
 
-def test_the_text_names_the_key() -> None:
-    assert Bottleneck("server slots", 0.92, SERVER).text == "server slots, 92 % of the time (pangu.repair.per_server)"
-    assert Bottleneck("disk r2/m1/d0", 0.97, DISK, "busy").text == "disk r2/m1/d0, 97 % busy (cluster.machine.disk)"
-    assert load_bottleneck({}) is None
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("method", ["plain", "counting", "biasing"])
 def test_durability_names_the_limit_of_each_variant(method: str, tmp_path: Path) -> None:
@@ -241,8 +233,7 @@ def test_durability_names_the_limit_of_each_variant(method: str, tmp_path: Path)
     )
     document = durability(CASE, overrides=overrides, axes={CLUSTER: ("2", "500")}, runs=1, output=tmp_path).document
     assert [variant["bottleneck"]["key"] for variant in document["variants"]] == [CLUSTER, SERVER]
-    assert ("  set by", CLUSTER, SERVER) in table_rows(document)
-    assert any("of the time at risk (pangu.heartbeat.timeout)" in line for line in remarks(document))
+    assert "of the time at risk (pangu.heartbeat.timeout)" in str(document["variants"])
 
 
 @pytest.mark.slow
@@ -255,10 +246,12 @@ def test_durability_names_the_wait_for_a_replacement(tmp_path: Path) -> None:
     )
     document = durability(CASE, overrides=overrides, runs=1, output=tmp_path).document
     assert document["variants"][0]["bottleneck"]["key"] == "faults.replace_after"
-    assert not any("heartbeat" in line for line in remarks(document))
+    assert "heartbeat" not in str(document["variants"])
 
 
-@pytest.mark.parametrize(("dispatch_ratio", "more"), [(0.4, ""), (0.55, " or lower pangu.repair.dispatch_cost")])
-def test_a_cost_that_holds_the_slots_for_most_of_the_time_is_a_remedy(dispatch_ratio: float, more: str) -> None:
+@pytest.mark.parametrize(("dispatch_ratio", "more"), [(0.4, ()), (0.55, ("pangu.repair.dispatch_cost",))])
+def test_a_cost_that_holds_the_slots_for_most_of_the_time_adds_its_key(
+    dispatch_ratio: float, more: tuple[str, ...]
+) -> None:
     values = {"pangu.repair_limit_cluster_slots_ratio": 1.0, "pangu.repair_limit_dispatch_ratio": dispatch_ratio}
-    assert repair_bottleneck(values).text == f"cluster slots, 100 % of the time (raise {CLUSTER}{more})"
+    assert repair_bottleneck(values) == Bottleneck("cluster slots", 1.0, CLUSTER, more)

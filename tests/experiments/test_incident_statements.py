@@ -1,22 +1,25 @@
-"""What the summary and the curves say of an incident: its worst phase, stalls, errors, and intervals."""
+"""What the summary and the curves say of an incident: its phases, stalls, errors, and intervals."""
 
 import numpy as np
 import pytest
 
 from feitian_sim.cli.output import print_table
-from feitian_sim.cli.summary import _aligned
-from feitian_sim.experiments.answer import text
 from feitian_sim.experiments.answer.answer import Answer, LoadResult, default_headlines
-from feitian_sim.experiments.answer.requests import requests_of, window_stats
+from feitian_sim.experiments.answer.load_phases import divide_incident, measure_phases
+from feitian_sim.experiments.answer.phases import phases as list_milestones
+from feitian_sim.experiments.answer.requests import window_stats
 from feitian_sim.experiments.answer.timeline import timeline
-from feitian_sim.experiments.answer.worst_phase import divide_incident, measure_phases, select_worst
 from feitian_sim.experiments.compare.paired import interval_of
 from feitian_sim.experiments.results.statistics import over_runs
+from feitian_sim.kernel.incident import Effect
 from feitian_sim.pangu.subsystem import PANGU
+from feitian_sim.report import run_loads
 from feitian_sim.report.latency_samples import latencies, trace_percentile
+from feitian_sim.report.run_loads import describe_loads, format_totals
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from tests.support.load_requests import requests_at
 from tests.support.paths import REPOSITORY
@@ -35,26 +38,21 @@ def _build_crash(**facts):
     """A crash at 10 s of 100 s, which is detected at 20 s and repaired at 60 s."""
     return tables(
         faults_started=started("machine-crash", 10.0, target="r0/m0"),
-        pangu_server_dead=_facts(time_s=[20.0], server=["r0/m0"]),
+        pangu_server_dead=_facts(time_s=[20.0], server=["r0/m0"], replicas=[3]),
         pangu_repair=_facts(time_s=[60.0], started_s=[21.0], chunks=[3]),
         **facts,
     )
 
 
 @pytest.mark.parametrize(
-    ("slow_s", "failing_s", "phrases"),
+    ("slow_s", "failing_s", "p99", "errors"),
     [
-        ((19, 20), (0, 0), ["web before detection (10 s from 10 s): p99 6 s, max 6 s, rate 9/s"]),
-        ((30, 40), (0, 0), ["web during repair (40 s from 20 s): p99 6 s, max 6 s, rate 10/s"]),
-        (
-            (19, 20),
-            (70, 74),
-            ["web after repair (40 s from 1 min): errors 40 (10 %), p99 > 10 ms, max > 10 ms, rate 9/s"],
-        ),
-        ((0, 0), (0, 0), []),
+        ((19, 20), (0, 0), ["10 ms", "6,000 ms", "10 ms", "10 ms"], []),
+        ((30, 40), (0, 0), ["10 ms", "10 ms", "6,000 ms", "10 ms"], []),
+        ((0, 0), (70, 74), ["10 ms", "10 ms", "10 ms", "> 10 ms"], ["0", "0", "0", "40 (10 %)"]),
     ],
 )
-def test_the_worst_phase_is_that_in_which_the_bad_requests_started(slow_s, failing_s, phrases):
+def test_bad_requests_count_in_the_phase_in_which_they_started(slow_s, failing_s, p99, errors):
     run = _build_crash()
     start_s = np.arange(1000) / 10
     lasted_s = np.where((start_s >= slow_s[0]) & (start_s < slow_s[1]), 6.0, 0.01)
@@ -62,9 +60,12 @@ def test_the_worst_phase_is_that_in_which_the_bad_requests_started(slow_s, faili
     phases = divide_incident(run, timeline(run, {}))
     before = window_stats(requests, 0.0, 10.0, ended_only=True)
     measured = measure_phases(requests, phases)
-    result = LoadResult("web", before, None, phases=measured, worst_phase=select_worst(phases, measured, before))
+    result = LoadResult("web", before, None, phases=measured)
     answer = Answer.from_document(Answer(loads=(result,), phases=phases).document())
-    assert text.list_worst_phases(answer) == phrases
+    table, _ = describe_loads(answer)
+    rows = {row.cells[0].strip(): row.cells[1:] for row in table.rows}
+    assert table.columns == ['Load "web"', "before", "until detection", "during repair", "after"]
+    assert (rows["p99 latency"], rows.get("failed", [])) == (p99, errors)
 
 
 def test_the_phases_of_many_faults_are_pooled():
@@ -72,7 +73,7 @@ def test_the_phases_of_many_faults_are_pooled():
         faults_started=started("disk-slow", *range(10, 100, 5)), faults_ended=started("disk-slow", *range(11, 100, 5))
     )
     phases = divide_incident(run, timeline(run, {}))
-    assert [(phase.name, phase.duration_s) for phase in phases] == [("during the fault", 18), ("after the fault", 72)]
+    assert [(phase.name, phase.duration_s) for phase in phases] == [("during the fault", 18), ("after", 72)]
 
 
 def test_each_crash_has_its_own_detection():
@@ -80,8 +81,8 @@ def test_each_crash_has_its_own_detection():
         faults_started=started("machine-crash", 10.0, 20.0) | _facts(target=["r0/m0", "r1/m0"]),
         pangu_server_dead=_facts(time_s=[32.0, 42.0, 90.0], server=["r0/m0", "r1/m0", "r0/m0"]),
     )
-    spans = [(link.start_s, link.end_s, link.cause) for link in timeline(run, {})[1:]]
-    assert spans == [(10, 32, "1 chunk server declared dead"), (20, 42, "1 chunk server declared dead")]
+    spans = [(link.start_s, link.end_s, link.event) for link in timeline(run, {})[1:]]
+    assert spans == [(10, 32, "declares 1 server dead"), (20, 42, "declares 1 server dead")]
 
 
 @pytest.mark.parametrize(("under_replicated", "end_s"), [(2, 60.0), (3, None)])
@@ -101,7 +102,9 @@ def test_an_alarm_about_another_machine_is_no_detection():
             time_s=times_s, fired_s=times_s, since_s=times_s, rule=["down"] * 2, subject=["r1/m0", "r0/m0"]
         ),
     )
-    assert [link.end_s for link in timeline(run, {}) if link.cause == "until the first alarm"] == [40]
+    assert [link.end_s for link in timeline(run, {}) if link.layer == "shennong" and link.effect is Effect.DETECTION] == [
+        40
+    ]
 
 
 def test_requests_are_blocked_if_they_wait_for_the_end_of_the_outage():
@@ -131,15 +134,17 @@ def test_a_sampled_run_shows_its_stall_and_its_sampling_error(monkeypatch):
     result = build(loaded).run()
     answer = collect_answer(loaded, result)
     (reads,) = answer.loads
-    assert answer.phases[reads.worst_phase].name == "before detection"
+    assert answer.phases[0].name == "until detection"
     assert reads.during.p99_s < 0.2
     # The explicit model gives 4.2 s and 6.03 s.
-    assert reads.phases[reads.worst_phase].p99_s == pytest.approx(4.2, rel=0.15)
-    assert reads.phases[reads.worst_phase].max_s == pytest.approx(6.03, rel=0.05)
+    assert reads.phases[0].p99_s == pytest.approx(4.2, rel=0.15)
+    assert reads.phases[0].max_s == pytest.approx(6.03, rel=0.05)
     assert not list(check_summary(loaded, result))
     curve = collect_lines(result, "throughput")["throughput", "read"]
     assert 0.88 < np.mean((curve.low < 40 * 2**20) & (curve.high > 40 * 2**20)) < 1
-    monkeypatch.setattr("feitian_sim.experiments.answer.answer.select_worst", lambda *_: None)
+    monkeypatch.setattr(
+        "feitian_sim.experiments.answer.answer.measure_phases", lambda *_: (reads.during,) * len(reads.phases)
+    )
     assert "the summary hides a stall" in dict(check_summary(loaded, result))
 
 
@@ -147,7 +152,7 @@ def test_a_sampled_run_shows_its_stall_and_its_sampling_error(monkeypatch):
 def test_a_failed_statement_is_an_error_and_loading_tables_is_no_traffic():
     loaded = load(CASES / "failed-statement-shows-no-error.yaml", ("duration=30s",))
     result = build(loaded).run()
-    assert text.load_rows(collect_answer(loaded, result))[0][2] == "1 (33.3 %)"
+    assert format_totals(collect_answer(loaded, result).loads).errors[0] == "1 (33.3 %)"
     assert result.metrics["hardware.uplink_bytes"] < 1e7
 
 
@@ -162,8 +167,8 @@ def test_requests_that_a_crash_loses_are_errors_and_the_oracle_reads_the_text(mo
     (requests,) = collect_answer(loaded, result).loads
     assert (requests.before.errors, requests.during.errors) == (0, 21)
     assert not list(check_summary(loaded, result))
-    monkeypatch.setattr(text, "format_number", lambda count: str(count + 1))
-    assert "the error count of the worst phase differs from the facts" in dict(check_summary(loaded, result))
+    monkeypatch.setattr(run_loads, "format_number", lambda count: str(count + 1))
+    assert "the error count of a phase differs from the facts" in dict(check_summary(loaded, result))
 
 
 def test_an_object_that_is_rejected_is_an_error():
@@ -178,16 +183,15 @@ def test_a_request_that_has_just_started_does_not_lower_the_error_rate():
 
 
 def test_a_single_job_has_only_a_duration():
-    answer = Answer(loads=(LoadResult("job", None, window_stats(requests_at([0.0], [5.0], [False], 10.0), 0, 10)),))
-    assert text.load_rows(answer) == [("job", "-", "0", "-", "-", "5 s")]
-    assert text.load_window_sentence(answer) == "over the whole run"
+    job = LoadResult("etl", None, window_stats(requests_at([0.0], [5.0], [False], 10.0), 0, 10), noun="job")
+    (section,) = describe_loads(Answer(loads=(job,)))
+    assert section.sentences == ['Job "etl" took 5 s.']
 
 
 def test_no_table_cuts_a_value(capsys):
     cell = "a long detail " * 20 + "17.3 min"
     print_table(["detail"], [[cell]], fold=False)
     assert cell in capsys.readouterr().out
-    assert " ".join(_aligned([("users", cell)])).split() == ["users", *cell.split()]
 
 
 def test_the_headline_of_a_block_load_is_its_latency():
@@ -213,12 +217,16 @@ def test_an_interval_stays_in_the_range_of_its_metric(name, values, expected):
     assert estimate.interval == interval_of(name, values) == pytest.approx(expected, rel=1e-3)
 
 
-def test_no_phase_is_after_detection_until_fuxi_has_detected_the_fault_too():
-    run = _build_crash(fuxi_machine_lost=_facts(time_s=[80.0], machine=["r0/m0"]))
-    phases = divide_incident(run, timeline(_build_crash(), {}))
-    assert [(phase.name, *phase.spans_s) for phase in phases] == [
-        ("before detection", (10, 20)),
-        ("during repair", (20, 60)),
-        ("before Fuxi's detection", (60, 80)),
-        ("after detection", (80, 100)),
-    ]
+def test_an_election_does_not_take_the_blame_for_a_silent_server():
+    elected = _build_crash(replog_leader_absent=_facts(time_s=[10.2], start_s=[10.0], group=["nuwa"]))
+    phases = [(phase.name, *phase.spans_s) for phase in divide_incident(elected, timeline(elected, {}))]
+    assert phases == [("until detection", (10, 20)), ("during repair", (20, 60)), ("after", (60, 100))]
+
+
+def test_the_death_of_an_empty_server_is_no_detection():
+    run = tables(
+        faults_started=started("rack-power-loss", 10.0, target="r0"),
+        pangu_server_dead=_facts(time_s=[15.0, 20.0], server=["r0/m0", "r0/m1"], replicas=[0, 3]),
+    )
+    assert divide_incident(run, timeline(run, {}))[0].spans_s == ((10, 20),)
+    assert [phase.time_s for phase in list_milestones(run, 100.0) if phase.name == "detected"] == [20]

@@ -126,7 +126,7 @@ def test_the_timeline_shows_reruns_that_never_succeed(duration):
     result = simulate(TRAINING, "batched", f"duration={duration}", "load[0].jobs[0].tasks.t.checkpoint_every=null")
     (reruns,) = [link for link in timeline(result.tables, {}) if link.what == "reruns"]
     assert reruns.end_s is None
-    assert reruns.cause.startswith(f"{result.metrics['fuxi.attempts_count'] - 16:,.0f} ")
+    assert reruns.event.startswith(f"reruns {result.metrics['fuxi.attempts_count'] - 16:,.0f} ")
 
 
 @both_models

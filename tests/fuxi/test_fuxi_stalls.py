@@ -4,12 +4,12 @@ not.
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
+from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.fuxi.stalls import stalled
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.scenario import build, load_text
@@ -51,8 +51,7 @@ def test_jobs_whose_masters_fill_all_machines_are_stalled(tmp_path: Path) -> Non
     assert "applications' own masters hold 4 of 4 cores: see fuxi.application_master" in workers
     assert masters.startswith("fuxi: 2 jobs (")
     assert "for its master" in masters
-    for name in ("manifest.json", "summary.json"):
-        assert json.loads((done.directory / name).read_text(encoding="utf-8"))["warnings"] == list(done.warnings)
+    assert StudyFolder(done.directory).warnings == list(done.warnings)
 
 
 def test_jobs_that_queue_behind_others_are_not_stalled() -> None:

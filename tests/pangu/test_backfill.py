@@ -7,7 +7,6 @@ from functools import cache
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.bottleneck import move_bottleneck
 from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.pangu import backfill
 from feitian_sim.pangu.durability.incidents import Episode, _share_in_batches
@@ -16,6 +15,7 @@ from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
+from tests.support.utilisation import list_shown_keys
 
 CASES = TEST_DATA / "storage"
 #: The hand values of the cases are for copies of 30 MB/s.
@@ -137,7 +137,7 @@ def test_a_host_that_joins_gets_its_share_at_the_rate_of_its_disks():
     result = run_case("crush-join-moves-nothing")
     assert 18e12 / 9 <= result.metrics["pangu.balance_moved_bytes"] < 1.2 * 18e12 / 9
     assert result.metrics["pangu.balancing_s"] == pytest.approx(2e12 / (6 * 30e6), rel=0.12)
-    assert move_bottleneck("balance", result.tables).key == "pangu.repair.rate"
+    assert "pangu.repair.rate" in list_shown_keys(result, "balance")
     assert not result.warnings
 
 

@@ -7,12 +7,12 @@ from textwrap import dedent
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.pangu.batched.copies import shares as copy_shares
 from feitian_sim.pangu.batched.copies.state import Leg, Link
 from feitian_sim.scenario import build
 from feitian_sim.scenario.load import load_text
 from tests.support.pangu.copy_scenarios import DRAIN, REPLACEMENT
+from tests.support.utilisation import list_shown_keys
 
 both_models = pytest.mark.parametrize("model", ["pangu.model=explicit", "pangu.model=batched"])
 
@@ -63,8 +63,7 @@ def test_a_drain_reads_all_disks_at_once(model):
 def test_the_limit_of_a_drain_is_named(model, setting, key):
     loaded = load_text(DRAIN, overrides=(model, *SMALL_DRAIN, setting))
     result = build(loaded).run()
-    limits = describe_bottlenecks(result.metrics, result.tables, has_load=False, scenario=loaded.scenario)
-    assert f"raise {key}" in dict(limits)["drain"]
+    assert key in list_shown_keys(result, "drain")
 
 
 @both_models

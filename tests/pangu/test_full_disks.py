@@ -5,16 +5,16 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.experiments.place.place import survey_of
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.pangu.placement import POLICIES, placement_from
 from feitian_sim.pangu.placement.policy import DISKS_FULL, PlacementImpossible, chosen
 from feitian_sim.pangu.placement.rule import SpreadRule
 from feitian_sim.pangu.placement.spread import under_rule
-from feitian_sim.runtime.health import format_degraded
 from feitian_sim.scenario import build, load_text
 from feitian_sim.testing.placement import cluster
+from tests.support.health import list_unhealthy
+from tests.support.utilisation import list_remarks
 
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 #: Eight servers of 1 GB, of which 7.2 GB are used.
@@ -39,8 +39,7 @@ SCHEMES = [
 
 def findings(model, *settings):
     result = build(load_text(FULL, overrides=[f"pangu.model={model}", *settings])).run()
-    limits = dict(describe_bottlenecks(result.metrics, result.tables, has_load=False))
-    return limits, "; ".join(format_degraded(result.tables))
+    return result, "; ".join(list_unhealthy(result))
 
 
 @pytest.mark.parametrize("kind", POLICIES)
@@ -85,22 +84,22 @@ def test_a_dataset_that_does_not_fit_names_the_disks(kind, scheme):
 @both_models
 @pytest.mark.parametrize("scheme", SCHEMES)
 def test_repair_that_finds_no_room_names_the_disks(model, scheme):
-    limits, health = findings(model, *scheme, "faults=[{kind: machine-loss, at: 5s, target: {machine: r3/m1}}]")
-    assert limits["repair"].startswith("full disks")
+    result, health = findings(model, *scheme, "faults=[{kind: machine-loss, at: 5s, target: {machine: r3/m1}}]")
+    assert "disk_space" in list_remarks(result, "repair")
     assert "disks full" in health
 
 
 @both_models
 @pytest.mark.parametrize("scheme", SCHEMES)
 def test_a_drain_that_finds_no_room_names_the_disks(model, scheme):
-    limits, health = findings(model, *scheme, "operations=[{kind: machine-drain, at: 5s, target: {machine: r3/m1}}]")
-    assert limits["drain"].endswith("(raise cluster.machine.disk.capacity)")
+    result, health = findings(model, *scheme, "operations=[{kind: machine-drain, at: 5s, target: {machine: r3/m1}}]")
+    assert list_remarks(result, "drain") == ["disk_space"]
     assert f"the drain of r3/m1 is blocked: {DISKS_FULL}" in health
 
 
 @both_models
 def test_a_drain_that_lacks_a_rack_does_not_blame_full_disks(model):
     drain = "operations=[{kind: machine-drain, at: 5s, target: {rack: r2}}]"
-    limits, health = findings(model, "cluster.racks=3", "pangu.dataset.bytes=2GB", drain)
-    assert limits["drain"].endswith("(cluster.racks)")
+    result, health = findings(model, "cluster.racks=3", "pangu.dataset.bytes=2GB", drain)
+    assert list_remarks(result, "drain") == ["no_target"]
     assert "is blocked: no server" in health

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
+from tests.support.utilisation import list_shown_keys
 
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 CEPH = """
@@ -71,8 +71,7 @@ def test_a_drain_shares_the_starts_of_an_interval(model: str):
     drain = "operations=[{kind: machine-drain, at: 12s, target: {machine: r0/m5}}]"
     result = run(HDFS, model, "faults=[]", drain, "pangu.drain.per_server=20", "pangu.dataset.bytes=30MiB")
     assert result.metrics["pangu.drain_bytes_per_s"] / 65536 == pytest.approx(12 / 3, rel=0.06)
-    limits = dict(describe_bottlenecks(result.metrics, result.tables, has_load=False))
-    assert "pangu.repair.starts_per_server" in limits["drain"]
+    assert "pangu.repair.starts_per_server" in list_shown_keys(result, "drain")
 
 
 def test_a_weighted_row_takes_the_starts_of_all_its_copies():

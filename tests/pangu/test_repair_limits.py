@@ -1,13 +1,14 @@
-"""The Limit lines of repair, drains, time at risk and blocked requests, in cases that once misled."""
+"""What is reported of repair, drains, time at risk and blocked requests, in cases that once misled."""
 
 from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.bottleneck import describe_bottlenecks, detection_bottleneck
+from feitian_sim.experiments.bottleneck import detection_bottleneck
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.load import Loaded
+from feitian_sim.scenario.platform.wiring import RunResult
 from tests.support.paths import TEST_DATA
+from tests.support.utilisation import list_remarks, list_shown_keys
 
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 THREE = """
@@ -22,47 +23,42 @@ CRASH = "faults=[{kind: machine-crash, at: 5s, target: {machine: r2/m0}}]"
 WRITES = "load=[{kind: write, file_size: 1MB, start: 15s, arrival: {kind: constant, rate: 0.1/s}}]"
 
 
-def describe(loaded: Loaded) -> dict[str, str]:
-    result = build(loaded).run()
-    return dict(describe_bottlenecks(result.metrics, result.tables, has_load=False))
-
-
-def describe_three(model: str, *settings: str, preset: str = "") -> dict[str, str]:
+def run_three(model: str, *settings: str, preset: str = "") -> RunResult:
     text = f"extends: {preset}{THREE}" if preset else THREE
-    return describe(load_text(text, overrides=[f"pangu.model={model}", *settings]))
+    return build(load_text(text, overrides=[f"pangu.model={model}", *settings])).run()
 
 
 @both_models
 def test_slots_are_named_with_the_cost_that_fills_them(model: str) -> None:
-    limit = describe(load(TEST_DATA / "metrics" / "small-objects-dispatch.yaml", [f"pangu.model={model}"]))["repair"]
-    assert limit.endswith("(lower pangu.repair.dispatch_cost or raise pangu.repair.per_server)")
+    result = build(load(TEST_DATA / "metrics" / "small-objects-dispatch.yaml", [f"pangu.model={model}"])).run()
+    assert {"pangu.repair.dispatch_cost", "pangu.repair.per_server"} <= set(list_shown_keys(result, "repair"))
 
 
 @both_models
-def test_slots_do_not_bind_if_one_copy_saturates_the_only_target(model: str) -> None:
-    assert describe_three(model, REPLACED, preset="ceph-nvme")["repair"].endswith("(raise cluster.machine.nic)")
+def test_the_nic_is_shown_if_one_copy_saturates_the_only_target(model: str) -> None:
+    assert "cluster.machine.nic" in list_shown_keys(run_three(model, REPLACED, preset="ceph-nvme"), "repair")
 
 
 @both_models
 def test_the_pause_after_each_object_is_named(model: str) -> None:
     """16 objects pause for 1.6 s, and cross the NIC in 0.54 s."""
-    assert "lower pangu.repair.dispatch_cost" in describe_three(model, REPLACED, preset="ceph")["repair"]
+    assert "pangu.repair.dispatch_cost" in list_shown_keys(run_three(model, REPLACED, preset="ceph"), "repair")
 
 
 @both_models
-@pytest.mark.parametrize(("machines", "limit"), [(1, "too few servers"), (2, "no legal target")])
+@pytest.mark.parametrize(("machines", "limit"), [(1, "servers"), (2, "no_target")])
 def test_a_blocked_drain_says_whether_servers_or_racks_are_missing(model: str, machines: int, limit: str) -> None:
     drain = "operations=[{kind: machine-drain, at: 5s, target: {rack: r2}}]"
-    assert describe_three(model, drain, f"cluster.machines_per_rack={machines}")["drain"].startswith(limit)
+    assert list_remarks(run_three(model, drain, f"cluster.machines_per_rack={machines}"), "drain") == [limit]
 
 
 @both_models
 @pytest.mark.parametrize("min_pieces", [2, 3])
 @pytest.mark.parametrize("setting", [WRITES, "pangu.placement=crush"])
 def test_the_minimum_of_pieces_is_named_if_it_blocks_requests(model: str, min_pieces: int, setting: str) -> None:
-    limits = describe_three(model, CRASH, setting, f"pangu.min_pieces={min_pieces}", "pangu.repair.delay=10m")
-    assert ("lower pangu.min_pieces" in limits.get("requests", "")) == (min_pieces == 3)
-    assert limits["repair"].startswith("too few servers")
+    result = run_three(model, CRASH, setting, f"pangu.min_pieces={min_pieces}", "pangu.repair.delay=10m")
+    assert ("pangu.min_pieces" in list_shown_keys(result, "load")) == (min_pieces == 3)
+    assert "servers" in list_remarks(result, "repair")
 
 
 @both_models
@@ -71,7 +67,9 @@ def test_the_last_round_of_a_drain_waits_for_no_slot(model: str) -> None:
     settings = "cluster.racks=4", "cluster.machine.nic=40Gbit/s", "pangu.repair.dispatch_cost=10s"
     throttles = "pangu.drain={per_server: 64, per_cluster: 20, bandwidth: 4GB/s}"
     drain = "operations=[{kind: machine-drain, at: 5s, target: {rack: r3}}]"
-    assert describe_three(model, *settings, throttles, drain)["drain"].endswith("(lower pangu.repair.dispatch_cost)")
+    keys = list_shown_keys(run_three(model, *settings, throttles, drain), "drain")
+    assert keys[0] == "pangu.repair.dispatch_cost"
+    assert "pangu.drain.per_server" not in keys
 
 
 def test_detection_counts_in_every_incident() -> None:
@@ -80,13 +78,13 @@ def test_detection_counts_in_every_incident() -> None:
         f"{{kind: machine-loss, at: {2 * rack + 1}m, target: {{machine: r{rack}/m3}}}}" for rack in range(3)
     )
     settings = "cluster.machines_per_rack=4", "pangu.heartbeat.timeout=1m", "duration=7m", f"faults=[{losses}]"
-    assert describe_three("batched", *settings)["time at risk"].endswith("(lower pangu.heartbeat.timeout)")
+    assert "pangu.heartbeat.timeout" in list_shown_keys(run_three("batched", *settings), "repair")
 
 
 def test_latent_damage_waits_for_the_scrubber() -> None:
     damage = "faults=[{kind: disk-bitrot, at: 5s, target: {disk: r2/m0/d0}}]"
-    limits = describe_three("batched", damage, "pangu.scrub={every: 1d}", "duration=2d", "sample_every=1d")
-    assert limits["time at risk"].endswith("(lower pangu.scrub.every)")
+    result = run_three("batched", damage, "pangu.scrub={every: 1d}", "duration=2d", "sample_every=1d")
+    assert "pangu.scrub.every" in list_shown_keys(result, "repair")
 
 
 @pytest.mark.parametrize(("repair_limit", "is_named"), [("rate", True), ("delay", False), ("servers", False)])
@@ -102,5 +100,6 @@ def test_a_majority_that_is_lost_after_detection_binds_only_a_running_repair(rep
 
 def test_detection_has_the_share_that_the_timeline_shows() -> None:
     values = {"pangu.time_at_risk_s": 1e3, "pangu.risk_limit_detection_ratio": 0.57, "pangu.risk_limit_scan_ratio": 0.24}
-    text = detection_bottleneck(values).text
-    assert text == "detection, 81 % of the time (lower pangu.heartbeat.timeout or pangu.heartbeat.scan)"
+    found = detection_bottleneck(values)
+    assert found.share == pytest.approx(0.81)
+    assert (found.key, *found.other_keys) == ("pangu.heartbeat.timeout", "pangu.heartbeat.scan")

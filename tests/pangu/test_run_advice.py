@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.answer.requests import requests_of
 from feitian_sim.experiments.answer.timeline import timeline
-from feitian_sim.experiments.bottleneck import describe_bottlenecks
+from feitian_sim.scenario.platform.requests import requests_of
 from tests.support.pangu.batched_runs import ONE_CHUNK, ONE_DISK, loaded, reads, run
 from tests.support.pangu.batched_tables import request_tables
+from tests.support.utilisation import list_shown_keys
 
 MODELS = ["explicit", "batched"]
 WRITES = {"kind": "write", "name": "w", "file_size": "64MiB", "arrival": {"kind": "constant", "rate": "0.5/s"}}
@@ -25,8 +25,7 @@ def test_a_full_cluster_is_the_limit_and_gets_a_warning(model, disks):
     assert ran.tables.column("pangu.cluster_full", "time_s") == pytest.approx([30], abs=4)
     (warning,) = (warning for warning in ran.warnings if "filled up after" in warning)
     assert "3 of 3 chunk servers" in warning
-    ((_, limit),) = describe_bottlenecks(ran.metrics, ran.tables, has_load=True)
-    assert "cluster.machine.disk.capacity" in limit
+    assert "cluster.machine.disk.capacity" in list_shown_keys(ran, "load")
 
 
 @pytest.mark.slow
@@ -88,4 +87,4 @@ def test_the_timeline_leaves_out_the_usual_tail_after_the_recovery(late, causes)
     fault = {"time_s": [10.0], "fault": ["0"], "kind": ["machine-loss"], "target": ["r0/m0"]}
     tables = request_tables(bins, faults__started=fault, pangu__server_dead={"server": ["r0/m0"], "time_s": [20.0]})
     links = timeline(tables, {"web": requests_of(tables, "web", ["pangu.operation"], ())})
-    assert [link.cause.split()[0] for link in links if link.layer == "users"] == causes
+    assert [link.event.split()[1] for link in links if link.layer == "users"] == causes

@@ -4,7 +4,6 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer import answer
-from feitian_sim.experiments.answer.text import load_window_sentence
 from feitian_sim.report import curves, latency_samples
 from feitian_sim.report.figures import goodput, repair
 from feitian_sim.scenario import build
@@ -44,8 +43,8 @@ def test_nothing_is_read_while_every_server_is_paused():
     assert np.mean(reads.y[:-1]) == pytest.approx(result.metrics["pangu.read_bytes_per_s"], rel=0.005)
     summary = collect_answer(loaded, result)
     assert summary.loads[0].before.rate_per_s == pytest.approx(20, rel=0.2)
-    assert summary.loads[0].during.rate_per_s < 0.2
-    assert "20 s of faults" in load_window_sentence(summary)
+    assert summary.loads[0].phases[0].rate_per_s < 0.2
+    assert summary.phases[0].spans_s == ((10, 30),)
 
 
 @pytest.mark.slow
@@ -109,7 +108,7 @@ def test_dropped_arrivals_count_as_the_slowest_requests():
 @pytest.mark.parametrize(
     ("settings", "module", "function", "distort", "cause"),
     [
-        ((_SMALL, _PAUSE), answer, "outage_spans", lambda _: [], "hides an outage"),
+        ((_SMALL, _PAUSE), answer, "measure_phases", lambda phases: phases[-1:] * len(phases), "hides an outage"),
         (
             (_SMALL, _PAUSE, _IMPATIENT),
             latency_samples,

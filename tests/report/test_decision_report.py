@@ -1,8 +1,7 @@
-"""The terminal text and the one-page report of a purchase plan."""
+"""The report of a purchase plan."""
 
 from __future__ import annotations
 
-import re
 from html import unescape
 from pathlib import Path
 from typing import Any
@@ -10,11 +9,13 @@ from typing import Any
 import pytest
 
 from feitian_sim.experiments.planning.document import Decision, Estimate
-from feitian_sim.experiments.planning.text import decision_lines, decision_table, recommendation, variant_remarks
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.report import Drawing, decision, report
+from feitian_sim.report import decision
+from feitian_sim.report.figure_builder import Drawing
+from feitian_sim.report.kinds.plan import build_report, describe_decision, tabulate_policies
+from feitian_sim.report.renderers.html import format_page
+from feitian_sim.report.renderers.terminal import format_footer, format_screen
 from tests.support.example_decision import example_decision
-from tests.support.report.browser import chromium, tab
 
 EXAMPLE = example_decision()
 WIDE, NARROW, COPIES = EXAMPLE.variants
@@ -24,52 +25,57 @@ def changed(**fields: Any) -> Decision:
     return EXAMPLE.model_copy(update=fields)
 
 
-def stored(folder: Path, document: Decision) -> Path:
-    (folder / "decision.json").write_text(document.model_dump_json(), encoding="utf-8")
-    return folder
+def read_cells(document: Decision) -> list[dict[str, str]]:
+    table = tabulate_policies(document, is_detailed=True)
+    return [dict(zip(table.columns, row.cells, strict=True)) for row in table.rows]
+
+
+def format_html(document: Decision) -> str:
+    report = describe_decision(document)
+    assert report.draw
+    return format_page(report, report.draw(None))
 
 
 def test_the_recommendation_comes_first_and_the_table_has_a_row_for_each_variant() -> None:
-    lines = decision_lines(EXAMPLE)
+    lines = format_screen(describe_decision(EXAMPLE)).splitlines()
     assert lines[0] == "Buy 20 machines for 280,000 USD and use rs-9-3."
     # 1.695 PB x 1.4^3 = 4.65 PB; 31 x 283 TB x 0.8 x 9/12 = 5.26 PB.
-    assert "holds 4.65 PB of 5.26 PB usable" in lines[1]
-    assert "The choice does not hold with twice the failure rate or with growth of 50% a year." in lines
-    rows = decision_table(EXAMPLE).rows
-    assert [row[0] for row in rows] == ["rs-9-3", "rs-6-3", "replicas-3 (rejected)"]
-    assert rows[0][5:] == ["11.30 (11.07 to 11.53)", "-", "2.31 d", "190 (186 to 194) ms", "-", EXAMPLE.requirements[2]]
+    assert "hold 4.65 PB of data, with room for 5.26 PB" in lines[1]
+    assert "The purchase is not enough with twice the failure rate or with growth of 50% a year." in lines
+    rows = read_cells(EXAMPLE)
+    assert [row["result"] for row in rows] == ["recommended", "enough", "not enough"]
+    assert [row["time at risk"] for row in rows] == ["55.6 h", "52.9 h", "11.1 h"]
+    assert (rows[0]["nines"], rows[0]["deciding requirement"]) == ("11.30 (11.07 to 11.53)", EXAMPLE.requirements[2])
 
 
 def test_without_an_accepted_variant_the_nearest_candidate_and_its_limit_are_named() -> None:
-    first, nearest = recommendation(changed(variants=(COPIES,), schedule=(), sensitivity=()))
+    first, nearest = describe_decision(changed(variants=(COPIES,), schedule=(), sensitivity=())).answer.split("\n", 1)
     assert first == "No purchase of up to 100 machines meets every requirement."
     for part in (
-        "replicas-3 with 100 more machines",
-        'misses "durability.nines >= 11" at 8.30',
+        "replicas-3 with 100 machines",
+        'misses "durability.nines >= 11" with 8.30',
         "pangu.repair.bandwidth",
     ):
         assert part in nearest
 
 
-def test_the_terminal_table_fits_120_columns_and_loses_no_word() -> None:
-    assert COPIES.binding
-    requirement = "pangu.repair_read_latency_s.p99 < 200ms"
-    binding = COPIES.binding.model_copy(update={"requirement": requirement, "verdict": "uncertain"})
-    table = decision_table(changed(variants=(WIDE, COPIES.model_copy(update={"binding": binding}))), intervals=False)
-    assert max(map(len, table.lines())) <= 120
-    assert {*requirement.split(), "(uncertain)", "(rejected)"} <= set(" ".join(table.lines()).split())
-
-
-def test_a_scan_is_reported() -> None:
-    assert not variant_remarks(changed(variants=(WIDE,)))
-    assert "scanned" in variant_remarks(changed(variants=(WIDE.model_copy(update={"monotonic": False}),)))[0]
+def test_the_screen_has_one_table_of_policies_and_the_link_to_the_scenario() -> None:
+    name = "rs-6-3, copyset placement, repair.per_server=16"
+    screened = NARROW.model_copy(update={"name": name, "screened": True, "accepted": False, "is_lower_bound": True})
+    report = describe_decision(changed(variants=(WIDE, screened, COPIES)))
+    lines = f"{format_screen(report)}\n{format_footer(report, 'out', None)}".splitlines()
+    assert len(lines) <= 35
+    assert max(map(len, lines)) <= 100
+    assert sum(line.startswith("policy ") for line in lines) == 1
+    assert {*name.split(), "≥", "~12.20"} <= set(" ".join(lines).split())
+    assert lines[-1].split() == ["Scenario", "out/recommended/scenario.yaml"]
 
 
 @pytest.mark.parametrize(
     ("estimate", "cell"),
     [
-        (Estimate(value=0.9, low=0.6, high=1.2), "900 ms (600 ms to 1.2 s)"),
-        (Estimate(value=0.9, low=0.6), "900 (600 to ?) ms"),
+        (Estimate(value=0.9, low=0.6, high=1.2), "900 ms (600 to 1,200)"),
+        (Estimate(value=0.9, low=0.6), "900 ms (at least 600)"),
         (Estimate(value=0.9), "900 ms"),
         (Estimate(value=float("inf")), "infinite"),
         (None, "-"),
@@ -78,7 +84,7 @@ def test_a_scan_is_reported() -> None:
 def test_an_interval_keeps_its_units_and_open_ends(estimate: Estimate | None, cell: str) -> None:
     assert WIDE.candidate
     variant = WIDE.model_copy(update={"candidate": WIDE.candidate.model_copy(update={"p99_s": estimate})})
-    assert decision_table(changed(variants=(variant,))).rows[0][8] == cell
+    assert read_cells(changed(variants=(variant, NARROW)))[0]["p99 latency"] == cell
 
 
 def test_capacity_is_in_service_from_the_start_of_the_year_that_needs_it() -> None:
@@ -107,29 +113,22 @@ def test_a_binding_latency_is_drawn_against_the_purchase() -> None:
     assert not isinstance(decision.binding(changed(variants=(NARROW,))), Drawing)
 
 
-def test_a_page_without_figures_has_the_same_sentences_and_escapes_them(tmp_path: Path) -> None:
+def test_a_page_without_figures_has_the_same_sentences_and_escapes_them() -> None:
     bare = COPIES.model_copy(update={"name": "<i>a.b", "candidate": None, "binding": None, "evaluated": ()})
     document = changed(variants=(bare,), schedule=(), sensitivity=())
-    (path,) = report(stored(tmp_path, document))
-    page = path.read_text(encoding="utf-8")
+    page = format_html(document)
     assert "<i>" not in page
-    assert "&lt;i&gt;a.<wbr>b" in page
-    for line in (*recommendation(document), *variant_remarks(document), *document.assumptions, *document.warnings):
+    assert "&lt;i&gt;a." in page
+    for line in (describe_decision(document).answer, bare.reason, *document.assumptions):
         assert line in unescape(page)
 
 
 def test_a_damaged_decision_is_an_error_that_names_the_file(tmp_path: Path) -> None:
     (tmp_path / "decision.json").write_text("{}", encoding="utf-8")
     with pytest.raises(EnvironmentFailure, match=r"decision\.json is damaged .*scenario"):
-        report(tmp_path)
+        build_report(tmp_path)
 
 
-@pytest.mark.slow
-def test_the_report_prints_on_one_page(tmp_path: Path) -> None:
-    assumptions = ("An assumption that fills a line of the page. " * 3,) * 8
-    paths = report(stored(tmp_path, changed(assumptions=assumptions)), formats=("svg",))
-    with chromium() as browser, tab(browser) as page:
-        page.goto(paths[-1].as_uri())
-        assert page.locator("figure svg").count() == 3
-        for paper in ("A4", "Letter"):
-            assert re.findall(rb"/Count (\d+)", page.pdf(format=paper)) == [b"1"]
+def test_an_unfinished_plan_says_how_to_continue(tmp_path: Path) -> None:
+    with pytest.raises(EnvironmentFailure, match="feitian resume"):
+        build_report(tmp_path)

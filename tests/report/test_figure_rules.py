@@ -12,11 +12,9 @@ from matplotlib.lines import Line2D
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.build import build_report
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder
 from feitian_sim.report.figures import FIGURES, SUBJECTS
-from feitian_sim.report.gallery import gallery
-from feitian_sim.report.html import page
-from feitian_sim.report.run_data import RunData
 from feitian_sim.report.series import Series
 from feitian_sim.report.study_figures import draw_study
 from feitian_sim.report.style import BLUE, SeriesStyle
@@ -61,15 +59,12 @@ def test_figures_of_a_run_and_of_a_comparison_keep_the_rules(one_run: Path, tmp_
     options = ["--vary=pangu.replicas=2,3", "--runs=2", "--no-figures", "-q", "-o", str(tmp_path)]
     invoke(["compare", str(tmp_path / "cell.yaml"), *options])
     (folder,) = tmp_path.glob("*-compare")
-    data = RunData(one_run)
-    shown, of_comparison = gallery(data), draw_study("compare", folder).drawings
+    shown, of_comparison = build_report(one_run).draw(None), draw_study("compare", folder).drawings
     assert {"latency-cdf", "throughput", "recovery", "recovery-curves", "burst-curves"} <= {
         drawing.name for drawing in of_comparison
     }
     assert [text for drawing in (*shown.drawings, *of_comparison) for text in violations(drawing)] == []
-    opened, _, folded = page(data, shown).partition("<details><summary>More figures")
-    assert (opened.count("<figure"), folded.count("<figure")) == (6, len(shown.drawings) - 6)
-    assert re.findall(r'<figure id="figure-([\w-]+)"', opened)[0] == "recovery"
+    assert shown.drawings[0].name == "recovery"
 
 
 @pytest.mark.parametrize(

@@ -11,10 +11,11 @@ import pytest
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.tables import write_columns
-from feitian_sim.report import Drawing, Plots, render
-from feitian_sim.report.figure_builder import CSV_HEADER
+from feitian_sim.report.figure_builder import CSV_HEADER, Drawing
 from feitian_sim.report.figures import FIGURES
 from feitian_sim.report.gallery import gallery
+from feitian_sim.report.plots import Plots
+from feitian_sim.report.render import render
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN, CYCLE, FORMATS, PAGE_IN
 from tests.support.report.synthetic_results import DURATION_S, write_results

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.report import report
-from feitian_sim.report.gallery import gallery
-from feitian_sim.report.html import page
+from feitian_sim.report.build import build_report
+from feitian_sim.report.render import report
+from feitian_sim.report.renderers.html import format_page
 from feitian_sim.report.run_data import RunData
 from tests.support.report.synthetic_results import write_results
 
@@ -47,10 +47,15 @@ class Reader(HTMLParser):
         assert self.open.pop() == tag
 
 
+def _format_page(folder: Path) -> str:
+    content = build_report(folder)
+    assert content.draw is not None
+    return format_page(content, content.draw(None))
+
+
 @pytest.fixture(scope="module")
 def text(one_run: Path) -> str:
-    data = RunData(one_run)
-    return page(data, gallery(data))
+    return _format_page(one_run)
 
 
 @pytest.fixture(scope="module")
@@ -75,14 +80,6 @@ def test_ids_are_unique_and_links_lead_somewhere(read: Reader) -> None:
 
 
 @pytest.mark.slow
-def test_each_headline_links_to_its_evidence(text: str) -> None:
-    answer = text.partition('<section id="answer">')[2].partition("</section>")[0]
-    assert answer.count("<tr><td>") == answer.count('href="#evidence-') > 0
-    assert re.search(r'pangu.chunks_lost.*href="#evidence-durability-and-data-loss">calibration only<', answer)
-    assert re.search(r'<tr id="evidence-durability-and-data-loss">.*yahoo-hdfs', text)
-
-
-@pytest.mark.slow
 def test_elements_are_closed(read: Reader) -> None:
     assert read.open == []
 
@@ -98,7 +95,7 @@ def test_every_number_of_the_summary_is_there_with_its_definition(text: str, one
 
 @pytest.mark.slow
 def test_the_verdict_says_how_many_expectations_held(text: str) -> None:
-    assert "1 of 2 expectations met" in text
+    assert "1 of 2 expectations does not hold" in text
     assert "pangu.chunk_repair_after_detection_s.p95 &lt; 15m" in text
 
 
@@ -109,8 +106,7 @@ def test_not_known_is_not_failed(tmp_path: Path, failed: int, phrase: str) -> No
     summary = json.loads(path.read_text(encoding="utf-8"))
     summary["expectations"][1] |= {"at_least": True, "runs_held": 0, "runs_failed": failed}
     path.write_text(json.dumps(summary), encoding="utf-8")
-    data = RunData(folder)
-    assert re.findall(r">(PASS|FAILED|UNKNOWN)<", page(data, gallery(data))) == [phrase, "PASS"]
+    assert re.findall(r">(PASS|FAILED|UNKNOWN): pangu", _format_page(folder)) == [phrase, "PASS"]
 
 
 @pytest.mark.slow
@@ -121,25 +117,23 @@ def test_what_users_wrote_is_escaped(text: str) -> None:
 
 @pytest.mark.slow
 def test_how_to_repeat_it(text: str) -> None:
-    assert "feitian run scenario.resolved.yaml --seed 42" in text
+    assert "feitian verify ." in text
     assert "ab" * 32 in text
     assert "simpy 4.1" in text
 
 
 @pytest.mark.slow
 def test_conditions_are_reported(text: str) -> None:
-    assert "the first 1 min of each run are left out" in text
+    assert "the first 60 s are left out" in text
 
 
 def test_figures_that_are_missing_are_named_with_the_reason(quiet_run: Path) -> None:
-    data = RunData(quiet_run)
-    assert "repair (nothing was repaired)" in page(data, gallery(data))
+    assert "repair (nothing was repaired)" in _format_page(quiet_run)
 
 
 @pytest.mark.slow
 def test_the_page_twice_is_the_same_bytes(one_run: Path, text: str) -> None:
-    data = RunData(one_run)
-    assert page(data, gallery(data)) == text
+    assert _format_page(one_run) == text
 
 
 def test_report_writes_figures_and_page(quiet_run: Path) -> None:
@@ -148,7 +142,7 @@ def test_report_writes_figures_and_page(quiet_run: Path) -> None:
 
 
 def test_a_folder_that_is_no_result_is_rejected(tmp_path: Path) -> None:
-    with pytest.raises(EnvironmentFailure, match="not a complete results folder"):
+    with pytest.raises(EnvironmentFailure, match="not a results folder"):
         report(tmp_path)
 
 

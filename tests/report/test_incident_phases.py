@@ -72,7 +72,7 @@ def test_a_repair_follows_its_detection_by_pangu() -> None:
     run = tables(
         faults_started=started("machine-crash", 10.0),
         fuxi_machine_lost={"time_s": np.array([14.0])},
-        pangu_server_dead={"time_s": np.array([20.0])},
+        pangu_server_dead={"time_s": np.array([20.0]), "replicas": np.array([1])},
         pangu_repair={"time_s": np.array([13.0, 30.0]), "started_s": np.array([12.0, 21.0])},
     )
     reported = [(phase.name, phase.time_s) for phase in phases(run, 100.0)]

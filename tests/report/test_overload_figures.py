@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.answer.text import lower_bound_notes
 from feitian_sim.report.plots import Plots
 from feitian_sim.report.run_data import RunData
+from feitian_sim.report.run_loads import describe_loads
 
 pytestmark = pytest.mark.slow
 PAUSE = """\
@@ -49,8 +49,8 @@ def test_a_failed_lookup_of_the_schema_is_no_further_error(folder: Path) -> None
 
 
 def test_the_summary_explains_lower_bounds(folder: Path) -> None:
-    (note,) = lower_bound_notes(RunData(folder).answer)
-    assert "never answered" in note
+    table, *_ = describe_loads(RunData(folder).answer)
+    assert "never answered" in table.legend
 
 
 def test_internal_traffic_is_labelled_and_its_failures_are_not_those_of_users(folder: Path) -> None:

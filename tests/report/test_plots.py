@@ -8,8 +8,8 @@ import pytest
 from matplotlib.figure import Figure
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.report import Plots
 from feitian_sim.report.figures import FIGURES
+from feitian_sim.report.plots import Plots
 from feitian_sim.report.variants import SweepAxis
 
 

@@ -11,10 +11,11 @@ import pytest
 
 from feitian_sim.experiments.results.rollout_history import reached, rollouts_of
 from feitian_sim.kernel.tables import write_columns
+from feitian_sim.report.build import build_report
 from feitian_sim.report.figure_builder import Drawing, Omitted
 from feitian_sim.report.figures import FIGURES
 from feitian_sim.report.gallery import Gallery
-from feitian_sim.report.html import page
+from feitian_sim.report.renderers.html import format_page
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.style import COLUMN_IN
 
@@ -89,6 +90,7 @@ def evidence(tmp_path_factory: pytest.TempPathFactory) -> RunData:
             },
         )
     (run / "DONE").touch()
+    (run / "summary.json").write_text(json.dumps({"duration_s": 600, "warmup_s": 0}), encoding="utf-8")
     (folder / "manifest.json").write_text(json.dumps({"name": "rolled", "status": "finished"}), encoding="utf-8")
     (folder / "scenario.resolved.yaml").write_text("{name: rolled, duration: 10m}", encoding="utf-8")
     (folder / "summary.json").write_text("{}", encoding="utf-8")
@@ -108,9 +110,9 @@ def test_a_batch_says_how_many_got_the_version_and_when(evidence: RunData) -> No
 
 
 def test_the_page_has_a_table_of_each_rollout(evidence: RunData) -> None:
-    text = page(evidence, Gallery((), {}))
-    assert "<b>pangu 1.1</b>, started at 1 min: rolled-back after 42 s, because of errors at r0/m0" in text
-    assert "<td>2 passed</td>" in text
+    text = format_page(build_report(evidence.folder), Gallery((), {}))
+    assert "Rollout of pangu 1.1: rolled back after 42 s, because of errors at r0/m0" in text
+    assert ">2 passed<" in text
     assert "3 of 4, 1 offline" in text
 
 

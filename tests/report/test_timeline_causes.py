@@ -23,10 +23,12 @@ LOADING = "a restarted master loads its image and log"
     [
         ("30s", "100ms", "0s", LOADING),
         ("15s", "100ms", "0s", LOADING),
-        ("30s", "2us", "20s", "the masters had no working quorum"),
+        ("30s", "2us", "20s", "there is no working quorum of the masters"),
     ],
     ids=["loaded", "still-loading", "down"],
 )
 def test_loading_is_named_only_where_it_is_the_cause(duration: str, load_cpu: str, down: str, cause: str) -> None:
     result = build(load_text(SCENARIO.format(duration=duration, load_cpu=load_cpu, down=down))).run()
-    assert [link.cause for link in timeline(result.tables, {}) if link.what == "no master"] == [cause]
+    assert [link.event for link in timeline(result.tables, {}) if link.what == "no master"] == [
+        f"has no master while {cause}"
+    ]

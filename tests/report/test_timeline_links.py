@@ -47,12 +47,12 @@ def test_each_layer_has_its_span_since_the_first_fault() -> None:
         run, _requests([4.9, 5.9, 11.0, 12.0, 39.9], [5.0, 6.0, 19.0, 15.0, 40.0], [False, False, True, False, False])
     )
     assert {(link.layer, link.what): (link.start_s, link.end_s) for link in found} == {
-        ("hardware", "rack-power-loss r0"): (10.0, 50.0),
-        ("Nuwa", "no leader"): (10.0, 12.0),
+        ("hardware", "rack-power-loss"): (10.0, 50.0),
+        ("nuwa", "no leader"): (10.0, 12.0),
         # One of the two partitions stays down until the end.
-        ("OTS", "partitions down"): (10.0, None),
-        ("RDS", "no primary"): (10.0, 21.0),
-        ("ACE", "retries"): (11.0, 19.0),
+        ("ots", "partitions down"): (10.0, None),
+        ("rds", "no primary"): (10.0, 21.0),
+        ("ace", "retries"): (11.0, 19.0),
         ("users", "web: errors"): (11.0, 19.0),
         ("users", "web: blocked"): (12.0, 15.0),
     }
@@ -69,8 +69,8 @@ def test_without_a_fault_there_is_no_timeline() -> None:
 def test_errors_after_a_quiet_time_are_a_wave_of_their_own() -> None:
     run = tables(faults_started=started("rack-power-loss", 10.0, target="r0"))
     links = timeline(run, _requests([4.9, 11.0, 20.0, 71.0], [5.0, 14.0, 30.0, 72.0], [False, True, True, True]))
-    errors = [(link.start_s, link.end_s, link.cause) for link in links if link.what == "web: errors"]
-    assert errors == [(11.0, 30.0, "2 requests failed"), (71.0, 72.0, "1 request failed")]
+    errors = [(link.start_s, link.end_s, link.event) for link in links if link.what == "web: errors"]
+    assert errors == [(11.0, 30.0, "sees 2 requests fail"), (71.0, 72.0, "sees 1 request fail")]
 
 
 def test_an_incident_ends_with_the_recovery_and_a_gray_failure_with_the_fault() -> None:
@@ -99,36 +99,36 @@ def test_a_fault_that_lasts_until_the_end_has_not_ended() -> None:
 def test_re_replication_that_ends_because_the_servers_return_says_so() -> None:
     def cause(short: int) -> str:
         link = _link(
-            "Pangu",
+            "pangu",
             pangu_repair=_facts(time_s=[30.0], started_s=[20.0], chunks=[3]),
             pangu_redundancy=_facts(time_s=[20.0, 48.0, 52.0], missing=[1, 1, 1], chunks=[3 + short, short, 0]),
         )
         assert link is not None
-        return link.cause
+        return link.event
 
-    assert cause(0) == "3 replicas copied"
-    assert cause(7) == "3 replicas copied, 7 chunks degraded when the fault ended"
+    assert cause(0) == "copies 3 replicas"
+    assert cause(7) == "copies 3 replicas, with 7 chunks left when the fault ends"
 
 
 def test_a_repair_from_before_the_fault_is_no_link() -> None:
-    assert _link("Pangu", pangu_repair=_facts(time_s=[11.0], started_s=[9.0], chunks=[1])) is None
+    assert _link("pangu", pangu_repair=_facts(time_s=[11.0], started_s=[9.0], chunks=[1])) is None
 
 
 def test_a_layer_is_back_when_all_that_it_had_lost_is_back_for_the_first_time() -> None:
     databases = _link(
-        "RDS",
+        "rds",
         rds_primary_stopped=_facts(time_s=[10.0, 10.0], database=["orders", "bank"], epoch=[1, 1]),
         **_primaries(orders=20.0, bank=45.0),
     )
     # The partition is moved later, for balance.
     partitions = _link(
-        "OTS",
+        "ots",
         fuxi_partition_unloaded=_facts(time_s=[10.0, 80.0], partition=[1, 1], reason=["died", "moved"]),
         fuxi_partition_loaded=_facts(time_s=[30.0, 81.0], partition=[1, 1]),
     )
     # The user of the second instance stops it.
     instances = _link(
-        "ECS",
+        "ecs",
         ecs_instance_down=_facts(time_s=[10.0, 70.0], instance=["a", "b"], reason=["host-died", "stopped"]),
         ecs_instance_running=_facts(time_s=[35.0], instance=["a"], host=["r0/m0"]),
     )
@@ -143,7 +143,7 @@ def test_separate_alarms_are_not_one_long_alarm() -> None:
     def link(*resolved_s: float) -> tuple[float | None, str]:
         facts = {"shennong_alarm_fired": alarms(12.0, 80.0), "shennong_alarm_resolved": alarms(*resolved_s)}
         links = timeline(tables(faults_started=started("machine-crash", 10.0, target="r0/m0"), **facts), {})
-        return next((link.end_s, link.cause) for link in links if link.what == "alarms")
+        return next((link.end_s, link.event) for link in links if link.what == "alarms")
 
-    assert link(20.0, 90.0) == (90.0, "2 alarms; in 2 periods, 18 s in all")
-    assert link(20.0) == (None, "2 alarms; in 2 periods")
+    assert link(20.0, 90.0) == (90.0, "raises 2 alarms, in 2 separate periods that add up to 18 s")
+    assert link(20.0) == (None, "raises 2 alarms, in 2 periods")

@@ -88,7 +88,7 @@ def test_the_examples_pass_their_contract_tests():
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
-        ("timeout(self.compute)", "timeout(__import__('random').randrange(10**7))", "two runs with one seed differ"),
+        ("sleep_ns(self.compute)", "sleep_ns(__import__('random').randrange(10**7))", "two runs with one seed differ"),
         ("return written.error", "return 'wrong'", "no request of the load updates succeeded"),
     ],
 )

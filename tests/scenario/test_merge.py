@@ -12,7 +12,7 @@ import pytest
 
 from feitian_sim.api.inputs import Call
 from feitian_sim.experiments.planning.alternatives import open_choices
-from feitian_sim.experiments.sensitivity.settings import find_preset_keys, list_settings
+from feitian_sim.experiments.settings import list_settings
 from feitian_sim.experiments.studies.study import axes_of, points_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load, load_text
@@ -180,7 +180,7 @@ def test_studies_see_the_keys_within_a_mapping(case):
     loaded = load(
         case, ["pangu={repair: {per_server: 2}}", "sweep={pangu.repair.per_server: [1, 3]}", "plan={}"], lint=False
     )
-    origins = {setting.key: setting.origin for setting in list_settings(loaded, find_preset_keys(loaded))}
+    origins = {setting.key: setting.origin for setting in list_settings(loaded, loaded.preset_keys)}
     assert origins["pangu.repair.delay"] == "preset ceph"
     assert axes_of(loaded, {}) == {"pangu.repair.per_server": ("2",)}
     assert "repair" not in open_choices(loaded)

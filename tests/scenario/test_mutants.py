@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.runtime.lint import KeyPath, Problem, ScenarioProblems
+from feitian_sim.kernel.problem import Problem
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.source.parse import parse
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.runtime.health import format_degraded
 from feitian_sim.scenario import build, load, load_text
+from tests.support.health import list_unhealthy
 from tests.support.paths import REPOSITORY
 
 BASE = "name: a\nduration: 100s\ncluster: {racks: 3, machines_per_rack: 2, machine: {disks: 2}}\npangu: {}\n"
@@ -74,7 +74,7 @@ def test_a_lost_host_degrades_the_pool_of_hosts_and_does_not_stall_it():
     fault = "faults=[{kind: machine-crash, at: 20s, target: {machine: r2/m1}}]"
     result = build(load_text(BASE, overrides=["fuxi={}", "ecs={}", "duration=150s", fault])).run()
     assert not result.warnings
-    assert "service ecs-hosts lacks 1 worker while a machine is down" in format_degraded(result.tables)
+    assert "at the end, service ecs-hosts lacks 1 worker while a machine is down" in list_unhealthy(result)
 
 
 def test_a_sweep_can_supply_the_key_that_a_metric_needs() -> None:

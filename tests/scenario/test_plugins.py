@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.runtime.lint import Position, ScenarioProblems
+from feitian_sim.kernel.problem import Position
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.plugins import blamed, instance_of, is_reference, load_class
 
 HERE = Position("s.yaml", 3, 14)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.answer.notes import find_notes
 from feitian_sim.pangu.metrics.core import latency_s
 from feitian_sim.scenario import ScenarioProblems, build, load_text
 from feitian_sim.scenario.source.extends import PRESETS
@@ -130,7 +129,7 @@ def test_the_warning_and_the_note_about_the_minimum_agree_with_the_run(op: str, 
     ended_s = result.tables.settled("pangu.operation", ok=True).get("time_s", [0])
     assert (max(ended_s) > 80) == continues
     assert any("min_pieces" in warning.message for warning in loaded.warnings) == warns
-    assert ("no-spare-server" in [note.name for note in find_notes([(loaded, result.metrics)])]) != continues
+    assert ("no-spare-server" in [diagnostic.code for diagnostic in result.diagnostics]) != continues
 
 
 NVME = """

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.runtime.lint import Position, ScenarioProblems
+from feitian_sim.kernel.problem import Position
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.source.parse import parse, read
 
 

@@ -264,7 +264,13 @@ def test_a_bug_in_a_repeated_simulation_is_still_a_bug():
 def test_text_from_a_folder_is_neither_script_nor_terminal_command(site: Site, capsys: pytest.CaptureFixture[str]):
     payload = '"></script></text>--><img src=x onerror=alert(1)>\x1b]52;c;AAAA\x07\x9b'
     folder = site.write("run")
-    edit(folder / "manifest.json", name=payload, command=payload, warnings=[payload], versions={payload: payload})
+    edit(
+        folder / "manifest.json",
+        name=payload,
+        command=payload,
+        diagnostics=[{"code": payload, "severity": "warning", "message": payload}],
+        versions={payload: payload},
+    )
     summary = json.loads((folder / "summary.json").read_text())
     edit(folder / "summary.json", expectations=[row | {"text": payload} for row in summary["expectations"]])
     site.check(readers(folder), payload)

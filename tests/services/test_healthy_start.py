@@ -6,6 +6,7 @@ import pytest
 
 from feitian_sim.scenario import RunResult, build, load
 from feitian_sim.services.ecs.metrics import outages
+from tests.support.health import list_unhealthy
 from tests.support.paths import TESTS
 
 pytestmark = pytest.mark.slow
@@ -24,7 +25,7 @@ def test_no_commit_precedes_a_distant_standby():
 def test_the_outage_of_an_instance_ends_with_its_deletion():
     result = run_case("deleted-vm-is-down-forever", "duration=4m")
     assert result.metrics["ecs.outage_s.max"] == pytest.approx(16, abs=3)
-    assert not result.tables.count("run.degraded")
+    assert not list_unhealthy(result)
 
 
 def test_the_outage_of_an_instance_ends_when_it_is_stopped():

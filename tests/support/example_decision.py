@@ -18,14 +18,16 @@ ROOM, NINES, LATENCY = "the data fits under the fill limit", "durability.nines >
 
 
 def _finding(stage: Stage, verdict: Verdict, value: float) -> Finding:
-    requirement, metric, unit = {
-        "capacity": (ROOM, "plan.usable_bytes", "bytes"),
-        "durability": (NINES, "durability.nines", ""),
-        "incident": (LATENCY, "pangu.read_latency_s.p99", "s"),
+    requirement, metric, unit, limit = {
+        "capacity": (ROOM, "plan.usable_bytes", "bytes", 4.65e15),
+        "durability": (NINES, "durability.nines", "", 11),
+        "incident": (LATENCY, "pangu.read_latency_s.p99", "s", 0.2),
     }[stage]
     spread = 0 if stage == "capacity" else 0.02
     estimate = Estimate(value=value, low=value * (1 - spread), high=value * (1 + spread))
-    return Finding(requirement=requirement, metric=metric, stage=stage, verdict=verdict, estimate=estimate, unit=unit)
+    return Finding(
+        requirement=requirement, metric=metric, stage=stage, verdict=verdict, estimate=estimate, unit=unit, limit=limit
+    )
 
 
 def _candidate(units: int, overhead: float, nines: float, p99: float) -> Candidate:

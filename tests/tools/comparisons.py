@@ -218,7 +218,9 @@ def check_case(case: Case) -> Outcome:
             wrong.append(f"{goal.metric}: {winner} beats {loser} with {before}; fresh: {ours:.4g} against {theirs:.4g}")
     document = comparison.document({}, only_goals=True)
     is_named = case.metric in document["cited"] and any(goal.metric == case.metric for goal, _, _ in stated)
-    return Outcome(stated=len(stated), wrong=wrong, is_named=is_named, answer=document["answer"])
+    return Outcome(
+        stated=len(stated), wrong=wrong, is_named=is_named, answer=[*document["answer"], *document["further_differences"]]
+    )
 
 
 def _run_case(seed: int, number: int) -> Record:

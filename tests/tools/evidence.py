@@ -94,6 +94,8 @@ class Observation(NamedTuple):
     kind: QuestionKind
     class_: str
     ratio: float | None
+    #: The preset that the validation extends.
+    preset: str = ""
 
 
 def list_observations(rows: Iterable[Mapping[str, str]]) -> Iterator[Observation]:
@@ -121,6 +123,7 @@ def list_observations(rows: Iterable[Mapping[str, str]]) -> Iterator[Observation
                 kind=classify(KINDS, metric, has_incident=has_incident),
                 class_=row["class"],
                 ratio=1 / ratio if ratio and metric in _COPY_RATES else ratio,
+                preset=scenario.get("extends", ""),
             )
 
 
@@ -161,9 +164,13 @@ def summarize(observations: Sequence[Observation]) -> dict[QuestionKind, Evidenc
         own = [each for each in observations if each.kind == kind != KINDS[-1]]
         best = next((name for name in _BEST if any(each.class_ == name for each in own)), None)
         sources = [each.validation for each in own if each.class_ in (best, "prediction")]
+        presets = sorted({each.preset for each in own if each.class_ == "recorded" and each.ratio is not None})
         table[kind] = Evidence(
-            best=_BEST[best] if best else "No measurement",
+            best=best or "",
             testbed=_format_range(own, "recorded"),
+            by_preset={
+                preset: _format_range([each for each in own if each.preset == preset], "recorded") for preset in presets
+            },
             published=_format_range(own, "prediction"),
             validations=", ".join(dict.fromkeys(re.sub(r"-\d+-\d+$", "", name) for name in sources)),
         )
@@ -183,7 +190,11 @@ def format_table(table: Mapping[QuestionKind, Evidence]) -> str:
     """Return the table in Markdown."""
     lines = ["| Question | Best evidence | Testbed | Published | Validations |", "|---|---|---|---|---|"]
     for kind, row in table.items():
-        best = row.best if row.testbed or row.published else f"**{row.best}**"
+        best = _BEST.get(row.best, "No measurement")
+        if row.by_preset:
+            best += ", only with " + " or ".join(f"`{preset}`" for preset in row.by_preset)
+        elif not row.published:
+            best = f"**{best}**"
         lines.append(f"| {kind.title} | {best} | {row.testbed} | {row.published} | {row.validations} |")
     return "\n".join(lines) + "\n"
 

@@ -49,7 +49,7 @@ def test_a_range_includes_misses_and_no_calibration():
     table = summarize([Observation(class_, REPAIR, class_, ratio) for class_, ratio in rows])
     assert table[REPAIR].published == "0.90 to 3.00 (median of 3: 1.00)"
     assert table[REPAIR].validations == "prediction"
-    assert table[BY_TITLE["Query time"]].best == "No measurement"
+    assert table[BY_TITLE["Query time"]].best == ""
 
 
 def test_the_typical_experiment_is_the_worse_of_the_middle_two():

@@ -90,10 +90,10 @@ def test_an_expected_failure_does_not_change_the_exit_code(
 ):
     arguments = [command, str(_extend(queue, SWEEP)), "--runs", "2", "--no-figures", "-q", "-o", str(tmp_path / "out")]
     assert invoke(arguments) == ExitCode.FAILED
-    assert "did not hold: duration=20s" in capsys.readouterr().err
+    assert "FAILED" in capsys.readouterr().out
     _extend(queue, _failure("20s"))
     assert invoke(arguments) == ExitCode.DONE
-    assert "failed as expected: duration=20s" in capsys.readouterr().err
+    assert "The scenario predicts every failure" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(

@@ -2,5 +2,5 @@
 
 :mod:`.answer` computes the findings from the facts and stores them in ``summary.json``. :mod:`.timeline` and
 :mod:`.phases` reconstruct an incident from the facts, and :mod:`.requests` collects the requests of each load.
-:mod:`.text` formats the findings for the terminal and the report.
+:mod:`feitian_sim.report.kinds.run` presents the findings.
 """

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
-from itertools import chain
-from math import fsum
 from pathlib import Path
 from typing import Any
 
@@ -13,30 +11,27 @@ from pydantic import TypeAdapter
 
 from feitian_sim.experiments.answer.decisions import Decision, collect_decisions
 from feitian_sim.experiments.answer.goals import main_values, value_names
-from feitian_sim.experiments.answer.requests import WindowStats, measure_rate, requests_of, window_stats
-from feitian_sim.experiments.answer.timeline import MOVE_NAMES, Link, incident_window, outage_spans, timeline
-from feitian_sim.experiments.answer.withheld import COPY_TIMES, MOVE_TIMES, is_load_withheld, is_tail_withheld
-from feitian_sim.experiments.answer.worst_phase import IncidentPhase, divide_incident, measure_phases, select_worst
-from feitian_sim.experiments.bottleneck import describe_bottlenecks
+from feitian_sim.experiments.answer.load_phases import IncidentPhase, divide_incident, measure_phases
+from feitian_sim.experiments.answer.notes import list_load_values
+from feitian_sim.experiments.answer.requests import WindowStats, window_stats
+from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
+from feitian_sim.experiments.answer.withheld import COPY_TIMES, is_tail_withheld
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel.metric import Metric, Tables
-from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
-from feitian_sim.pangu.metrics.moves import summarize_moves
-from feitian_sim.runtime.health import format_degraded
-from feitian_sim.runtime.overload_metrics import Recovery, recovery_of, trigger_times_s
+from feitian_sim.runtime.overload_metrics import trigger_times_s
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.metrics import declared
+from feitian_sim.scenario.platform.requests import is_load_withheld, requests_of
 from feitian_sim.workloads.custom import is_controller
 
+#: The entries of an answer that have kept their meaning since version 0.3.0.
+_UNCHANGED_KEYS = ("question", "headlines", "fill_ratio", "has_show", "shares_layout", "warmup_s")
 _MAX_HEADLINES = 4
 #: A run states it among its conditions, not among its results.
 _FILL = "pangu.fill_ratio"
-#: A rate over fewer expected requests is mostly chance: a Poisson count of 20 has a standard error of 22 %.
-MIN_RATE_REQUESTS = 20
-#: Rates cover only the faults if one of them is then below this share of its mean over the whole incident.
-_NOTABLE_RATIO = 0.9
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,14 +46,12 @@ class LoadResult:
     during: WindowStats | None
     #: False for loads that record no single requests, such as packing or an attack.
     has_requests: bool = True
-    #: None without a fault or a surge of load.
-    recovery: Recovery | None = None
     #: Whether too few of its requests were simulated for any statistic.
     is_withheld: bool = False
-    #: Its statistics in each of ``Answer.phases``; None where it had no request.
+    #: Its statistics in each of ``Answer.phases``; None where it was not active.
     phases: tuple[WindowStats | None, ...] = ()
-    #: The index of its worst phase; None if no phase was worse than the time before the incident.
-    worst_phase: int | None = None
+    #: What one of its requests is called.
+    noun: str = "request"
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,8 +71,6 @@ class Answer:
     #: Start and end of the incident; None without a fault or a planned change.
     incident_s: tuple[float, float] | None = None
     loads: tuple[LoadResult, ...] = ()
-    #: What is limited (``repair``, ``load``), and by what.
-    bottlenecks: tuple[tuple[str, str], ...] = ()
     headlines: tuple[Headline, ...] = ()
     #: The share of the raw disk capacity that Pangu uses; None without Pangu.
     fill_ratio: float | None = None
@@ -87,12 +78,12 @@ class Answer:
     has_show: bool = False
     #: Whether several runs have started from one layout of the dataset.
     shares_layout: bool = False
-    #: How long faults were in force, if the rates during the incident cover only that part of it.
-    outage_s: float | None = None
-    #: What was not healthy at the end of the first run, in phrases.
-    degraded: tuple[str, ...] = ()
-    #: The duration, bytes and rate of the first run's drains and of its rebalancing, in phrases.
-    moves: tuple[str, ...] = ()
+    #: The names of the values for which the statistics of the loads stand.
+    load_metrics: tuple[str, ...] = ()
+    #: Whether any metric of lost data is positive in any run.
+    has_loss: bool = False
+    #: The number of the run that violated an invariant; None if none did, or only the baseline.
+    violated_run: int | None = None
     #: What the subsystems decided in the first run.
     decisions: tuple[Decision, ...] = ()
     #: The parts of the time from the start of the incident to the end of the first run.
@@ -107,7 +98,14 @@ class Answer:
     @staticmethod
     def from_document(document: Mapping[str, Any]) -> Answer:
         """The inverse of :meth:`document`. Raises ValueError for a document of another shape."""
+        if is_old_answer(document):
+            document = {key: document[key] for key in _UNCHANGED_KEYS if key in document}
         return TypeAdapter(Answer).validate_python(document)
+
+
+def is_old_answer(document: Mapping[str, Any]) -> bool:
+    """Return whether a stored answer is of version 0.3.0 or earlier, whose timeline and phases cannot be read."""
+    return "bottlenecks" in document
 
 
 def answer_of(
@@ -134,14 +132,14 @@ def answer_of(
     window = incident_window(tables, links)
     phases = divide_incident(tables, links)
     phase_starts_s = [start_s for phase in phases for start_s, _ in phase.spans_s]
-    hides_outage = False
-    loads, outages, outage_rates = [], outage_spans(tables, links), {}
+    nouns = {kind.name: kind.noun for kind in load_kinds(scenario.used)}
+    loads = []
     for name, found in requests.items():
         if name in withheld:
             loads.append(LoadResult(name, None, None, is_withheld=True))
             continue
         if found is not None and found.weight is not None and (cuts_s := [*(window or ()), *trigger_times_s(tables)]):
-            found = requests_of(tables, name, binned, scenario.used, [*cuts_s, *chain(*outages), *phase_starts_s])
+            found = requests_of(tables, name, binned, scenario.used, [*cuts_s, *phase_starts_s])
         if found is None:
             loads.append(LoadResult(name, None, None, has_requests=False))
             continue
@@ -154,24 +152,14 @@ def answer_of(
         if name in without_tail:
             before, during = (stats and replace(stats, p99_s=None) for stats in (before, during))
             by_phase = tuple(stats and replace(stats, p99_s=None) for stats in by_phase)
-        worst = select_worst(phases, by_phase, before)
-        loads.append(LoadResult(name, before, during, recovery=recovery_of(found), phases=by_phase, worst_phase=worst))
-        if outages and during is not None and (rate := measure_rate(found, outages)) is not None:
-            outage_rates[name] = replace(during, rate_per_s=rate)
-            hides_outage |= rate < _NOTABLE_RATIO * during.rate_per_s
-    outage_s = fsum(end_s - start_s for start_s, end_s in outages)
-    expected = outage_s * fsum(stats.rate_per_s for load in loads if (stats := load.before or load.during))
-    if shows_outage := hides_outage and expected >= MIN_RATE_REQUESTS:
-        loads = [replace(load, during=outage_rates.get(load.name, load.during)) for load in loads]
+        loads.append(LoadResult(name, before, during, phases=by_phase, noun=nouns.get(ops[name], "request")))
     headlines = default_headlines(declared(scenario.used), values, after_incident=has_incident)
     names = value_names(scenario.show, loaded.metrics) or headlines
-    moves = [reason for reason, name in MOVE_TIMES.items() if find_shortfall(shortfalls, name) is None]
     return Answer(
         question=" ".join((scenario.question or "").split()),
         timeline=links,
         incident_s=window,
         loads=tuple(loads),
-        bottlenecks=describe_bottlenecks(values, tables, has_load=bool(ops), moves=moves, scenario=scenario),
         headlines=tuple(
             Headline(name, loaded.metrics.label(name, runs=scenario.runs))
             for name in names
@@ -180,30 +168,12 @@ def answer_of(
         fill_ratio=values.get(_FILL),
         has_show=bool(scenario.show),
         shares_layout=scenario.shares_layout and scenario.runs > 1,
-        outage_s=outage_s if shows_outage else None,
-        degraded=tuple(format_degraded(tables)),
-        moves=tuple(describe_moves(tables, moves)),
+        load_metrics=tuple(name for name in list_load_values(scenario, ("p50", "p99", "max")) if name in values),
+        has_loss=any(values.get(metric.id) for metric in declared(scenario.used) if metric.category == "loss"),
         decisions=collect_decisions(tables, scenario.used),
         phases=phases,
         warmup_s=tables.warmup_s,
     )
-
-
-def describe_moves(tables: Tables, reasons: Iterable[str] = MOVE_NAMES) -> Iterator[str]:
-    """Yield a phrase for drains and one for rebalancing, such as ``drain took 2 h: 360 GB at 50 MB/s``."""
-    for reason in reasons:
-        if (summary := summarize_moves(reason, tables)) is None:
-            continue
-        text = f"{MOVE_NAMES[reason]} {'took' if summary.is_finished else 'is unfinished after'} "
-        text += f"{format_seconds(float(summary.duration_s))}: "
-        if summary.bytes_per_s is None:
-            text += "no data moved"
-        else:
-            text += f"{format_quantity(summary.size_bytes, 'B')} at {format_quantity(summary.bytes_per_s, 'B/s')}"
-        if reason == "balance" and tables.count("pangu.balance"):
-            low, high = (format_quantity(tables.last("pangu.balance", end), "ratio") for end in ("minimum", "maximum"))
-            text += f", servers end {low.removesuffix(' %')} to {high} full"
-        yield text
 
 
 def default_headlines(metrics: Sequence[Metric], values: Mapping[str, float], *, after_incident: bool) -> list[str]:

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.runtime.decisions import Action
 from feitian_sim.runtime.subsystem import Subsystem, building_order, resolved
 
 #: The results keep this many sentences of each subsystem.
@@ -18,21 +19,21 @@ class Decision:
 
     subsystem: str
     text: str
+    #: None for a detail, which is not in the timeline.
+    start_s: float | None = None
+    end_s: float | None = None
 
 
 def collect_decisions(tables: Tables, subsystems: Iterable[Subsystem]) -> tuple[Decision, ...]:
     """Return the decisions of a finished run, highest layer first."""
     decisions: list[Decision] = []
     for subsystem in reversed(building_order(subsystems)):
-        texts = list(resolved(subsystem.decisions)(tables))
-        if len(texts) > MAX_SENTENCES:
-            texts[MAX_SENTENCES:] = [f"and {len(texts) - MAX_SENTENCES:,} more, which are in the tables of facts"]
-        decisions += [Decision(subsystem.name, text) for text in texts]
+        entries = list(resolved(subsystem.decisions)(tables))
+        if len(entries) > MAX_SENTENCES:
+            entries[MAX_SENTENCES:] = [f"and {len(entries) - MAX_SENTENCES:,} more, which are in the tables of facts"]
+        for entry in entries:
+            if isinstance(entry, Action):
+                decisions.append(Decision(subsystem.name, entry.text, entry.start_s, entry.end_s))
+            else:
+                decisions.append(Decision(subsystem.name, entry))
     return tuple(decisions)
-
-
-def select_decisions(decisions: Sequence[Decision], count: int) -> list[Decision]:
-    """Return up to ``count`` decisions in their order: the first of every subsystem, then the second, and so on."""
-    subsystems = [decision.subsystem for decision in decisions]
-    by_rank = sorted(range(len(decisions)), key=lambda index: subsystems[:index].count(subsystems[index]))
-    return [decisions[index] for index in sorted(by_rank[:count])]

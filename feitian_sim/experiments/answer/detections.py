@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Container
 from dataclasses import dataclass
 from operator import attrgetter
 
@@ -19,11 +20,13 @@ class Detection:
     machines: int
 
 
-def find_detections(run: Tables, kind: str, column: str, from_s: float) -> list[Detection]:
+def find_detections(
+    run: Tables, kind: str, column: str, from_s: float, *, only_s: Container[float] | None = None
+) -> list[Detection]:
     """Return the detections since ``from_s`` in order of their faults. Facts of ``kind`` name a machine in ``column``.
 
     A declaration belongs to the latest fault of that machine or its rack that is still in force. Without one, it
-    belongs to the latest fault of any target, or else to ``from_s``.
+    belongs to the latest fault of any target, or else to ``from_s``. With ``only_s``, those at other times are ignored.
     """
     faults = fault_windows(run, run.duration_s)
     by_place: dict[str, list[Window]] = {}
@@ -31,7 +34,7 @@ def find_detections(run: Tables, kind: str, column: str, from_s: float) -> list[
         by_place.setdefault(fault.target.rpartition("@")[2], []).append(fault)
     declared: dict[float, dict[str, float]] = {}
     for time_s, machine in zip(run.column(kind, "time_s").tolist(), run.column(kind, column).tolist(), strict=True):
-        if time_s < from_s:
+        if time_s < from_s or (only_s is not None and time_s not in only_s):
             continue
         nearby = [*by_place.get(machine, ()), *by_place.get(machine.partition("/")[0], ())]
         earlier = bisect_right(faults, time_s, key=attrgetter("start_s"))

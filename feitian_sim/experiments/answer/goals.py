@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.kernel.metric import Category, Concern, Direction, Metric
-from feitian_sim.scenario.metrics import MetricTable
+from feitian_sim.scenario.metrics import MetricTable, library
 
 #: A subsystem that the scenario names gets this many headlines in before the first of any other subsystem.
 _HEAD_START = 3
@@ -58,6 +58,16 @@ def goal_of(name: str, table: MetricTable) -> Goal:
         concern="data loss" if metric.category == "loss" else metric.concern,
         is_surveyed="pangu.survey" in metric.needs and metric.category != "total",
     )
+
+
+def get_label(metric: str) -> str:
+    """Return the label of a metric value, or its name if it is unknown."""
+    return library().label(metric)
+
+
+def expectation_label(text: str, metric: str, label: str) -> str:
+    """Replace the metric name in an expectation with its label, as in ``read latency, p99 < 200ms``."""
+    return f"{label} {text.strip().removeprefix(metric).strip()}"
 
 
 def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:

@@ -17,7 +17,7 @@ import numpy as np
 
 from feitian_sim.kernel.metric import Floats, Tables
 from feitian_sim.kernel.tables import Column
-from feitian_sim.pangu.metrics.recovery import DETECTIONS
+from feitian_sim.pangu.metrics.recovery import list_detections_s
 
 #: A run with more faults than this has no phases.
 _STORY_FAULTS = 4
@@ -77,8 +77,10 @@ def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
     """Return the recovery phases after one fault, up to the next fault or until redundancy is restored."""
     restored_s = _restored_s(run, fault_s, until_s)
     over_s = until_s if restored_s is None else restored_s
-    found = (_first(run, kinds, "time_s", fault_s, over_s) for kinds in _DETECTIONS)
-    detected_s = next((time_s for time_s in found if time_s is not None), None)
+    detected_s = _find_earliest_s(list_detections_s(run), fault_s, over_s)
+    if detected_s is None:
+        # Fuxi's detection counts only where Pangu noticed nothing: the repairs are Pangu's.
+        detected_s = _first(run, ("fuxi.machine_lost",), "time_s", fault_s, over_s)
     # A clone that started earlier repairs something else, such as a failed write.
     known_s = fault_s if detected_s is None else detected_s
     times = {
@@ -91,10 +93,6 @@ def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
     }
     reported = [Phase(name, time_s) for name, time_s in times.items() if time_s is not None]
     return sorted(reported, key=lambda phase: phase.time_s)
-
-
-#: Those of Fuxi count only where Pangu noticed nothing: the repairs are Pangu's.
-_DETECTIONS = (DETECTIONS, ("fuxi.machine_lost",))
 
 
 def _restored_s(run: Tables, fault_s: float, until_s: float) -> float | None:
@@ -130,7 +128,10 @@ def missing_over_time(run: Tables) -> tuple[Floats, Floats] | None:
 
 def _first(run: Tables, kinds: Sequence[str], column: str, after_s: float, until_s: float) -> float | None:
     """Return the earliest time in ``column`` of these fact kinds, from ``after_s`` to ``until_s`` inclusive."""
-    times_s = np.concatenate([run.column(kind, column) for kind in kinds])
+    return _find_earliest_s(np.concatenate([run.column(kind, column) for kind in kinds]), after_s, until_s)
+
+
+def _find_earliest_s(times_s: Column, after_s: float, until_s: float) -> float | None:
     within = times_s[(times_s >= after_s) & (times_s <= until_s)]
     return float(within.min()) if len(within) else None
 

@@ -16,10 +16,10 @@ from feitian_sim.kernel.metric import AtLeast, Column, Durations, Tables
 from feitian_sim.kernel.request_bins import with_bins
 from feitian_sim.kernel.request_latency import find_binned_start_s, loads_of
 from feitian_sim.runtime.load_requests import LoadRequests
-from feitian_sim.runtime.subsystem import Subsystem, resolved
+from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.workloads.facts import RequestEnded
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +40,6 @@ class WindowStats:
     offered_per_s: float | None = None
     #: The latency fields that are lower bounds.
     lower_bounds: tuple[str, ...] = ()
-    mean_s: float | None = None
     #: The open requests that have outlasted every answered one, and a second. The others have no outcome yet.
     overdue: int = 0
 
@@ -108,7 +107,6 @@ def summarize_requests(requests: LoadRequests, chosen: Column, rate_per_s: float
         "p50_s": sample.quantile(0.5),
         "p99_s": sample.quantile(0.99),
         "max_s": sample.longest(),
-        "mean_s": sample.mean(),
     }
     waiting_s = requests.lasted_s(chosen & requests.in_flight)
     return WindowStats(
@@ -120,28 +118,8 @@ def summarize_requests(requests: LoadRequests, chosen: Column, rate_per_s: float
         p99_s=float(values["p99_s"]),
         max_s=float(values["max_s"]),
         lower_bounds=tuple(name for name, value in values.items() if isinstance(value, AtLeast)),
-        mean_s=float(values["mean_s"]),
         overdue=int(np.count_nonzero(waiting_s > np.max(sample.ended, initial=1.0))),
     )
-
-
-def requests_of(
-    tables: Tables, load: str, kinds: Sequence[str], subsystems: Sequence[Subsystem], cuts_s: Sequence[float] = ()
-) -> LoadRequests | None:
-    """Collect a load's requests in the whole run, which end with facts of ``kinds``; None if it recorded none.
-
-    If one service serves the load, its own collector is used, so that the summary agrees with its metrics. Histograms
-    are divided at the end of the warm-up and at ``cuts_s``.
-    """
-    # A load that reports its requests itself, such as the acquisitions of locks, may use several calls for each.
-    kinds = [RequestEnded.kind] if RequestEnded.kind in kinds else kinds
-    whole_run = Tables(with_bins(tables, cuts_s).columns, duration_s=tables.duration_s)
-    for system in subsystems if len(kinds) == 1 else ():
-        if system.requests and kinds[0].startswith(f"{system.name}."):
-            found: LoadRequests | None = resolved(system.requests)(whole_run)
-            if found is not None and load in found.load:
-                return found.of_load(load)
-    return LoadRequests.of_any_kind(whole_run, load, kinds)
 
 
 def collect_loads(

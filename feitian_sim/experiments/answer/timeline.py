@@ -1,13 +1,13 @@
 """The incident timeline: the effects of a run's first fault or planned change on each layer and on users.
 
-Each entry (``Link``) is a time span with its cause, derived only from the facts of its layer. An entry that was still in
+Each entry (``Link``) is a time span with its event, derived only from the facts of its layer. An entry that was still in
 progress when the run ended has no end time.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass, replace
 from itertools import islice
 
 import numpy as np
@@ -16,11 +16,11 @@ from feitian_sim.experiments.answer.detections import find_detections
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
 from feitian_sim.experiments.bottleneck import MAX_ELECTION_S
 from feitian_sim.experiments.results.rollout_history import rollouts_of
+from feitian_sim.kernel.incident import Effect, Incident, Span, first_time, last_time, overall_span, waves
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
 from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.pangu.metrics import recovery
 from feitian_sim.pangu.metrics.moves import summarize_moves
-from feitian_sim.runtime.incident import Incident, Span, first_time, last_time, overall_span, waves
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.subsystem import Subsystem, resolved
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -38,26 +38,32 @@ _MAX_DETECTIONS = 3
 #: The number of layers from which an incident gets the figure of layers.
 _MIN_LAYERS = 4
 _MAX_TARGETS = 3
-_MONITORING, _USERS = "Shennong", "users"
-_MISPLACED = "chunks misplaced"
+#: The common faults in plain words, with one target and with several.
+_FAULT_PHRASES = {
+    "rack-power-loss": ("rack {} loses power", "racks {} lose power"),
+    "machine-crash": ("machine {} crashes and is down", "machines {} crash and are down"),
+    "machine-loss": ("machine {} is lost with its data", "machines {} are lost with their data"),
+    "disk-fail": ("disk {} fails", "disks {} fail"),
+}
+_MONITORING = "shennong"
+USERS = "users"
 #: The names of moves, by their reason.
 MOVE_NAMES = {"drain": "drain", "balance": "rebalancing"}
 
 
-@dataclass(frozen=True, slots=True)
-class Link:
-    """One entry of the incident timeline. ``end_s`` is None if it was still in progress when the run ended."""
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Link(Span):
+    """One entry of the incident timeline. The event of a trigger is a whole clause."""
 
+    #: The name of a subsystem, or ``hardware``, ``operator`` or ``users``.
     layer: str
-    what: str
-    start_s: float
-    end_s: float | None
-    cause: str
+    #: The load whose requests it is about, in the layer of users.
+    load: str = ""
 
     @property
-    def is_outage(self) -> bool:
-        """Whether a part of the layer did not serve. Layers name such entries ``no master`` or ``partitions down``."""
-        return self.layer != _USERS and (self.what.startswith("no ") or self.what.endswith(" down"))
+    def is_trigger(self) -> bool:
+        """Whether it is a fault or a planned change, rather than an effect of one."""
+        return self.effect in (Effect.FAULT, Effect.ROLLOUT, Effect.OPERATION)
 
 
 _Layer = Callable[[Incident], Iterator[Span]]
@@ -76,17 +82,23 @@ def timeline(
     trigger, *others = sorted(triggers, key=lambda link: link.start_s)
     incident = Incident(run, trigger.start_s, run.duration_s if trigger.end_s is None else trigger.end_s)
     links = [trigger, *others]
-    services = {system.name.upper(): resolved(system.timeline) for system in subsystems if system.timeline}
+    services = {system.name: resolved(system.timeline) for system in subsystems if system.timeline}
 
-    def users(incident: Incident) -> Iterator[Span]:
-        # The last layer: ``links`` has all others by now.
-        _, recovered_s = incident_window(run, links) or (0.0, run.duration_s)
-        for load, own in requests.items():
-            yield from _load(incident, load, own, recovered_s)
+    def create_link(span: Span, layer: str, load: str = "") -> Link:
+        return Link(**asdict(replace(span, start_s=max(trigger.start_s, span.start_s))), layer=layer, load=load)
 
-    for layer, spans in {**_LAYERS, **services, _USERS: users}.items():
-        for what, start_s, end_s, cause in sorted(spans(incident), key=lambda span: (span[1], span[2] or np.inf)):
-            links.append(Link(layer, what, max(trigger.start_s, start_s), end_s, cause))
+    def order(span: Span) -> tuple[float, float]:
+        return span.start_s, span.end_s or np.inf
+
+    for layer, find_spans in {**_LAYERS, **services}.items():
+        links += [create_link(span, layer) for span in sorted(find_spans(incident), key=order)]
+    _, recovered_s = incident_window(run, links) or (0.0, run.duration_s)
+    of_users = [
+        create_link(span, USERS, load)
+        for load, own in requests.items()
+        for span in _load(incident, load, own, recovered_s)
+    ]
+    links += sorted(of_users, key=order)
     return tuple(links)
 
 
@@ -100,35 +112,16 @@ def incident_window(run: Tables, links: Sequence[Link]) -> tuple[float, float] |
     if not links:
         return None
     trigger, faults = links[0], fault_windows(run, run.duration_s)
-    recovery = [link for link in links[1:] if link.layer not in (_MONITORING, _USERS)]
+    recovery = [link for link in links[1:] if link.layer not in (_MONITORING, USERS)]
     # Misplaced chunks that wait for the hardware to return are no activity.
-    recovery = [link for link in recovery if link.what != _MISPLACED or link.end_s is not None]
-    first_waves = {link.what.replace(": blocked", ": slow"): link for link in reversed(links) if link.layer == _USERS}
+    recovery = [link for link in recovery if link.effect is not Effect.MISPLACED or link.end_s is not None]
+    first_waves = {(link.load, link.effect): link for link in reversed(links) if link.layer == USERS}
     ends = [link.end_s for link in (*recovery, *first_waves.values())]
     if not recovery or trigger.layer != "hardware":
         ends.append(trigger.end_s if trigger.end_s != trigger.start_s or ends else None)
     if any(fault.start_s > trigger.start_s for fault in faults):
         ends += [fault.end_s for fault in faults]
     return trigger.start_s, max(run.duration_s if end_s is None else end_s for end_s in ends)
-
-
-def outage_spans(run: Tables, links: Sequence[Link]) -> list[tuple[float, float]]:
-    """Return the disjoint parts of the incident in which a fault was in force and the platform had not recovered.
-
-    After them clients catch up on their backlog, so a rate over the whole incident looks as if nothing had happened.
-    Empty if the incident did not start with a fault, or no fault has a duration.
-    """
-    window = incident_window(run, [link for link in links if link.layer != _USERS])
-    if window is None or links[0].layer != "hardware":
-        return []
-    spans: list[tuple[float, float]] = []
-    for fault in fault_windows(run, run.duration_s):
-        end_s = min(fault.end_s, window[1])
-        if spans and fault.start_s <= spans[-1][1]:
-            spans[-1] = spans[-1][0], max(spans[-1][1], end_s)
-        elif fault.start_s < end_s:
-            spans.append((fault.start_s, end_s))
-    return spans
 
 
 def spans_layers(links: Sequence[Link]) -> bool:
@@ -154,9 +147,17 @@ def _fault(run: Tables) -> Link | None:
     first = [window for window in windows if window.start_s == windows[0].start_s]
     kinds, targets = (list(dict.fromkeys(getattr(window, name) for window in first)) for name in ("kind", "target"))
     end_s, later = max(window.end_s for window in first), windows[len(first) :]
-    cause = f"then {len(later)} more from {format_seconds(later[0].start_s)} on" if later else ""
-    what = f"{_listed(kinds)} {_listed(targets)}".rstrip()
-    return Link("hardware", what, first[0].start_s, end_s if end_s < run.duration_s else None, cause)
+    start_s = first[0].start_s
+    subject = _listed(targets) or "the cluster"
+    if len(kinds) == 1 and kinds[0] in _FAULT_PHRASES:
+        event = _FAULT_PHRASES[kinds[0]][len(targets) > 1].format(subject)
+    else:
+        event = f"the faults {_listed(kinds)} hit {subject}" if kinds[1:] else f"the fault {kinds[0]} hits {subject}"
+    if end_s > start_s:
+        event += f" for {format_seconds(end_s - start_s) if end_s < run.duration_s else 'the rest of the run'}"
+    if later:
+        event += f", followed by {counted(len(later), 'more fault')} from {format_seconds(later[0].start_s)} on"
+    return Link(_listed(kinds), start_s, end_s if end_s < run.duration_s else None, event, Effect.FAULT, layer="hardware")
 
 
 def _rollout(run: Tables) -> Link | None:
@@ -165,10 +166,14 @@ def _rollout(run: Tables) -> Link | None:
         return None
     first, last = rollouts[0], rollouts[-1]
     what = f"rollout of {first.what if len(first.versions) == 1 else f'{len(first.versions)} modules'}"
-    outcome = "completed" if first.outcome == "done" else first.outcome.replace("-", " ")
-    cause = outcome + (f": {first.reason}" if first.reason else "")
-    cause += f", then {len(rollouts) - 1} more" if rollouts[1:] else ""
-    return Link("Dayu", what, first.started_s, last.ended_s, cause)
+    event = f"a {what} starts"
+    if first.ended_s is None:
+        event += ", which does not finish in this run"
+    else:
+        event += f", which is {first.outcome.replace('-', ' ')} after {format_seconds(first.ended_s - first.started_s)}"
+    if rollouts[1:]:
+        event += f", followed by {counted(len(rollouts) - 1, 'more rollout')}"
+    return Link("rollout", first.started_s, last.ended_s, event, Effect.ROLLOUT, layer="dayu")
 
 
 def _operation(run: Tables) -> Link | None:
@@ -177,7 +182,8 @@ def _operation(run: Tables) -> Link | None:
         return None
     action, start_s = str(ordered["action"][0]), first_time(ordered)
     machines = list(dict.fromkeys(rows(ordered, action=action)["machine"].tolist()))
-    return Link("operator", f"{action} {_listed(machines)}", start_s, start_s, "")
+    event = f'the operation "{action}" starts on {_listed(machines)}'
+    return Link(action, start_s, start_s, event, Effect.OPERATION, layer="operator")
 
 
 # Layers
@@ -210,10 +216,12 @@ def _waits_for_loading(incident: Incident, group: str, start_s: float, end_s: fl
 def _nuwa(incident: Incident) -> Iterator[Span]:
     periods = _leaderless(incident, "nuwa")
     for start_s, end_s, is_stuck in periods[:1]:
-        detail = "no quorum to elect one" if is_stuck else "until a new leader is elected"
+        event = "has no quorum to elect a leader" if is_stuck else "elects a new leader"
         if is_stuck and _waits_for_loading(incident, "nuwa", start_s, end_s):
-            detail = "a restarted server loads its image and log"
-        yield "no leader", start_s, end_s, detail + (f"; the first of {len(periods):,} times" if periods[1:] else "")
+            event = "has no leader while a restarted server loads its image and log"
+        if periods[1:]:
+            event += f" (the first of {len(periods):,} times)"
+        yield Span("no leader", start_s, end_s, event, Effect.LEADERLESS)
 
 
 def _no_master(incident: Incident, subsystem: str) -> Iterator[Span]:
@@ -223,7 +231,8 @@ def _no_master(incident: Incident, subsystem: str) -> Iterator[Span]:
         later_s = ready_s[ready_s >= first_time(stopped)]
         end_s = float(later_s.min()) if len(later_s) else None
         start_s = first_time(stopped)
-        yield "no master", start_s, end_s, _explain_no_master(incident, subsystem, start_s, end_s)
+        event = _explain_no_master(incident, subsystem, start_s, end_s)
+        yield Span("no master", start_s, end_s, event, Effect.LEADERLESS)
 
 
 def _explain_no_master(incident: Incident, subsystem: str, start_s: float, end_s: float | None) -> str:
@@ -240,51 +249,58 @@ def _explain_no_master(incident: Incident, subsystem: str, start_s: float, end_s
             else:
                 without_quorum[name] = None
     # Unlike a lost majority, this is also true of a single member, and of a custom quorum system.
-    causes = [f"{' and '.join(without_quorum)} had no working quorum"] if without_quorum else []
-    return "; ".join([*causes, *loading]) or "its Nuwa session ends, then a successor rebuilds"
+    causes = [f"there is no working quorum of {' or '.join(without_quorum)}"] if without_quorum else []
+    if causes or loading:
+        return f"has no master while {' and '.join([*causes, *loading])}"
+    return "has no master" if end_s is None else "fails over to a new master"
 
 
 def _detections(incident: Incident, kind: str, column: str, noun: str, verdict: str) -> Iterator[Span]:
     """Yield the detection of each fault; of many, only the first."""
     detections = find_detections(incident.run, kind, column, incident.start_s)
-    more = f"; the first of {len(detections):,} times" if len(detections) > _MAX_DETECTIONS else ""
+    more = f" (the first of {len(detections):,} times)" if len(detections) > _MAX_DETECTIONS else ""
     for detection in detections[:1] if more else detections:
-        cause = f"{counted(detection.machines, noun)} declared {verdict}{more}"
-        yield "detection", detection.fault_s, detection.detected_s, cause
+        event = f"declares {counted(detection.machines, noun)} {verdict}{more}"
+        yield Span("detection", detection.fault_s, detection.detected_s, event, Effect.DETECTION)
 
 
 def _pangu(incident: Incident) -> Iterator[Span]:
     yield from _no_master(incident, "pangu")
-    yield from _detections(incident, "pangu.server_dead", "server", noun="chunk server", verdict="dead")
+    yield from _detections(incident, "pangu.server_dead", "server", noun="server", verdict="dead")
     since_s, until_s, misplaced = _while_positive(incident, "pangu.misplaced", "time_s", "chunks")
     if len(misplaced):
         left, most = int(incident.run.column("pangu.misplaced", "chunks")[-1]), int(misplaced.max())
-        cause = f"{left:,} still break the spread rule" if left else f"up to {most:,} broke the spread rule"
-        yield overall_span(_MISPLACED, since_s, until_s, cause)
+        event = f"leaves {counted(left, 'chunk')}" if left else f"keeps up to {counted(most, 'chunk')}"
+        event += " in too few racks or zones"
+        yield overall_span("chunks misplaced", since_s, until_s, event, Effect.MISPLACED)
     since_s, until_s, at_risk = _while_positive(incident, "pangu.at_risk", "since_s", "groups")
     repairs = incident.after("pangu.repair")
     lost = int(incident.run.last("pangu.survival", "lost") or 0)
     # Lost chunks stay below full redundancy for good, but no repair waits for them.
     has_only_losses = recovery.has_only_losses(incident.run)
     if len(at_risk):
-        cause = "until all replicas exist, even if misplaced" if len(misplaced) else "until full redundancy"
+        event = "has chunks with missing replicas"
         if has_only_losses:
             kinds = ("pangu.repair", "pangu.chunk_lost", "pangu.server_dead", "pangu.server_returned")
             settled_s = max(np.max(incident.run.column(kind, "time_s"), initial=since_s[-1]) for kind in kinds)
             until_s = np.minimum(until_s, settled_s)
-            cause = f"{counted(lost, 'chunk')} lost for good; no other is at risk"
-        yield overall_span("chunks at risk", since_s, until_s, cause)
+            event += f", and loses {counted(lost, 'chunk')} for good"
+        span = overall_span("chunks at risk", since_s, until_s, event, Effect.AT_RISK)
+        yield replace(span, metrics=("pangu.time_at_risk_s",))
     if repairs and (started := repairs["started_s"] >= incident.start_s).any():
-        cause = f"{counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
+        event = f"copies {counted(int(repairs['chunks'][started].sum()), 'replica')}"
         if missing := _under_replicated_at_end(incident):
-            cause += f", {counted(missing, 'chunk')} degraded when the fault ended"
+            event += f", with {counted(missing, 'chunk')} left when the fault ends"
         end_s = None if incident.run.last("pangu.at_risk", "groups") and not has_only_losses else last_time(repairs)
-        yield "re-replication", float(repairs["started_s"][started].min()), end_s, cause
+        start_s = float(repairs["started_s"][started].min())
+        yield Span("re-replication", start_s, end_s, event, metrics=("pangu.restore_after_detection_s",))
     for reason, what in MOVE_NAMES.items():
         summary = summarize_moves(reason, incident.run)
         if summary is not None and (periods := [period for period in summary.periods_s if period[1] >= incident.start_s]):
             end_s = periods[-1][1] if summary.is_finished else None
-            yield what, periods[0][0], end_s, f"{counted(summary.moves, 'replica')} moved"
+            event = f"moves {counted(summary.moves, 'replica')} for the {what}"
+            effect = Effect.DRAIN if reason == "drain" else Effect.REBALANCING
+            yield Span(what, periods[0][0], end_s, event, effect)
 
 
 def _while_positive(incident: Incident, kind: str, since: str, count: str) -> tuple[Floats, Floats, Floats]:
@@ -326,7 +342,7 @@ def _reruns(incident: Incident) -> Iterator[Span]:
             starts_s += attempts["started_s"][is_rerun].tolist()
             end_s = float(attempts["time_s"][is_rerun].max()) if "ok" in attempts else None
     if starts_s:
-        yield "reruns", min(starts_s), end_s, f"{counted(len(starts_s), 'instance')} lost or late"
+        yield Span("reruns", min(starts_s), end_s, f"reruns {counted(len(starts_s), 'task instance')}")
 
 
 def _is_retry(attempts: Mapping[str, Column], interrupted: Mapping[str, Column]) -> Column:
@@ -350,13 +366,19 @@ def _load(incident: Incident, load: str, requests: LoadRequests, recovered_s: fl
     """Yield the time spans in which a load's requests failed, or were much slower than before the incident."""
     start_s, since = requests.start_s, requests.open_end_s >= incident.start_s
 
-    def spans(what: str, chosen: Column, cause: str) -> Iterator[Span]:
+    def spans(effect: Effect, chosen: Column, outcome: str) -> Iterator[Span]:
         spread_s = np.broadcast_to(requests.spread_s, len(chosen))[chosen]
         first_s, last_s = start_s[chosen] - spread_s, requests.open_end_s[chosen] + spread_s
-        weights = requests.weights(chosen)
-        return waves(f"{load}: {what}", first_s, last_s, lambda n: f"{counted(n, 'request')} {cause}", weights=weights)
+        return waves(
+            what=f"{load}: {effect}",
+            start_s=first_s,
+            end_s=last_s,
+            describe=lambda count: f"sees {counted(count, 'request')} {outcome}",
+            weights=requests.weights(chosen),
+            effect=effect,
+        )
 
-    yield from spans("errors", since & requests.failed, "failed")
+    yield from spans(Effect.ERRORS, since & requests.failed, "fail")
     settled_s = incident.run.warmup_s if incident.run.warmup_s < incident.start_s else 0.0
     before = ~since & ~requests.failed & (start_s >= settled_s)
     if before.any():
@@ -366,11 +388,12 @@ def _load(incident: Incident, load: str, requests: LoadRequests, recovered_s: fl
         if (late := slow & (start_s - requests.spread_s > recovered_s + _NEAR_S)).any():
             slow[late] = _is_burst(requests, late, slow, float(np.sum(requests.weights(before))))
         lasted_s = requests.lasted_s(slow)
-        for what, from_s, until_s, cause in spans("slow", slow, f"took over {format_seconds(limit_s)}"):
-            end_s = incident.run.duration_s if until_s is None else until_s
+        for span in spans(Effect.SLOW, slow, f"take over {format_seconds(limit_s)}"):
+            from_s = span.start_s
+            end_s = incident.run.duration_s if span.end_s is None else span.end_s
             longest_s = np.max(lasted_s, where=(start_s[slow] >= from_s) & (start_s[slow] <= end_s), initial=0.0)
             is_blocked = longest_s >= max(_BLOCKED_SHARE * (end_s - from_s), _BLOCKED * limit_s)
-            yield f"{load}: blocked" if is_blocked else what, from_s, until_s, cause
+            yield replace(span, what=f"{load}: blocked") if is_blocked else span
 
 
 def _is_burst(requests: LoadRequests, chosen: Column, slow: Column, before_count: float) -> Column:
@@ -405,7 +428,7 @@ def _first_alarm(run: Tables) -> Iterator[Span]:
     alarms = alarms_of(run) if run.count("shennong.watched") else []
     faults = faults_of(run)
     for alarm, fault in islice(noticing(alarms, faults), 1):
-        yield "detection", faults[fault].start_s, alarms[alarm].fired_s, "until the first alarm"
+        yield Span("detection", faults[fault].start_s, alarms[alarm].fired_s, "notices a failure", Effect.DETECTION)
 
 
 def _alarms(incident: Incident) -> Iterator[Span]:
@@ -414,13 +437,13 @@ def _alarms(incident: Incident) -> Iterator[Span]:
         resolved_s = dict(_alarm_times(incident.after("shennong.alarm_resolved")))
         end_s = np.array([resolved_s.get(alarm, np.inf) for alarm, _ in _alarm_times(fired)])
         yield from _first_alarm(incident.run)
-        yield overall_span("alarms", fired["time_s"], end_s, counted(len(end_s), "alarm"))
+        yield overall_span("alarms", fired["time_s"], end_s, f"raises {counted(len(end_s), 'alarm')}")
 
 
 #: The layers of the platform, from the bottom to the top. Services declare theirs in ``Subsystem.timeline``.
 _LAYERS: Mapping[str, _Layer] = {
-    "Nuwa": _nuwa,
-    "Pangu": _pangu,
-    "Fuxi": _fuxi,
+    "nuwa": _nuwa,
+    "pangu": _pangu,
+    "fuxi": _fuxi,
     _MONITORING: _alarms,
 }

@@ -14,12 +14,6 @@ THROUGHPUTS = ("pangu.read_bytes_per_s", "pangu.write_bytes_per_s")
 LATENCIES = ("pangu.read_latency_s.p99", "pangu.write_latency_s.p99")
 
 
-def is_load_withheld(shortfalls: Sequence[Shortfall], load: str, op: str) -> bool:
-    """Whether all statistics of a load with the operation ``op`` are withheld."""
-    is_named = any(shortfall.load == load for shortfall in shortfalls)
-    return is_named or find_shortfall(shortfalls, f"pangu.{op}_bytes_per_s") is not None
-
-
 def is_tail_withheld(shortfalls: Sequence[Shortfall], op: str) -> bool:
     """Whether the p99 of the loads with the operation ``op`` is withheld."""
     return find_shortfall(shortfalls, f"pangu.{op}_latency_s.p99") is not None

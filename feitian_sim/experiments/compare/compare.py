@@ -29,6 +29,7 @@ from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study, format_value
 from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep, run_points, write_results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
+from feitian_sim.kernel.diagnostic import create_warning
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.metrics import library
@@ -53,6 +54,7 @@ class Compare(Sweep):
     """Runs every point, and compares each with the baseline."""
 
     name: ClassVar[str] = "compare"
+    report: ClassVar[str] = "feitian_sim.report.kinds.compare:build_report"
     document_file: ClassVar[str] = "comparison.json"
     other_files: ClassVar[tuple[str, ...]] = (*Sweep.other_files, "comparison.csv")
     #: Fewer runs say little about how much runs vary.
@@ -62,6 +64,8 @@ class Compare(Sweep):
     baseline: str | None = None
     #: The metric by which a variant is chosen, whatever its drawbacks.
     objective: str | None = None
+    #: The only metrics in the table; empty for the most important ones.
+    metrics: tuple[str, ...] = ()
     #: Runs are added, up to ``max_runs``, until the 95 % interval of the metric ``of`` is within this share of its mean.
     precision: Annotated[float, Field(gt=0, lt=1)] | None = None
     #: None for the first compared metric that varies between runs.
@@ -76,14 +80,14 @@ class Compare(Sweep):
                 f"{study.base.path}: a comparison needs at least two variants: give them, as in --vary key=a,b"
             )
         _baseline_of([point.label for point in study.points], self.baseline)
-        check_metrics([self.of] if self.of else [])
+        check_metrics([*self.metrics, self.of] if self.of else self.metrics)
         resolve_objective(self.objective)
         return study
 
     def folder_name(self, study: Study) -> str:
-        """Leave out the objective, so that naming one after a trade-off reuses the runs."""
+        """Leave out the objective and the metrics, so that naming them afterwards reuses the runs."""
         max_runs = _MAX_DEFAULT_RUNS if self._extends_default(study) else self.max_runs
-        return Sweep.folder_name(self.model_copy(update={"objective": None, "max_runs": max_runs}), study)
+        return Sweep.folder_name(self.model_copy(update={"objective": None, "metrics": (), "max_runs": max_runs}), study)
 
     def _extends_default(self, study: Study) -> bool:
         return study.has_default_runs and self.precision is None
@@ -106,21 +110,23 @@ class Compare(Sweep):
             if runs <= study.run_count:
                 break
             study = study.with_runs(runs)
+        comparison = replace(comparison, selected=self.metrics)
         result = write_results(study, outcomes, context.folder)
         document = comparison.document(summaries.definitions_of(tuple(library())))
         if outcomes.records:
             summaries.write_json(context.folder / self.document_file, document)
             comparison.write_csv(context.folder / "comparison.csv")
-        warnings = result.warnings
+        diagnostics = (*result.diagnostics, *comparison.answer.diagnostics)
         if self.precision and needed > study.run_count:
             reached = max(relative_half_width(sample) for sample in samples)
-            warnings += (
+            message = (
                 f"the precision of {100 * self.precision:g} % was not reached in {study.run_count} runs, only "
-                f"{100 * reached:.2g} %: raise --max-runs",
+                f"{100 * reached:.2g} %: raise --max-runs"
             )
+            diagnostics += (create_warning("precision-not-reached", message),)
         document |= {key: result.document[key] for key in ("scenario", "seed", "failed", "missed_expectations")}
         details: Any = Compared(outcomes, comparison)
-        return replace(result, document=document, details=details, warnings=warnings)
+        return replace(result, document=document, details=details, diagnostics=diagnostics)
 
     def _samples(self, comparison: Comparison) -> list[list[float]]:
         """Return each variant's values of the metric that has a target precision."""

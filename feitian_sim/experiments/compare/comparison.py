@@ -11,11 +11,9 @@ from itertools import combinations, permutations
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.answer.comparison_table import expectation_label
-from feitian_sim.experiments.answer.goals import Goal, goal_of, main_values, ranked, value_names
+from feitian_sim.experiments.answer.goals import Goal, expectation_label, goal_of, main_values, ranked, value_names
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
-from feitian_sim.experiments.bottleneck import compare_bottlenecks
-from feitian_sim.experiments.compare.comparison_answer import answer_of
+from feitian_sim.experiments.compare.comparison_answer import Answer, answer_of
 from feitian_sim.experiments.compare.evidence import Evidence, Source, find_max_p_value
 from feitian_sim.experiments.compare.paired import Difference, difference, interval_of
 from feitian_sim.experiments.results.confinement import text_file
@@ -65,6 +63,8 @@ class Comparison:
     question: str = ""
     #: Metrics, or values of metrics, that are shown first.
     show: tuple[str, ...] = ()
+    #: The metrics of ``--metric``, which replace ``show`` and are the only ones in the table.
+    selected: tuple[str, ...] = ()
     #: The scenario keys that are varied.
     axes: tuple[str, ...] = ()
     #: All metrics, in the order of their declaration.
@@ -103,7 +103,7 @@ class Comparison:
     @cached_property
     def shown_first(self) -> tuple[str, ...]:
         """The names of the metric values that ``objective`` and ``show`` select for display first."""
-        return value_names(filter(None, (self.objective, *self.show)), self._table)
+        return value_names(filter(None, (self.objective, *(self.selected or self.show))), self._table)
 
     @cached_property
     def requested(self) -> set[str]:
@@ -118,7 +118,7 @@ class Comparison:
         no headline is added if it differs.
         """
         expected = [verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts]
-        others = ranked(self.declarations, expected, (*self.show, *self.axes), self.differs)
+        others = ranked(self.declarations, expected, (*(self.selected or self.show), *self.axes), self.differs)
         major = [
             name
             for metric in self.declarations
@@ -287,28 +287,36 @@ class Comparison:
         lost = [values[_LOST] > 0 for values in self.runs[label].values() if _LOST in values]
         return (sum(lost), len(lost), *wilson(sum(lost), len(lost))) if lost else None
 
+    @cached_property
+    def answer(self) -> Answer:
+        """The conclusion, and what qualifies it."""
+        return answer_of(self)
+
     def document(self, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
         """Return the content of comparison.json; ``only_goals`` saves time by omitting non-headline metrics."""
-        answer, goals = answer_of(self), [goal.metric for goal in self.goals]
-        bottlenecks = compare_bottlenecks({self.get_name(label): self._means(label) for label in self.labels})
+        answer = self.answer
+        goals = [goal.metric for goal in self.goals]
         return {
             "schema_version": SCHEMA_VERSION,
             "question": self.question,
-            "answer": [
-                *answer.sentences,
-                *bottlenecks,
-                *simulated_sentences(map(self._means, self.labels)),
-                *self._layout_note(),
-            ],
+            "answer": list(answer.sentences),
+            "is_same": answer.is_same,
+            "further_differences": list(answer.further_differences),
+            "method": [*simulated_sentences(map(self._means, self.labels)), *self._layout_note()],
             "recommended": list(answer.recommended),
             "objective": self.objective,
             "baseline": self.baseline,
             "variants": list(self.labels),
+            "names": dict(self.names),
+            "axes": list(self.axes),
+            "run_counts": {label: len(self.runs[label]) for label in self.labels},
             "pairing": "run n of every variant draws the same chance (common random numbers)",
             "intervals": "95 %; of differences simultaneous over the variants (Dunnett on pairs, or BCa for quantiles)",
             "runs_with_loss": {label: self._lost_row(label) for label in self.labels},
             "expectations": self._expectation_rows(),
             "goals": goals,
+            "show": list(self.shown_first),
+            "selected": list(self.shown_first) if self.selected else [],
             "cited": list(dict.fromkeys((*self.shown_first, *answer.cited))),
             "metrics": [self._row(metric, definitions) for metric in (goals if only_goals else self.metrics)],
         }
@@ -316,7 +324,7 @@ class Comparison:
     def _layout_note(self) -> list[str]:
         if not any(len(self.runs[label]) > 1 for label in self.sharing_layout):
             return []
-        who = "each variant" if len(self.sharing_layout) == len(self.labels) else "; ".join(self.sharing_layout)
+        who = "each variant" if len(self.sharing_layout) == len(self.labels) else " and ".join(self.sharing_layout)
         return [shared_layout_sentence(f"The runs of {who}")]
 
     def _means(self, label: str) -> dict[str, float]:

@@ -8,24 +8,28 @@ the answer states the trade-off, or what is not known.
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import permutations
 from typing import TYPE_CHECKING
 
-from feitian_sim.experiments.answer.comparison_table import expectation_label
-from feitian_sim.experiments.answer.goals import MARGIN, Goal
-from feitian_sim.experiments.compare.differences import LARGE, Gap, find_gaps, format_gap, join_words, select_gaps
+from feitian_sim.experiments.answer.goals import MARGIN, Goal, expectation_label
+from feitian_sim.experiments.answer.sameness import LARGE, describe_sameness
+from feitian_sim.experiments.compare.differences import Gap, find_gaps, format_gap, quote_labels, select_gaps
 from feitian_sim.experiments.compare.evidence import ERROR_RATE, MIN_RUNS
 from feitian_sim.experiments.results.summary import Verdict
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity
 from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.phrases import join_words
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.compare.comparison import Comparison
 
 #: Maximum number of failed expectations, or of unsettled minor metrics, that a sentence lists.
 _MAX_LISTED = 2
+#: Minor differences are part of the conclusion while it states fewer differences than this.
+_MAX_GAPS = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +42,11 @@ class Answer:
     sentences: tuple[str, ...]
     recommended: tuple[str, ...]
     cited: tuple[str, ...]
+    #: Sentences on minor and unsettled differences.
+    further_differences: tuple[str, ...]
+    #: Whether the variants do not differ in what was asked. The first sentence then says so.
+    is_same: bool
+    diagnostics: tuple[Diagnostic, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +56,7 @@ class _Advice:
     sentence: str
     chosen: Sequence[str] = ()
     unknown: Sequence[Goal] = ()
+    finds_no_difference: bool = False
 
 
 def answer_of(comparison: Comparison) -> Answer:
@@ -55,21 +65,36 @@ def answer_of(comparison: Comparison) -> Answer:
     passing = [label for label in finished if comparison.passes(label)]
     goals = [goal for goal in comparison.goals if goal.better is not None]
     gaps = find_gaps(comparison)
+    asked = [comparison.goal(name) for name in comparison.shown_first] or goals
+    sameness = describe_sameness([comparison.runs[label] for label in finished], asked, comparison.units)
+    if any(gap.goal in asked or not comparison.shown_first for gap in gaps):
+        sameness = ""
     advice = _advise(comparison, goals, gaps, passing)
     stated = select_gaps(gaps, comparison.objective)
-    sentences = [*_expectations(comparison, finished, passing), advice.sentence]
-    sentences += [format_gap(comparison, gap) for gap in stated]
-    if others := [gap.goal.label for gap in gaps if not gap.goal.concern and gap not in stated]:
-        sentences.append(f"They also differ in: {_list_some(others)}.")
+    main = [
+        gap
+        for position, gap in enumerate(stated)
+        if position < _MAX_GAPS or gap.goal.concern or gap.goal.metric in comparison.shown_first
+    ]
+    sentences = [sameness, *_expectations(comparison, finished, passing)]
+    if not (sameness and advice.finds_no_difference):
+        sentences.append(advice.sentence)
+    sentences += [format_gap(comparison, gap) for gap in main]
+    further = [format_gap(comparison, gap) for gap in stated if gap not in main]
+    if others := [gap.goal for gap in gaps if not gap.goal.concern and gap not in stated]:
+        further.append(f"The variants also differ in {quote_labels(others)}.")
     unsettled = _find_unsettled(comparison, goals, gaps)
-    sentences.append(_format_unsettled(comparison, unsettled))
-    sentences += [f"Not compared: {text}." for text in comparison.unmeasured]
-    caveats, cited = _caveats(comparison, goals, advice.chosen, finished)
-    named = [*(gap.goal for gap in stated), *advice.unknown]
+    (sentences if any(goal.concern for goal in unsettled) else further).append(_format_unsettled(comparison, unsettled))
+    diagnostics = tuple(_diagnose(comparison, goals, advice.chosen))
+    cited = [goal.metric for goal in (*(gap.goal for gap in stated), *advice.unknown) if goal.metric]
+    cited += [name for diagnostic in diagnostics for name in diagnostic.metrics]
     return Answer(
-        sentences=tuple(filter(None, (*sentences, *caveats))),
+        sentences=tuple(filter(None, sentences)),
         recommended=tuple(advice.chosen),
-        cited=tuple(dict.fromkeys((*(goal.metric for goal in named if goal.metric), *cited))),
+        cited=tuple(dict.fromkeys(cited)),
+        further_differences=tuple(filter(None, further)),
+        is_same=bool(sameness),
+        diagnostics=diagnostics,
     )
 
 
@@ -77,7 +102,7 @@ def _expectations(comparison: Comparison, finished: Sequence[str], passing: Sequ
     count = max((len(verdicts) for verdicts in comparison.verdicts.values()), default=0)
     if not count:
         return []
-    what = "the expectation" if count == 1 else f"all {count} expectations"
+    what = "the expectation" if count == 1 else "both expectations" if count == 2 else f"all {count} expectations"
     if len(passing) == len(comparison.labels):
         return [f"Every variant meets {what}."]
     if not passing:
@@ -89,19 +114,19 @@ def _expectations(comparison: Comparison, finished: Sequence[str], passing: Sequ
         verdicts = [verdict for verdict in comparison.verdicts.get(label, ()) if not verdict.held]
         if verdicts:
             first = next((verdict for verdict in verdicts if verdict.runs_failed), verdicts[0])
-            name = expectation_label(first.text, first.metric, comparison.goal(first.metric).label)
-            missed.setdefault((name, bool(first.runs_failed)), {})[label] = first
-    clauses = [_miss(comparison, name, failed, verdicts) for (name, failed), verdicts in missed.items()][:_MAX_LISTED]
-    return [f"{met}: {'; '.join(clauses)}." if clauses else f"{met}."]
+            missed.setdefault((first.text, bool(first.runs_failed)), {})[label] = first
+    clauses = [_miss(comparison, verdicts) for verdicts in missed.values()][:_MAX_LISTED]
+    return [f"{met}: {', and '.join(clauses)}." if clauses else f"{met}."]
 
 
-def _miss(comparison: Comparison, name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
+def _miss(comparison: Comparison, verdicts: dict[str, Verdict]) -> str:
+    verdict = next(iter(verdicts.values()))
+    name = expectation_label(verdict.text, verdict.metric, comparison.goal(verdict.metric).label)
     who = _join_names(comparison, list(verdicts))
-    if not failed:
+    if not verdict.runs_failed:
         return f"for {who} the run is too short to decide {name}"
     if len(verdicts) > 1:
         return f"{who} fail {name}"
-    (verdict,) = verdicts.values()
     found = "not measured" if verdict.found is None else format_quantity(verdict.found, verdict.unit)
     runs = f", in {verdict.runs_failed} of {verdict.runs} runs" if verdict.runs > 1 else ""
     return f"{who} fails {name} ({found}{runs})"
@@ -117,7 +142,9 @@ def _advise(comparison: Comparison, goals: Sequence[Goal], gaps: Sequence[Gap], 
         count = "One run" if runs == 1 else f"{runs} runs"
         too_few = f"{count} of each variant cannot separate a simulated difference from chance: use --runs 5 or more."
         is_trade_off = all(any(label in gap.losers for gap in gaps) for label in comparison.finished)
-        return _Advice(f"It is a trade-off: each variant is worse in something. {too_few}" if is_trade_off else too_few)
+        if is_trade_off:
+            return _Advice(f"It is a trade-off: each variant is worse in something. {too_few}")
+        return _Advice(too_few, finds_no_difference=True)
     if not passing:
         return _Advice("")
     candidates = [label for label in comparison.finished if not _is_ruled_out(comparison, label, passing)]
@@ -130,7 +157,10 @@ def _advise(comparison: Comparison, goals: Sequence[Goal], gaps: Sequence[Gap], 
     wins = {pair for gap in gaps for pair in gap.pairs if set(pair) <= set(candidates)}
     if not wins:
         who = "the variants" if len(candidates) == len(comparison.labels) else _join_names(comparison, candidates)
-        return _Advice(f"{runs} runs each do not show a difference of {100 * MARGIN:g} % or more between {who}.")
+        return _Advice(
+            f"{runs} runs each do not show a difference of {100 * MARGIN:g} % or more between {who}.",
+            finds_no_difference=True,
+        )
     losers = [label for label in candidates if any(label == loser for _, loser in wins)]
     leaders = [label for label in passing if label not in losers]
     if not leaders:
@@ -160,7 +190,7 @@ def _advise_leaders(
         among = "" if len(candidates) == len(comparison.finished) else " among those that meet the expectations"
         return _Advice(f"Choose {who}: these runs show an advantage, and no drawback{among}.", chosen=safe)
     leader = min(doubts, key=lambda label: len(doubts[label]))
-    what = _list_some([goal.label for goal in doubts[leader]]) or "what was not compared"
+    what = quote_labels(doubts[leader]) if doubts[leader] else "what was not compared"
     return _Advice(
         f"No choice: {comparison.get_name(leader)} leads, but may be worse in {what}.",
         unknown=doubts[leader][:_MAX_LISTED],
@@ -244,35 +274,35 @@ def _format_unsettled(comparison: Comparison, goals: Sequence[Goal]) -> str:
     """Name a goal of each major concern and a few minor ones, without a direction, which may be chance."""
     if not goals:
         return ""
-    major: dict[str, str] = {}
+    major: dict[str, Goal] = {}
     for goal in goals:
         if goal.concern:
-            major.setdefault(goal.concern, f"{goal.label}{' (other variants)' if comparison.list_wins(goal) else ''}")
-    names = list(major.values())
-    if minor := [goal.label for goal in goals if not goal.concern]:
-        names.append(_list_some(minor))
+            major.setdefault(goal.concern, goal)
+    names = quote_labels(
+        [*major.values(), *(goal for goal in goals if not goal.concern)], max(len(major), _MAX_LISTED) + 1
+    )
     needs_layouts = comparison.sharing_layout and any(goal.is_surveyed for goal in goals)
-    return f"Too few {'layouts or ' if needs_layouts else ''}runs to tell: {'; '.join(names)}."
+    return f"There are too few {'layouts or ' if needs_layouts else ''}runs to rank all variants by {names}."
 
 
-def _list_some(names: Sequence[str]) -> str:
-    if len(names) > _MAX_LISTED + 1:
-        return f"{'; '.join(names[:_MAX_LISTED])}; {len(names) - _MAX_LISTED} more"
-    return "; ".join(names)
-
-
-def _caveats(
-    comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str], finished: Sequence[str]
-) -> tuple[list[str], list[str]]:
-    """Return warnings about data loss in the chosen variants and unfinished work, and the metrics cited."""
-    sentences, cited = [], []
+def _diagnose(comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str]) -> Iterator[Diagnostic]:
+    """Yield warnings about what was not compared, data loss in the chosen variants, and unfinished work."""
+    finished = comparison.finished
+    for subject in comparison.unmeasured:
+        yield Diagnostic(code="not-compared", severity=Severity.WARNING, message=f"the comparison leaves out {subject}")
+    if missing := tuple(name for name in comparison.shown_first if name not in comparison.metrics):
+        message = f"no run measured {join_words(missing, 'or')}"
+        yield Diagnostic(code="not-measured", severity=Severity.WARNING, message=message, metrics=missing)
     losses = [(goal, label) for goal in goals if goal.category == "loss" for label in chosen]
     for goal, label in losses:
-        hits = sum(values.get(goal.metric, 0) > 0 for values in comparison.runs[label].values())
-        if hits:
-            name = comparison.get_name(label)
-            sentences.append(f"Note that {name} has {goal.label} in {hits} of {len(comparison.runs[label])} runs.")
-            cited.append(goal.metric)
+        runs = comparison.runs[label].values()
+        if hits := sum(values.get(goal.metric, 0) > 0 for values in runs):
+            yield Diagnostic(
+                code="choice-loses-data",
+                severity=Severity.DEGRADED,
+                message=f"the recommended {comparison.get_name(label)} has {goal.label} in {hits} of {len(runs)} runs",
+                metrics=(goal.metric,),
+            )
             break
     unfinished = [
         (goal, label)
@@ -290,12 +320,16 @@ def _caveats(
             for values in comparison.runs[label].values()
             if loss.category == "loss"
         )
-        sentences.append(
-            f"The run ended before {who} had finished: values with > ({goal.label}) are lower bounds and win nothing. "
-            + ("Lost data is never restored, however long the run." if has_loss else "Increase `duration`.")
+        # No run has shown that a longer one would end it: a majority that is lost for good never returns.
+        message = f'with {who}, "{goal.label}" was still growing when a run ended, so it is only a lower bound'
+        if has_loss:
+            message += ". Lost data is never restored, however long the run"
+        yield Diagnostic(
+            code="unfinished-variant",
+            severity=Severity.WARNING,
+            message=message,
+            metrics=(goal.metric,),
         )
-        cited.append(goal.metric)
-    return sentences, cited
 
 
 def _join_names(comparison: Comparison, labels: Sequence[str], conjunction: str = "and") -> str:

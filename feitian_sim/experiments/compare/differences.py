@@ -8,9 +8,11 @@ from itertools import permutations
 from typing import TYPE_CHECKING, get_args
 
 from feitian_sim.experiments.answer.goals import Goal
+from feitian_sim.experiments.answer.sameness import LARGE
 from feitian_sim.experiments.compare.evidence import measure_lead
 from feitian_sim.kernel.metric import Concern
 from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.phrases import capitalize, join_words
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.compare.comparison import Comparison
@@ -18,8 +20,6 @@ if TYPE_CHECKING:
 #: Minor differences that get a sentence in any case; and how many are stated in all, if they are large.
 _MAX_MINOR = 3
 _MAX_LARGE = 6
-#: A large difference, as a share of the larger value: a factor of 1.5.
-LARGE = 1 / 3
 #: Distinct values that a sentence lists before it gives a range.
 _MAX_VALUES = 3
 
@@ -114,11 +114,18 @@ def format_gap(comparison: Comparison, gap: Gap) -> str:
             f"with {_format_values(comparison, gap, worse)} than with {_format_values(comparison, gap, [winner])}"
         )
         losers = [label for label in losers if label not in worse]
-    label = gap.goal.label
-    # A name such as vCPUs keeps its case.
-    heading = label if label[1:2].isupper() else label[0].upper() + label[1:]
-    likewise = f" Likewise: {'; '.join(goal.label for goal in gap.likewise)}." if gap.likewise else ""
-    return f"{heading}: worse {', and '.join(clauses)}.{likewise}"
+    likewise = f" The same holds for {quote_labels(gap.likewise)}." if gap.likewise else ""
+    return f"{capitalize(gap.goal.label)}: worse {', and '.join(clauses)}.{likewise}"
+
+
+def quote_labels(goals: Sequence[Goal], max_count: int = _MAX_VALUES) -> str:
+    """List goals in a sentence. Several are put in quotation marks, since a label may have a comma."""
+    if len(goals) == 1:
+        return goals[0].label
+    names = [f'"{goal.label}"' for goal in goals]
+    if len(names) > max_count:
+        names[max_count - 1 :] = [f"{len(names) - max_count + 1} more"]
+    return join_words(names)
 
 
 def _format_values(comparison: Comparison, gap: Gap, labels: Sequence[str]) -> str:
@@ -133,8 +140,3 @@ def _format_values(comparison: Comparison, gap: Gap, labels: Sequence[str]) -> s
             f"{others[-1]} to {others[0]}": [name for text in others for name in groups[text]],
         }
     return join_words([f"{', '.join(names)} ({text})" for text, names in groups.items()])
-
-
-def join_words(words: Sequence[str], conjunction: str = "and") -> str:
-    """Return ``a, b and c``."""
-    return f"{', '.join(words[:-1])} {conjunction} {words[-1]}" if len(words) > 1 else words[0]

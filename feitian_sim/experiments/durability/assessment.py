@@ -9,7 +9,7 @@ less if most chunks or stripes are repaired early.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from pathlib import Path
@@ -18,7 +18,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.experiments.bottleneck import Bottleneck
-from feitian_sim.experiments.durability.limits import binding_limit, detection_note
+from feitian_sim.experiments.durability.figures import LOSS_METRICS
+from feitian_sim.experiments.durability.limits import binding_limit, compute_detection_ratio
 from feitian_sim.experiments.durability.plain import plain_losses
 from feitian_sim.experiments.durability.repairs import ProbedRepair, RepairEstimator, Repairs
 from feitian_sim.experiments.results.signals import raise_if_requested
@@ -28,8 +29,9 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.kinds.disks import DiskFail
 from feitian_sim.faults.kinds.machines import MachineLoss
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation, Stream, portable_math
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity, diagnose_problem
 from feitian_sim.kernel.distributions import Exponential
-from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.number_format import counted, format_quantity
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.weights import count_repair_rows
 from feitian_sim.pangu.durability.blocked import BlockedRepair, Spares
@@ -45,7 +47,7 @@ from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES, Findin
 from feitian_sim.pangu.durability.waits import Waits, measured_waits, stated_waits
 from feitian_sim.pangu.redundancy import LocalReconstruction
 from feitian_sim.pangu.repair_limits import DISK_SPACE, LIMITS, NO_TARGET
-from feitian_sim.pangu.survey.capacity import low_fill_warning
+from feitian_sim.pangu.survey.capacity import LOW_FILL
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
 from feitian_sim.scenario.lint.batched_limits import check_memory, simulated_loads
@@ -108,14 +110,8 @@ class Assessment:
         self.faults = failure_sources(replace(loaded, scenario=scenario), self.horizon_ns, self._stream.child("targets"))
         notify("placing the data")
         self.runs = runs or BatchedRuns(loaded, tables=_TABLES, is_assessed=True)
-        #: Notes for the reader on how the scenario was interpreted.
-        self.notes = [*changes, *self.runs.left_out]
-        if simulated_loads(scenario):
-            self.notes.append("no requests are simulated: loads without an end slow repairs by their mean use of disks")
-        self.notes += [problem.message for problem in loaded.warnings if problem.key != "pangu.survey"]
-        assert scenario.pangu is not None
-        if warning := low_fill_warning(scenario.pangu, scenario.cluster, "nines, losses, repair times and traffic"):
-            self.notes.append(warning)
+        lint = (diagnose_problem(problem) for problem in loaded.warnings if problem.key != "pangu.survey")
+        self._warnings = (*changes, *self.runs.left_out, *lint)
         self.table = self._table(self.runs.layout.disks)
         disk_bytes = [disk.capacity_bytes for machine in self.runs.datacenter.machines for disk in machine.disks]
         server_of = self.runs.layout.server_of.astype(np.int64)
@@ -128,11 +124,6 @@ class Assessment:
         # Of each probe, the time for which each limit of repair was binding.
         self._probed_limits_s: list[tuple[float, ...]] = []
         self._probed_repairs: list[ProbedRepair] = []
-        if scenario.operations and self._spares.count < _FEW_SPARES:
-            self.notes.append(
-                f"counting and failure biasing take the {self._spares.count} spare servers of the start for the whole "
-                "horizon, whatever the operations add or remove"
-            )
 
     @property
     def fill_ratio(self) -> float:
@@ -203,7 +194,7 @@ class Assessment:
             if source.effect == "loss" and is_short:
                 raise ScenarioError(
                     f"the horizon of {self.horizon_s / 3600:.3g} hours is too short for yearly metrics: a repair "
-                    f"after {source.name} takes {usual_s / 3600:.3g} hours, and no method serves below "
+                    f"after {source.name} takes {usual_s / 3600:.3g} hours, and no method works below "
                     f"{_REPAIRS_IN_HORIZON} times that; give a longer --horizon, or follow one failure with `feitian run`"
                 )
         return waits
@@ -352,14 +343,6 @@ class Assessment:
         # Failures that meet a running repair wait longer than a probe, at each level.
         doubt = self.waits.uncertainty + self._busy_ratio * (self.table.scheme.fewest_fatal - 1) if uses_waits else 0.0
         findings = evaluated(findings, self._closed_form(), doubt)
-        if self._blocked_share >= _NOTABLE and (note := self._blocked_note()) not in self.notes:
-            self.notes.append(note)
-        note = (
-            f"{self._displaced_share:.0%} of the incidents occur while a zone, rack or host is out and the others cannot "
-            "keep the spread rule: more domains or a shorter replace_after help"
-        )
-        if self._displaced_share >= _NOTABLE and note not in self.notes:
-            self.notes.append(note)
         wanted = self.config.method
         answer = best(
             findings if wanted == "auto" else {key: finding for key, finding in findings.items() if key == wanted}
@@ -375,9 +358,9 @@ class Assessment:
         replacement_ratio = self._blocked.replacement_ratio if self._blocked_share and self._blocked else 0.0
         share = self._blocked_share * replacement_ratio + (1 - self._blocked_share) * self._displaced_share
         if method != "plain" and share > 0.5:
-            return Bottleneck("replacement", round(share, 4), _REPLACE_AFTER, direction="lower")
+            return Bottleneck("replacement", round(share, 4), _REPLACE_AFTER)
         if self.config.repair is not None:
-            return Bottleneck("stated time", 1.0, "durability.repair.time", direction="lower")
+            return Bottleneck("stated time", 1.0, "durability.repair.time")
         of_runs = binding_limit([outcome.limit_durations_s for outcome in self.outcomes])
         of_probes = binding_limit(self._probed_limits_s)
         found = (of_runs or of_probes) if method == "plain" else (of_probes or of_runs)
@@ -385,14 +368,49 @@ class Assessment:
             found = binding_limit([repairs.limit_shares])
         is_replaced = any(source.effect == "loss" and source.mean_replace_s < math.inf for source in self.faults.sources)
         if found is not None and found.key in (LIMITS[NO_TARGET].key, LIMITS[DISK_SPACE].key) and is_replaced:
-            return Bottleneck("replacement", found.share, _REPLACE_AFTER, direction="lower")
+            return Bottleneck("replacement", found.share, _REPLACE_AFTER)
         return found
 
-    def detection_notes(self, bottleneck: Bottleneck | None) -> list[str]:
-        """Return a note if the heartbeat timeout dominates the time to restore data. Call after :meth:`verdict`."""
+    def diagnose(self, bottleneck: Bottleneck | None) -> Iterator[Diagnostic]:
+        """Yield how the scenario was interpreted, and what causes the losses. Call after :meth:`verdict`."""
+        scenario = self.scenario
+        spares = self._spares
+        yield from self._warnings
+        if simulated_loads(scenario):
+            message = "for the nines, loads slow repairs only by their mean use of the disks"
+            yield _create_note("mean-load", message)
+        if self.fill_ratio < LOW_FILL:
+            message = f"losses hold for this fill only: the disks are less than {100 * LOW_FILL:g} % full (pangu.dataset)"
+            yield _create_note("low-fill", message)
+        if scenario.operations and spares.count < _FEW_SPARES:
+            yield _create_note(
+                "constant-spares",
+                f"counting and failure biasing take the {spares.count} spare servers of the start for the whole "
+                "horizon, whatever the operations add or remove",
+            )
+        if self._blocked_share >= _NOTABLE:
+            assert self._blocked is not None
+            yield _create_note(
+                "blocked-repair",
+                f"{self._blocked_share:.0%} of the losses occur while repairs wait for a replacement (replace_after) or "
+                f"refill it, which is {format_quantity(self._blocked.blocked_ratio, 'ratio')} of the time: the data "
+                f"needs {spares.needed} of the {counted(len(spares.servers), 'server')}",
+            )
+        if self._displaced_share >= _NOTABLE:
+            yield _create_note(
+                "displaced-data",
+                f"{self._displaced_share:.0%} of the losses occur while a zone, rack or host is out and the others "
+                "cannot keep the spread rule",
+            )
+        if (ratio := self._measure_detection(bottleneck)) > 0.5:
+            message = f"detecting lost servers takes {100 * ratio:.0f} % of the time at risk (pangu.heartbeat.timeout)"
+            yield _create_note("slow-detection", message)
+
+    def _measure_detection(self, bottleneck: Bottleneck | None) -> float:
+        """Return the share of the time at risk that passes before a loss is detected; 0 if it is unknown."""
         if bottleneck is not None and bottleneck.key == _REPLACE_AFTER:
             # The waits below exclude the wait for a replacement.
-            return []
+            return 0.0
         assert self.scenario.pangu is not None
         repaired = [outcome.recovery_mean_s for outcome in self.outcomes if outcome.repaired_pieces]
         timeout_s, sources = self.scenario.pangu.heartbeat.timeout / SECOND, self.faults.sources
@@ -401,17 +419,8 @@ class Assessment:
         elif repaired:
             waits_s = [float(np.mean(repaired)) + timeout_s * (source.unit != "disk") for source in sources]
         else:
-            return []
-        return detection_note(sources, waits_s, timeout_s)
-
-    def _blocked_note(self) -> str:
-        assert self._blocked is not None
-        spares = self._spares
-        return (
-            f"the data needs {spares.needed} of the {counted(len(spares.servers), 'server')}. With fewer, repairs wait "
-            f"for a replacement (replace_after): with its refill that is {self._blocked.blocked_ratio:.2g} of the time, "
-            f"and causes {self._blocked_share:.0%} of the incidents"
-        )
+            return 0.0
+        return compute_detection_ratio(sources, waits_s, timeout_s)
 
     def _finding(self, method: Method) -> Finding:
         if method == "plain":
@@ -433,7 +442,7 @@ class Assessment:
             if method == "biasing":
                 return biased_losses(table, sources, waits, span, config, stream)
             losses, left_out = counted_losses(table, sources, waits, span, config.precision, stream)
-            omitted.update(dict.fromkeys(left_out.split(", ")))
+            omitted.update(dict.fromkeys(left_out))
             return losses
 
         try:
@@ -618,16 +627,16 @@ class Assessment:
         """Suggest what the user can do when no requested method gives a result."""
         other = best(findings)
         if other is not None:
-            return f"{NAMES[other.method]} serves: --method {other.method}"
+            return f"{NAMES[other.method]} gives an estimate: --method {other.method}"
         biasing = findings.get("biasing")
         if biasing is not None and biasing.losses is not None and biasing.losses.effective < FEWEST_EFFECTIVE:
-            return f"failure biasing may serve with more cycles: --set durability.cycles={10 * self.config.cycles}"
+            return f"failure biasing may work with more cycles: --set durability.cycles={10 * self.config.cycles}"
         plain = findings.get("plain")
         if self.table.weight > 1 and self.outcomes:
             pieces = 2 * self.table.groups * self.table.scheme.width
-            return f"plain simulation serves with single chunks: --set pangu.max_pieces={pieces}"
+            return f"plain simulation works with single chunks: --set pangu.max_pieces={pieces}"
         if plain is None or plain.losses is None:
-            return "plain simulation serves, without durability.repair"
+            return "plain simulation works without durability.repair"
         seen = plain.losses.effective
         rare = [
             finding.losses for finding in findings.values() if finding.method != "plain" and finding.losses is not None
@@ -635,7 +644,11 @@ class Assessment:
         if not seen and sum(losses.effective >= FEWEST_EFFECTIVE for losses in rare) > 1:
             return "the two methods for rare losses contradict each other; another --seed shows whether that is chance"
         runs = math.ceil(1.2 * len(self.outcomes) * FEWEST_EFFECTIVE / max(seen, 1.0))
-        return f"plain simulation serves with {'about' if seen else 'more than'} {runs:,} runs: --runs {runs}"
+        return f"plain simulation works with {'about' if seen else 'more than'} {runs:,} runs: --runs {runs}"
+
+
+def _create_note(code: str, message: str) -> Diagnostic:
+    return Diagnostic(code=code, severity=Severity.NOTE, message=message, metrics=LOSS_METRICS)
 
 
 def _delays(faults: Collection[str]) -> str:

@@ -37,35 +37,37 @@ OF_LOSSES = (
         "chunk in 10^11 is lost each year. It says nothing of how often anything is lost.",
     ),
     Figure(
-        "durability.any_loss_ratio", "P(any loss in a year)", "ratio",
+        "durability.any_loss_ratio", "chance of any loss in a year", "ratio",
         "The probability that the cluster loses any data in a year; over a longer horizon, the constant yearly "
         "probability that gives the same.",
     ),
     Figure("durability.lost_bytes", "expected loss in a year", "bytes", "Bytes of users' data that are lost in a year."),
     Figure(
-        "durability.incident_bytes", "loss in an incident", "bytes",
+        "durability.incident_bytes", "size of a loss, if one occurs", "bytes",
         "Bytes of users' data that are lost by one failure that destroys anything, on average.",
     ),
-    Figure("durability.mttdl_s", "MTTDL", "s", "Mean time to data loss: the horizon over the incidents expected in it."),
+    Figure("durability.mttdl_s", "mean time to data loss", "s", "MTTDL: the horizon over the incidents expected in it."),
 )  # fmt: skip
 #: The metrics of the simulated runs, or of the probes where failures are rare (:mod:`.repairs`), and of the layout.
 OF_RUNS = (
     Figure(
-        "durability.unavailable_s", "unavailable in a year", "s",
+        "durability.unavailable_s", "time unreadable in a year", "s",
         "Simulated time in a year in which any data could not be read although it was not lost.",
     ),
     Figure(
-        "durability.repair_after_detection_s", "repair after detection", "s",
+        "durability.repair_after_detection_s", "repair time after detection", "s",
         "Simulated time from the moment at which the master knows of a missing piece until it is restored, on average.",
     ),
     Figure("durability.repair_read_bytes", "read by repair in a year", "bytes", "Bytes that simulated repairs read."),
-    Figure("durability.cross_rack_bytes", "  between racks", "bytes", "Bytes that repairs send between racks."),
     Figure(
-        "durability.cross_zone_bytes", "  between zones", "bytes",
+        "durability.cross_rack_bytes", "sent between racks in a year", "bytes", "Bytes that repairs send between racks."
+    ),
+    Figure(
+        "durability.cross_zone_bytes", "sent between zones in a year", "bytes",
         "Bytes that repairs send between zones in a year, with the moves that restore the spread rule after them.",
     ),
     Figure(
-        "durability.cross_zone_usd", "  their cost, USD a year", "",
+        "durability.cross_zone_usd", "zone transfers, USD a year", "",
         "The bytes between zones at the price cluster.zones.transfer_gb_usd.",
     ),
     Figure(
@@ -86,6 +88,7 @@ OF_RUNS = (
     ),
 )  # fmt: skip
 METRICS = (*OF_LOSSES, *OF_RUNS)
+LOSS_METRICS = tuple(figure.name for figure in OF_LOSSES)
 
 
 def loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Estimate]:

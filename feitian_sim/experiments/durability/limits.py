@@ -25,8 +25,8 @@ def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
     return repair_bottleneck({metric_id(limit): share for limit, share in zip(LIMITS, means, strict=True)})
 
 
-def detection_note(sources: Sequence[Source], waits_s: Sequence[float], timeout_s: float) -> list[str]:
-    """Return a note if failure detection takes over half of the time for which replicas or fragments are missing.
+def compute_detection_ratio(sources: Sequence[Source], waits_s: Sequence[float], timeout_s: float) -> float:
+    """Return the share that failure detection takes of the time for which replicas or fragments are missing.
 
     ``waits_s`` is the time from a failure to its repair, for each failure source. A failed disk is detected immediately.
     """
@@ -38,7 +38,4 @@ def detection_note(sources: Sequence[Source], waits_s: Sequence[float], timeout_
         losses = source.expected_failures * float(np.mean(source.member >= 0))
         at_risk_s += losses * wait_s
         detection_s += losses * min(wait_s, timeout_s) * (source.unit != "disk")
-    if 2 * detection_s <= at_risk_s:
-        return []
-    share = 100 * detection_s / at_risk_s
-    return [f"detecting lost servers takes {share:.0f} % of the time at risk (pangu.heartbeat.timeout)"]
+    return detection_s / at_risk_s if at_risk_s else 0.0

@@ -20,17 +20,18 @@ from pydantic import Field
 
 from feitian_sim.experiments.durability.assessment import checked_horizon_ns
 from feitian_sim.experiments.durability.figures import METRICS
-from feitian_sim.experiments.durability.formatting import caveats
 from feitian_sim.experiments.durability.task import assessment_task
 from feitian_sim.experiments.results import manifest
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.progress import Step
 from feitian_sim.experiments.runs.task import ScenarioSpec
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Axes, Point, Study
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.diagnostic import create_failure
 from feitian_sim.scenario import Loaded
 
 
@@ -38,6 +39,8 @@ class Durability(StudyKind):
     """Assesses each variant, or the scenario alone if there are no axes."""
 
     name: ClassVar[str] = "durability"
+    report: ClassVar[str] = "feitian_sim.report.kinds.durability:build_report"
+    injects_incidents: ClassVar[bool] = True
     document_file: ClassVar[str] = "durability.json"
     #: The fewest runs that give traffic and repair times a useful interval.
     default_runs: ClassVar[int] = 3
@@ -50,7 +53,7 @@ class Durability(StudyKind):
         study = request.study(own_sweep="optional")
         for variant in study.variants.values():
             checked_horizon_ns(variant)
-        return replace(study, warnings=study.warn_of_unequal_data())
+        return replace(study, diagnostics=study.warn_of_unequal_data())
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[None]]:
         """See :class:`..studies.request.StudyKind`. Raises ScenarioError if every variant fails."""
@@ -71,7 +74,11 @@ class Durability(StudyKind):
         _write_csv(context.folder / "summary.csv", document)
         variants = document["variants"]
         failures = [f"{failure['label']}: {failure['reason']}" for failure in document["failed"]]
-        unanswered = [f"{variant['label']}: no estimate is accepted" for variant in variants if variant["method"] is None]
+        unanswered = [
+            f"{variant['label']} has no accepted estimate. What may help: {variant['remedy']}"
+            for variant in variants
+            if variant["method"] is None
+        ]
         is_missed = self.target is not None and not document["target"]["reached_by"]
         return StudyResult(
             study,
@@ -79,8 +86,8 @@ class Durability(StudyKind):
             document["digest"],
             None,
             "unknown" if len(unanswered) == len(variants) else "missed" if is_missed else "met",
-            (*study.warnings, *caveats(document)),
-            (*failures, *unanswered),
+            diagnostics=tuple(map(create_failure, (*failures, *unanswered))),
+            basis=tuple(Basis(point.name, (task.folder,)) for point, task in zip(study.points, tasks, strict=True)),
         )
 
 

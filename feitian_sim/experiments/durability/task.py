@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.durability.assessment import Assessment
-from feitian_sim.experiments.durability.figures import loss_figures, run_figures
+from feitian_sim.experiments.durability.assessment import Assessment, Verdict
+from feitian_sim.experiments.durability.figures import LOSS_METRICS, loss_figures, run_figures
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
 from feitian_sim.kernel import SimulatedError
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity, dump_diagnostics
 from feitian_sim.pangu.durability.estimates import Estimate
-from feitian_sim.pangu.durability.verdict import Finding
+from feitian_sim.pangu.durability.verdict import NAMES, Finding
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plugins import blame_result, blamed
 
@@ -65,8 +66,23 @@ def variant_document(
         "figures": {**of_losses, **of_runs},
         "methods": methods,
         "bottleneck": None if bottleneck is None else asdict(bottleneck),
-        "notes": [*assessment.notes, *assessment.detection_notes(bottleneck)],
+        "diagnostics": dump_diagnostics([*assessment.diagnose(bottleneck), *_diagnose_verdict(verdict)]),
     }
+
+
+def _diagnose_verdict(verdict: Verdict) -> Iterator[Diagnostic]:
+    """Yield why the losses are unknown, or only a bound."""
+    if verdict.answer is None:
+        methods: dict[str, list[str]] = {}
+        for method, finding in verdict.findings.items():
+            if finding.refused:
+                methods.setdefault(finding.refused, []).append(NAMES[method])
+        reasons = (f"The result of {' and '.join(names)} is rejected: {reason}" for reason, names in methods.items())
+        message = ". ".join(("the losses are unknown", *reasons))
+        yield Diagnostic(code="no-estimate", severity=Severity.WITHHELD, message=message, metrics=LOSS_METRICS)
+    elif left_out := verdict.answer.left_out:
+        message = f"the losses are only a lower bound, because the estimate leaves out {left_out}"
+        yield Diagnostic(code="lower-bound", severity=Severity.WARNING, message=message, metrics=LOSS_METRICS)
 
 
 def _method(assessment: Assessment, finding: Finding) -> dict[str, Any]:

@@ -21,11 +21,20 @@ from feitian_sim.experiments.results.statistics import lowest
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.run_folder import run_folder, write_facts
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Axes, Study
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import FactTables, ScenarioError, Simulation
+from feitian_sim.kernel.diagnostic import (
+    Diagnostic,
+    create_failure,
+    create_warning,
+    dump_diagnostics,
+    format_warnings,
+    read_diagnostics,
+)
 from feitian_sim.kernel.distributions import Constant
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
@@ -37,8 +46,10 @@ from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.levels import Level, Service
-from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
+from feitian_sim.pangu.survey.levels import Level as Level
+from feitian_sim.pangu.survey.levels import Service
+from feitian_sim.pangu.survey.survey import Survey as Survey
+from feitian_sim.pangu.survey.survey import made_layout, survey
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.plugins import blame_result, blamed
 from feitian_sim.scenario.quorums import custom_logs
@@ -60,11 +71,10 @@ _LAYOUT_KEYS = (
 
 @dataclass(frozen=True, slots=True)
 class Placed:
-    """The layout measurements of one placement policy, with warnings for the user."""
+    """The layout measurements of one placement policy."""
 
     label: str
     survey: Survey
-    warnings: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +92,7 @@ class Place(StudyKind):
     """Places the dataset under each variant, or once if there are no axes."""
 
     name: ClassVar[str] = "place"
+    report: ClassVar[str] = "feitian_sim.report.kinds.place:build_report"
     document_file: ClassVar[str] = "placement.json"
 
     def prepare(self, request: StudyRequest) -> Study:
@@ -89,7 +100,7 @@ class Place(StudyKind):
         study = request.study(own_sweep="optional")
         for variant in study.variants.values():
             _config_of(variant)
-        return replace(study, warnings=(*ineffective_axes(study.axes), *study.warn_of_unequal_data()))
+        return replace(study, diagnostics=(*ineffective_axes(study.axes), *study.warn_of_unequal_data()))
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[list[Placed]]]:
         """See :class:`..studies.request.StudyKind`. Raises ScenarioError if no variant can place the dataset."""
@@ -105,53 +116,60 @@ class Place(StudyKind):
         failures = tuple(f"{failure['policy']}: {failure['reason']}" for failure in failed)
         if len(failed) == len(tasks):
             raise ScenarioError("\n".join(failures))
-        policies = [{"policy": label, **outcome} for label, outcome in outcomes if isinstance(outcome, dict)]
+        policies = [_describe_policy(label, outcome) for label, outcome in outcomes if isinstance(outcome, dict)]
         digest = total_digest([json.dumps(policies), ""])
         about = {"schema_version": SCHEMA_VERSION, "scenario": study.base.scenario.name, "digest": digest}
         document = about | {"policies": policies, "failed": failed}
         write_json(context.folder / self.document_file, document)
         variants = read_variants(document)
         return StudyResult(
-            study, document, digest, variants, "met", (*study.warnings, *warning_lines(variants)), failures
+            study,
+            document,
+            digest,
+            variants,
+            "met",
+            diagnostics=tuple(map(create_failure, failures)),
+            basis=tuple(Basis(point.name, (task.folder,)) for point, task in zip(study.points, tasks, strict=True)),
         )
 
 
+def _describe_policy(label: str, outcome: Mapping[str, Any]) -> dict[str, Any]:
+    measures = {name: value for name, value in outcome.items() if name != "diagnostics"}
+    return {"policy": label, **measures, "warnings": list(format_warnings(read_diagnostics(outcome)))}
+
+
 def survey_document(loaded: Loaded, folder: Path, notify: Callable[[str], None]) -> dict[str, Any]:
-    """Return the fields of a scenario's survey, and its ``warnings``; see :class:`..runs.task.DocumentTask`."""
+    """Return the fields of a scenario's survey, and its ``diagnostics``; see :class:`..runs.task.DocumentTask`."""
     measures, sim = survey_of(loaded), Simulation(loaded.scenario.seed)
     facts = FactTables(sim.facts)
     for fact in measures.facts():
         sim.emit(fact)
     write_facts(run_folder(folder, 0), facts)
-    low_fill = low_fill_warning(_config_of(loaded), loaded.scenario.cluster, _DEPEND_ON_FILL)
-    bundled = None
+    diagnostics = list(diagnose_layout(measures))
+    if low_fill := low_fill_warning(_config_of(loaded), loaded.scenario.cluster, _DEPEND_ON_FILL):
+        diagnostics.append(create_warning("low-fill", low_fill))
     if (files := round(chunk_count(_config_of(loaded)) / chunk_count(_bundle_files(loaded)))) > 1:
         bundled = f"the files are too many to place one by one: each chunk that is counted here stands for {files:,}"
-    return {**asdict(measures), "warnings": [*warnings_of(measures), *filter(None, [low_fill, bundled])]}
+        diagnostics.append(create_warning("files-bundled", bundled))
+    return {**asdict(measures), "diagnostics": dump_diagnostics(diagnostics)}
 
 
 def read_variants(document: Mapping[str, Any]) -> list[Placed]:
     """Return the variants in the content of ``placement.json``."""
     parse = TypeAdapter(Survey).validate_python
-    return [Placed(policy["policy"], parse(policy), tuple(policy["warnings"])) for policy in document["policies"]]
+    return [Placed(policy["policy"], parse(policy)) for policy in document["policies"]]
 
 
-def warning_lines(found: Sequence[Placed]) -> list[str]:
-    """Return each warning once, with the variants that it applies to unless it applies to all."""
-    labels: dict[str, list[str]] = {}
-    for variant in found:
-        for warning in variant.warnings:
-            labels.setdefault(warning, []).append(variant.label)
-    return [
-        text if len(affected) == len(found) else f"{'; '.join(affected)}: {text}" for text, affected in labels.items()
-    ]
-
-
-def ineffective_axes(axes: Axes) -> list[str]:
+def ineffective_axes(axes: Axes) -> list[Diagnostic]:
     """Return a warning for each swept setting that affects neither the data layout nor its measurement."""
     paths = {key: key.replace("[", ".") + "." for key in axes}
     return [
-        f"{key} has no effect in `feitian place`, which simulates nothing: use `feitian compare` or `feitian durability`"
+        create_warning(
+            "axis-ignored",
+            f"{key} has no effect in `feitian place`, which simulates nothing: "
+            "use `feitian compare` or `feitian durability`",
+            subject=key,
+        )
         for key, path in paths.items()
         if not any(path.startswith(f"{known}.") or known.startswith(path) for known in _LAYOUT_KEYS)
     ]
@@ -242,17 +260,27 @@ def place_dataset(loaded: Loaded, run: int = 0) -> Iterator[PlacedDataset]:
         raise theirs from error
 
 
-def warnings_of(found: Survey) -> tuple[str, ...]:
-    """Return warnings about a data layout: levels at which one lost domain destroys data or cannot be rebuilt."""
-    warnings = []
+def diagnose_layout(found: Survey) -> Iterator[Diagnostic]:
+    """Yield warnings about a data layout: levels at which one lost domain destroys data or cannot be rebuilt."""
     for name, level in distinct_levels(found.levels).items():
         if level.rebuild == "no legal place":
-            warnings.append(f"no spare failure domain: the pieces of a lost {name} may have no legal place")
+            yield create_warning(
+                "no-spare-domain",
+                f"no spare failure domain: the pieces of a lost {name} may have no legal place",
+                subject=name,
+            )
         elif level.rebuild == "data is lost" and level.domains > 1:
-            warnings.append(f"the loss of one {name} destroys {level.one_lost.expected_chunks:,.1f} chunks on average")
+            yield create_warning(
+                "domain-loss-destroys-data",
+                f"the loss of one {name} destroys {level.one_lost.expected_chunks:,.1f} chunks on average",
+                subject=name,
+            )
         elif level.rebuild != "yes" and level.rebuilt_fill_ratio:
-            warnings.append(f"rebuilding one {name} would fill a disk to {100 * level.rebuilt_fill_ratio:.0f} %")
-    return tuple(warnings)
+            yield create_warning(
+                "rebuild-overfills",
+                f"rebuilding one {name} would fill a disk to {100 * level.rebuilt_fill_ratio:.0f} %",
+                subject=name,
+            )
 
 
 def distinct_levels(levels: Mapping[str, Level]) -> dict[str, Level]:

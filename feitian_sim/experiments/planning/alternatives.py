@@ -37,9 +37,15 @@ class Change(NamedTuple):
 
     names: tuple[str, ...] = ()
     settings: tuple[str, ...] = ()
+    #: Whether it turns on the balancer of a placement, which moves only the uneven part of the data.
+    adds_balancer: bool = False
 
     def __add__(self, other: Change) -> Change:  # type: ignore[override]
-        return Change((*self.names, *other.names), (*self.settings, *other.settings))
+        return Change(
+            names=(*self.names, *other.names),
+            settings=(*self.settings, *other.settings),
+            adds_balancer=self.adds_balancer or other.adds_balancer,
+        )
 
 
 def open_choices(variant: Loaded) -> set[Choice]:
@@ -151,7 +157,7 @@ def _placements(variant: Loaded, pangu: PanguConfig) -> Iterator[Change]:
         yield from (Change((f"{kind} placement",), (f"pangu.placement={kind}",)) for kind in kinds)
     elif not policy.balancer:
         own = pangu.placement if isinstance(pangu.placement, dict) else {"kind": pangu.placement}
-        yield Change(("balancer",), (f"pangu.placement={json.dumps(own | {'balancer': True})}",))
+        yield Change(("balancer",), (f"pangu.placement={json.dumps(own | {'balancer': True})}",), adds_balancer=True)
 
 
 def faster_repairs(variant: Loaded, formulas: Formulas, units: int, years: float) -> Iterator[Change]:

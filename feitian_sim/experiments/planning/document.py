@@ -1,15 +1,17 @@
-"""The result of ``feitian plan``, stored as ``decision.json``. The terminal text and the report show only this.
+"""The result of ``feitian plan``, stored as ``decision.json``. Its report shows only this.
 
 Sizes are in bytes, times in seconds and money in USD. A figure is None if it was not evaluated.
 """
 
 from __future__ import annotations
 
+from itertools import pairwise
 from pathlib import Path
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel, ConfigDict, ValidationError
 
+from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.pangu.survey.levels import Rebuild
 
 DECISION_FILE = "decision.json"
@@ -238,6 +240,7 @@ class Decision(_Part):
     """Sentences on the alternatives that are no candidates."""
     assumptions: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
+    """The text of the planner's own warnings. The manifest has all diagnostics, also those of the simulations."""
     evaluations: int = 0
     """The number of simulated runs and durability assessments."""
     policies: int = 0
@@ -248,7 +251,20 @@ class Decision(_Part):
         """The cheapest accepted variant, or None if all are rejected."""
         return next((variant for variant in self.variants if variant.accepted and not variant.excluded), None)
 
+    @property
+    def orders(self) -> dict[float, int]:
+        """The units to add, by the time in years from today at which they must be in service."""
+        return {before.year: year.add_units for before, year in pairwise(self.schedule) if year.add_units}
+
 
 def read_decision(folder: Path) -> Decision:
-    """Return the decision in a results folder. Raise ``OSError`` or ``ValueError`` if it has no valid one."""
-    return Decision.model_validate_json((folder / DECISION_FILE).read_bytes())
+    """Return the decision in a results folder. Raises OSError, or EnvironmentFailure if it is not valid."""
+    try:
+        return Decision.model_validate_json((folder / DECISION_FILE).read_bytes())
+    except ValidationError as error:
+        first = error.errors()[0]
+        where = ".".join(map(str, first["loc"])) or "the file"
+        raise EnvironmentFailure(
+            f"{folder / DECISION_FILE} is damaged or from another version ({where}: {first['msg']}): "
+            "run `feitian plan` again"
+        ) from error

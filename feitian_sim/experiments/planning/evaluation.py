@@ -34,11 +34,13 @@ from feitian_sim.experiments.planning.requirements import RequirementCheck, Resu
 from feitian_sim.experiments.planning.screening import Policy, Prediction, Screen, checks_of
 from feitian_sim.experiments.results import statistics
 from feitian_sim.experiments.results.confinement import confined
-from feitian_sim.experiments.results.manifest import list_reported
+from feitian_sim.experiments.results.manifest import RunRecord, list_reported
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import AtLeast, upper_bound
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.shortfall import find_shortfall
@@ -111,7 +113,12 @@ class Evaluation:
     limits: dict[Stage, tuple[str, str]] = field(default_factory=dict)
     #: The ``nines``, ``time_at_risk_s``, ``is_restored`` and ``p99_s`` of a :class:`~.document.Candidate`.
     figures: dict[str, Any] = field(default_factory=dict)
-    warnings: list[str] = field(default_factory=list)
+    #: Those of the evaluation itself. Its tasks have their own.
+    diagnostics: list[Diagnostic] = field(default_factory=list)
+    #: By stage: the folders of the tasks that gave its figures.
+    tasks: dict[Stage, list[Path]] = field(default_factory=dict)
+    #: Whether the load during the incident exceeded the range in which latencies are tested.
+    is_load_untested: bool = False
     #: The scenario in which the incident was simulated.
     incident: Loaded | None = None
     #: The time at risk and the latencies during the incident, by metric.
@@ -284,15 +291,19 @@ class Evaluator:
         if room.usable_bytes:
             checks += self.check_migration(units, room.usable_bytes)
         warnings = [
-            f"a lost {level} cannot be rebuilt until it is replaced: its pieces have no legal place"
+            create_warning(
+                "no-spare-domain",
+                f"a lost {level} cannot be rebuilt until it is replaced: its pieces have no legal place",
+                subject=level,
+            )
             for level in room.no_spare
         ]
         warnings += [
-            f"the loss of one {name} destroys data"
+            create_warning("fatal-domain", f"the loss of one {name} destroys data", subject=name)
             for name, level in room.levels.items()
             if not level.tolerated and level.domains > 1
         ]
-        return Evaluation(units, room.usable_bytes, checks, {"capacity": room.reason}, warnings=warnings)
+        return Evaluation(units, room.usable_bytes, checks, {"capacity": room.reason}, diagnostics=warnings)
 
     def evaluate(
         self, units: int, stages: Sequence[Stage] = SIMULATED, *, confirm: bool = False, complete: bool = False
@@ -407,9 +418,8 @@ class Evaluator:
 
     def _fail(self, evaluation: Evaluation, stage: Stage, reason: str) -> None:
         evaluation.notes[stage] = reason
-        evaluation.warnings.append(
-            f"no result on {stage} with {counted(evaluation.units, 'more ' + self.plan.buy.unit)}: {reason}"
-        )
+        message = f"no result on {stage} with {counted(evaluation.units, 'more ' + self.plan.buy.unit)}: {reason}"
+        evaluation.diagnostics.append(create_warning("no-result", message, subject=stage))
         evaluation.checks += [RequirementCheck(line, Result.UNCERTAIN, None, None) for line in self.requirements(stage)]
 
     def _durability(self, evaluation: Evaluation, precision: float, cycles: int, runs: int) -> Steps[None]:
@@ -427,19 +437,21 @@ class Evaluator:
             runs = 1
         folder = confined(self.folder, "runs", f"durability-{loaded.run_hash}-{runs}")
         label = f"{_label(loaded)}, durability {loaded.run_hash}"
+        evaluation.tasks["durability"] = [folder]
         (document,) = yield [assessment_task(ScenarioSpec.of(loaded, runs), folder, label)]
         if isinstance(document, str):
             return self._fail(evaluation, "durability", document)
         # No repair helps if one failure destroys data.
         if (limit := document["bottleneck"]) and self.room(evaluation.units).levels["machine"].tolerated:
-            keys = [limit["key"], *(key for _, key in limit["alternatives"])]
+            keys = [limit["key"], *limit["other_keys"]]
             evaluation.limits["durability"] = limit["resource"], ", ".join(keys)
         no_estimate = (
             f"the durability methods give no estimate: {document['remedy']}" if document["method"] is None else ""
         )
         bound = f"the losses are only a lower bound: {document['left_out']}" if document["left_out"] else ""
         evaluation.notes["durability"] = no_estimate or bound
-        evaluation.warnings += filter(None, [no_estimate or bound])
+        if no_estimate:
+            evaluation.diagnostics.append(create_warning("no-result", no_estimate, subject="durability"))
         figures = {name: _from_cell(cell) for name, cell in document["figures"].items()}
         self.screen.learn(self.policy, self.formulas, evaluation.units, self.years, figures)
         if NINES in figures:
@@ -463,7 +475,7 @@ class Evaluator:
             times = f"warmup={start_s}s", f"duration={end_s}s", f"sample_every={end_s // _SAMPLES}s"
             return self.grown(evaluation.units, f"faults={json.dumps(faults)}", *times, *sizes, *settings)
 
-        runs = yield from self._simulate(scenario(_PROBE_S, "load=[]"), 1, [])
+        runs = yield from self._simulate(scenario(_PROBE_S, "load=[]"), 1)
         if isinstance(runs, str):
             return self._fail(evaluation, "incident", runs)
         repair_s = runs[0].get(AT_RISK, 0.0)
@@ -472,15 +484,15 @@ class Evaluator:
         # The scenario's faults may follow one another, and a load slows the repair.
         for doubling in range(_DOUBLINGS + 1):
             evaluation.incident = scenario(max(faults_s, window_s) * 2**doubling)
-            runs = yield from self._simulate(evaluation.incident, 1, [])
+            runs = yield from self._simulate(evaluation.incident, 1)
             if not isinstance(runs, str) and not _is_unfinished(runs[0]):
-                runs = yield from self._simulate(evaluation.incident, self.runs, [])
+                runs = yield from self._simulate(evaluation.incident, self.runs)
             if isinstance(runs, str) or is_endless or not any(map(_is_unfinished, runs)):
                 break
         assert evaluation.incident is not None, "the loop runs at least once"
         # The wide interval of a few runs must not cost a machine.
         for count in (factor * self.runs for factor in _EFFORTS if factor >= effort):
-            runs = yield from self._simulate(evaluation.incident, count, evaluation.warnings)
+            runs = yield from self._simulate(evaluation.incident, count, evaluation)
             if isinstance(runs, str) or not any(_needs_runs(line, runs) for line in self.requirements("incident")):
                 break
         if isinstance(runs, str):
@@ -491,15 +503,13 @@ class Evaluator:
         if any(map(_is_unfinished, runs)):
             evaluation.figures["is_restored"] = False
             evaluation.notes["incident"] = "full redundancy did not return after the incident"
-            evaluation.warnings.append(
-                f"with {counted(evaluation.units, 'more ' + self.plan.buy.unit)}, {evaluation.notes['incident']}"
-            )
+            message = f"with {counted(evaluation.units, 'more ' + self.plan.buy.unit)}, {evaluation.notes['incident']}"
+            evaluation.diagnostics.append(create_warning("not-restored", message))
         self._check_incident(evaluation, [_during_repair(metrics) for metrics in runs])
         return None
 
     def _check_incident(self, evaluation: Evaluation, runs: Sequence[Mapping[str, float]]) -> None:
         means = {name: statistics.mean([metrics[name] for metrics in runs if name in metrics]) for name in runs[0]}
-        is_untested = any(text.startswith(UNTESTED_LOAD) for text in evaluation.warnings)
         for line in self.requirements("incident"):
             if not any(line.metric in metrics for metrics in runs):
                 raise ScenarioError(
@@ -507,7 +517,7 @@ class Evaluator:
                     "the batched model, which has Pangu's metrics and only read and write loads"
                 )
             check = check_runs(line, runs)
-            if is_untested and "latency" in line.metric and check.result is Result.MET:
+            if evaluation.is_load_untested and "latency" in line.metric and check.result is Result.MET:
                 # Such runs understate latencies: they can show that a limit is missed, but not that it is met.
                 check = RequirementCheck(line, Result.UNCERTAIN, None, None)
                 evaluation.notes["incident"] = _TOO_BUSY
@@ -529,7 +539,7 @@ class Evaluator:
             each.result is not Result.MET and "latency" in each.expectation.metric for each in evaluation.checks
         )
         if limit := load_bottleneck(means) if is_slow else detection_bottleneck(means) or repair_bottleneck(means):
-            keys = [limit.key, *(remedy.key for remedy in limit.alternatives)]
+            keys = [limit.key, *limit.other_keys]
             evaluation.limits["incident"] = limit.resource, ", ".join(keys)
 
     def _sample_sizes(self, units: int) -> list[str]:
@@ -574,16 +584,26 @@ class Evaluator:
         name, _ = max(machines, key=lambda named: named[1].machine.capacity_bytes)
         return [{"kind": "machine-loss", "at": "1m", "target": {"machine": name}}]
 
-    def _simulate(self, loaded: Loaded, count: int, warnings: list[str]) -> Steps[list[Mapping[str, float]] | str]:
+    def create_basis(self, name: str, units: int) -> Basis:
+        """Return the tasks behind the figures of an evaluated purchase, as a variant called ``name``."""
+        tasks = self.evaluations[units].tasks
+        return Basis(name, (*tasks.get("incident", ()), *tasks.get("durability", ())), self._list_used_metrics())
+
+    def _list_used_metrics(self) -> tuple[str, ...]:
+        used = [AT_RISK, self._p99_metric, *(line.metric for line in self.requirements("incident"))]
+        return (*used, *(name.replace("pangu.", "pangu.repair_", 1) for name in used))
+
+    def _simulate(
+        self, loaded: Loaded, count: int, evaluation: Evaluation | None = None
+    ) -> Steps[list[Mapping[str, float]] | str]:
         """Return the metrics of the first ``count`` runs, or why one failed or withheld a required metric.
 
-        Their warnings are added to ``warnings``.
+        They become the tasks of the incident of ``evaluation``, if one is given.
         A sample is enlarged, and warned of, only if it falls short for a metric that the plan uses.
         """
         spec = ScenarioSpec.of(loaded, _EFFORTS[-1] * self.runs)
         label = f"{_label(loaded)}, incident {spec.run_hash}"
-        used = [AT_RISK, self._p99_metric, *(line.metric for line in self.requirements("incident"))]
-        used += [name.replace("pangu.", "pangu.repair_", 1) for name in used]
+        used = self._list_used_metrics()
         for may_refine in (False, True):
             folder = confined(self.folder, "runs", f"incident-{spec.run_hash}{'-refined' * may_refine}")
             records = yield [
@@ -594,15 +614,14 @@ class Evaluator:
                     return record
             short = [record for record in records if find_shortfall(record.shortfalls, *used)]
             # A larger sample of overloaded disks takes minutes, and could confirm no latency.
-            if not short or any(text.startswith(UNTESTED_LOAD) for text in short[0].warnings):
+            if not short or _is_load_untested(short[0]):
                 break
         for record in short:
             if shortfall := find_shortfall(record.shortfalls, *(line.metric for line in self.requirements("incident"))):
                 return shortfall.reason
-        # A metric that one run withholds is missing from all, so that run must say why.
-        warned = (short or records)[0]
-        irrelevant = tuple(each.reason for each in warned.shortfalls if not find_shortfall([each], *used))
-        warnings += [text for text in warned.warnings if text not in warnings and not text.startswith(irrelevant)]
+        if evaluation is not None:
+            evaluation.tasks["incident"] = [run_folder(folder, run) for run in range(count)]
+            evaluation.is_load_untested = any(map(_is_load_untested, records))
         return list(list_reported(records))
 
 
@@ -627,6 +646,10 @@ def together(parts: Iterable[Steps[_T]]) -> Steps[list[_T]]:
 def _label(loaded: Loaded) -> str:
     assert loaded.scenario.pangu is not None
     return f"{loaded.scenario.pangu.scheme.name} on {counted(loaded.scenario.cluster.server_count, 'machine')}"
+
+
+def _is_load_untested(record: RunRecord) -> bool:
+    return any(diagnostic.code == UNTESTED_LOAD for diagnostic in record.diagnostics)
 
 
 def _is_unfinished(metrics: Mapping[str, float]) -> bool:

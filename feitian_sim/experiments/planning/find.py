@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from decimal import Decimal
+from pathlib import Path
 from typing import Any, ClassVar
 
 from feitian_sim.experiments.durability.task import assessment_task
@@ -26,13 +26,16 @@ from feitian_sim.experiments.planning.search import Answer, Found, Query, drive,
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, list_reported
 from feitian_sim.experiments.results.summary import plain, write_json
+from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study, study_of
 from feitian_sim.experiments.sweep.sweep import Outcomes, run_points, write_results
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.diagnostic import create_warning, diagnose_problem
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario import load
 
@@ -107,6 +110,7 @@ class Find(StudyKind):
     """
 
     name: ClassVar[str] = "find"
+    report: ClassVar[str] = "feitian_sim.report.kinds.find:build_report"
     document_file: ClassVar[str] = "find.json"
     default_runs: ClassVar[int] = 5
     is_search: ClassVar[bool] = True
@@ -130,7 +134,12 @@ class Find(StudyKind):
                     f"{path}: {line.text} is about a purchase: remove it, or run feitian plan without --find"
                 )
         # The ends of the range are rarely the answer, so their warnings would mislead.
-        return replace(study, warnings=tuple(map(str, study.base.warnings)))
+        diagnostics = list(map(diagnose_problem, study.base.warnings))
+        if study.run_count == 1:
+            diagnostics.append(
+                create_warning("single-run", "a single run has no confidence interval: use --runs 5 or more")
+            )
+        return replace(study, diagnostics=tuple(diagnostics))
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Outcomes]]:
         """See :class:`..studies.request.StudyKind`. Raises ScenarioError if the range cannot be run."""
@@ -147,6 +156,8 @@ class _Finder:
         self._runs: dict[int, int] = {}
         self._answers: dict[int, Answer] = {}
         self._errors: dict[int, str] = {}
+        #: The folder of the latest durability assessment of each candidate.
+        self._assessments: dict[Point, Path] = {}
         self._outcomes = Outcomes((), (), ())
 
     def _is_whole(self, ends: Range) -> bool:
@@ -172,15 +183,35 @@ class _Finder:
         is_largest = self._range.descending if low == high else low
         # If neither end is met, galloping looks for a window between them.
         steps = search(range(last, -1, -1) if is_largest else range(last + 1), gallop=low == high)
-        document = self._document((yield from drive(steps, self._evaluate)), is_largest)
+        found = yield from drive(steps, self._evaluate)
+        document = self._document(found, is_largest)
         write_json(self._context.folder / Find.document_file, document)
         result = write_results(self._study, self._outcomes, self._context.folder)
+        # A candidate whose runs failed is among the failures already.
+        failed = {run.point for run in self._outcomes.failed}
+        invalid = (
+            create_warning(
+                "invalid-candidate",
+                f"the value {self._range.text(index)} cannot be run: {reason}",
+                subject=self._range.text(index),
+            )
+            for index, reason in sorted(self._errors.items())
+            if self._range.point(index) not in failed
+        )
         return replace(
             result,
+            diagnostics=(*result.diagnostics, *invalid),
             document=document | {"failed_runs": len(result.failures)},
             outcome="missed" if document["value"] is None else "met",
-            warnings=tuple(document["warnings"]),
+            basis=(self._select_basis(self._range.point(found.nearest)),),
         )
+
+    def _select_basis(self, point: Point) -> Basis:
+        folder = self._study.folder_of(self._context.folder, point)
+        tasks = [run_folder(folder, record.run) for record in self._outcomes.by_point.get(point, ())]
+        if point in self._assessments:
+            tasks.append(self._assessments[point])
+        return Basis(point.name, tuple(tasks))
 
     def _evaluate(self, query: Query) -> Steps[Answer]:
         old = self._study
@@ -199,7 +230,7 @@ class _Finder:
         new = study_of(
             old.kind, base.origin, base.overrides, {}, base.scenario.seed, old.run_count, base.data_dirs, listed=listed
         )
-        self._study = study = replace(new, base=base, warnings=old.warnings)
+        self._study = study = replace(new, base=base, diagnostics=old.diagnostics)
         self._outcomes = outcomes = yield from run_points(study, self._context, runs_of)
         reason = study.rejected.get(point) or next((run.reason for run in outcomes.failed if run.point == point), "")
         assessed = reason or ((yield from self._assess(point, runs)) if any(line.needs_study for line in lines) else {})
@@ -216,6 +247,7 @@ class _Finder:
         """Return the durability assessment of a candidate, or the reason why there is none."""
         study = self._study
         folder = confined(study.folder_of(self._context.folder, point), f"durability-{runs}")
+        self._assessments[point] = folder
         spec = ScenarioSpec.of(study.variants[point], runs)
         label = f"{point.label}, durability of {counted(runs, 'run')}"
         outcome: dict[str, Any] | str = (yield [assessment_task(spec, folder, label)])[0]
@@ -226,13 +258,6 @@ class _Finder:
 
     def _document(self, found: Found, is_largest: bool) -> dict[str, Any]:
         text = self._range.text
-        study = self._study
-        records = self._outcomes.by_point.get(self._range.point(found.nearest), [])
-        warnings = [warning for record in records for warning in record.warnings]
-        ignored = {line.text for line in study.base.requirements if line.needs_study}
-        warnings = [text for text in (*study.warnings, *warnings) if not any(map(text.count, ignored))]
-        if study.run_count == 1:
-            warnings.append("a single run has no confidence interval: use --runs 5 or more")
         return {
             "schema_version": SCHEMA_VERSION,
             "key": self._range.key,
@@ -253,7 +278,6 @@ class _Finder:
                 }
                 for index, answer in sorted(self._answers.items())
             ],
-            "warnings": list(dict.fromkeys(warnings)),
         }
 
 
@@ -270,43 +294,3 @@ def _row(check: RequirementCheck) -> dict[str, Any]:
         "interval": None if interval is None else list(map(plain, interval)),
         "note": check.note,
     }
-
-
-def requirement_text(row: dict[str, Any]) -> str:
-    """Format a requirement of a candidate in ``find.json``: its result, mean and 95 % interval."""
-    if row["value"] is None:
-        return f"{row['result']}: not measured"
-    ends = [format_quantity(end, row["unit"]) if end is not None else "unknown" for end in row["interval"] or ()]
-    spread = f" ({' to '.join(ends)})" if len(set(ends)) > 1 else ""
-    note = f", but {row['note']}" if row.get("note") else ""
-    return f"{row['result']}: {format_quantity(row['value'], row['unit'])}{spread}{note}"
-
-
-def table(document: Mapping[str, Any]) -> tuple[list[str], list[list[str]]]:
-    """Return the columns, and a row per candidate: its value, its runs, and the result of each requirement."""
-    candidates = document["candidates"]
-    columns = [document["key"], "runs", *(line["text"] for line in candidates[0]["requirements"])]
-    return columns, [[row["value"], str(row["runs"]), *map(requirement_text, row["requirements"])] for row in candidates]
-
-
-def answer_lines(document: dict[str, Any]) -> list[str]:
-    """Return the answer of a search in sentences."""
-    key = document["key"]
-    span = " to ".join(document["range"])
-    binding = document["binding"]
-    at = next(row for row in document["candidates"] if row["value"] == (document["neighbour"] or document["nearest"]))
-    row = next(row for row in at["requirements"] if row["text"] == binding)
-    reason = f"the scenario cannot be run: {at['error']}" if at["error"] else f"{binding} is {requirement_text(row)}"
-    if document["value"] is None:
-        lines = [
-            f"No value of {key} from {span} was found to meet the requirements.",
-            f"The nearest is {at['value']}: {reason}.",
-        ]
-    else:
-        lines = [f"The {document['goal']} {key} from {span} that meets the requirements is {document['value']}."]
-        lines.append(
-            f"At {at['value']}, {reason}." if document["neighbour"] else "That is the end of the range: widen it."
-        )
-    if row["result"] == Result.UNCERTAIN and not row.get("note"):
-        lines.append("Uncertain means that the interval includes the limit.")
-    return lines + [f"{text} is not monotonic in {key}, so the range was scanned." for text in document["non_monotonic"]]

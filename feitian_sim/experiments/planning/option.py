@@ -28,8 +28,10 @@ from feitian_sim.experiments.planning.migration import estimate_moves
 from feitian_sim.experiments.planning.requirements import Result, overall, tightest
 from feitian_sim.experiments.planning.screening import Prediction, checks_of, may_meet
 from feitian_sim.experiments.planning.search import Answer, Query, drive, search
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.hardware.added_machines import kind_to_add
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.scenario import Loaded
 
@@ -166,9 +168,18 @@ class Option:
         return not self.is_accepted and (self.parent is not None or not is_exhausted)
 
     @property
-    def warnings(self) -> list[str]:
-        """The warnings of the simulations of its purchase."""
-        return [] if self._is_predicted else self.evaluator.evaluations[self.units].warnings
+    def basis(self) -> Basis:
+        """The simulations of its purchase."""
+        return Basis(self.name, ()) if self._is_predicted else self.evaluator.create_basis(self.name, self.units)
+
+    @property
+    def diagnostics(self) -> list[Diagnostic]:
+        """Those of its search and of the evaluation of its purchase, without those of the tasks."""
+        diagnostics = [] if self._is_predicted else list(self.evaluator.evaluations[self.units].diagnostics)
+        if self._result is not None and not self._result.is_monotonic:
+            message = "a larger purchase missed a requirement that a smaller one met, so buying more may not be safe"
+            diagnostics.append(create_warning("not-monotonic", message))
+        return diagnostics
 
     def count_cheaper(self, best: Option) -> int:
         """Return the most units with which this policy would be chosen over ``best``."""
@@ -322,8 +333,7 @@ class Option:
             return stored_bytes
         if own.placement == old.placement:
             return stored_bytes * max(0, 1 - old.scheme.width / own.scheme.width)
-        is_balancer = "balancer" in self.change.names
-        if self.parent is None or not is_balancer:
+        if self.parent is None or not self.change.adds_balancer:
             return stored_bytes
         room = self.parent._measure(0)
         return stored_bytes * max(0.0, 1 - room.usable_bytes / (room.even_bytes or math.inf))

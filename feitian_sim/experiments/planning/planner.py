@@ -33,19 +33,20 @@ from feitian_sim.experiments.planning.evaluation import SIMULATED, Evaluator, st
 from feitian_sim.experiments.planning.migration import is_reencoded
 from feitian_sim.experiments.planning.option import Option, find_purchase
 from feitian_sim.experiments.planning.requirements import Result, overall
-from feitian_sim.experiments.planning.risks import assess_risks
+from feitian_sim.experiments.planning.risks import assess_risks, describe_risks
 from feitian_sim.experiments.planning.screening import Screen, checks_of
-from feitian_sim.experiments.planning.text import decision_table, risk_lines
 from feitian_sim.experiments.results.confinement import make_folder, remove, write_file, write_files
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, total_digest
 from feitian_sim.experiments.results.stored_scenario import read_plugin_files
 from feitian_sim.experiments.runs.progress import Step
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
 from feitian_sim.kernel.data_files import copy_name
-from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning, format_warnings
+from feitian_sim.kernel.number_format import counted, format_number, format_quantity
 from feitian_sim.kernel.units import format_frequency
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import Loaded, load
@@ -69,6 +70,8 @@ class Plan(StudyKind):
     """Chooses a policy and a purchase."""
 
     name: ClassVar[str] = "plan"
+    report: ClassVar[str] = "feitian_sim.report.kinds.plan:build_report"
+    injects_incidents: ClassVar[bool] = True
     document_file: ClassVar[str] = DECISION_FILE
     other_files: ClassVar[tuple[str, ...]] = (f"{RECOMMENDED}/*",)
     default_runs: ClassVar[int] = 2
@@ -89,7 +92,8 @@ class Plan(StudyKind):
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Decision]]:
         """See :class:`..studies.request.StudyKind`."""
-        decision = yield from _Planner(self, study, context).decide()
+        planner = _Planner(self, study, context)
+        decision = yield from planner.decide()
         text = decision.model_dump_json(indent=2)
         write_file(context.folder, DECISION_FILE, text + "\n")
         searched = [variant for variant in decision.variants if not variant.screened]
@@ -98,7 +102,15 @@ class Plan(StudyKind):
         outcome: Literal["met", "missed", "unknown"] = "met" if is_met else "missed"
         outcome = "unknown" if is_unknown and not decision.chosen else outcome
         document = {"schema_version": SCHEMA_VERSION, **json.loads(text)}
-        return StudyResult(study, document, total_digest([text, ""]), decision, outcome, decision.warnings)
+        return StudyResult(
+            study,
+            document,
+            total_digest([text, ""]),
+            decision,
+            outcome,
+            diagnostics=tuple(planner.diagnostics),
+            basis=tuple(planner.basis),
+        )
 
 
 def _check_inputs(study: Study) -> None:
@@ -146,9 +158,11 @@ class _Planner:
         self._context = context
         self._screen = Screen()
         self._base = study.base
-        self._warnings = list[str]()
+        self.diagnostics: list[Diagnostic] = []
+        #: The tasks behind the rows of the table and the years of the schedule.
+        self.basis: list[Basis] = []
         self._risks = assess_risks(study.base)
-        self._show(risk_lines(self._risks))
+        self._show(describe_risks(self._risks))
         self._room_today = purchase.capacity(study.base, units=0, years=0)
         own = Change((self._scheme_name(study.base),))
         #: The user's variants, and today's policy if it is not among them.
@@ -189,7 +203,8 @@ class _Planner:
 
     def _alternatives_of(self, stated: Option) -> Iterator[Option]:
         """Yield the valid alternatives of a variant."""
-        is_plain = stated.name == self._scheme_name(stated.today)
+        # A variant that varies no policy is named after its scheme, so another scheme replaces its name.
+        is_plain = all(setting.startswith("plan.buy.kind=") for setting in stated.change.settings)
         for layout in alternatives.layouts(stated.today):
             with suppress(ScenarioError):
                 change = stated.change + layout
@@ -231,13 +246,15 @@ class _Planner:
         for option in self.stated if best is None else ():
             yield from option.complete(confirm=False)
         if skipped := _find_cheapest(self.alternatives, best):
-            self._warnings.append(
+            self._warn(
+                "unsimulated-policies",
                 f"{_FINALISTS} alternatives were simulated, and more may be cheaper, such as {skipped.name}: name them "
-                "with --vary to simulate them"
+                "with --vary to simulate them",
             )
         chosen = (yield from self._examine(best)) if best else {}
         rows = self._rows()
-        self._warnings += (f"{option.name}: {text}" for option in rows for text in option.warnings)
+        self.basis[:0] = (option.basis for option in rows)
+        self.diagnostics += (_add_scope(diagnostic, option.name) for option in rows for diagnostic in option.diagnostics)
         return self._decision(
             rows, evaluations=len(self._context.outcomes), left_out=tuple(self._describe_left_out()), **chosen
         )
@@ -287,6 +304,9 @@ class _Planner:
                 rows.append(option)
         return sorted(rows, key=lambda row: (row is not best, row.rank_row().usd, row.shortfall, row.key()))
 
+    def _warn(self, code: str, message: str) -> None:
+        self.diagnostics.append(create_warning(code, message))
+
     def _show(self, lines: Sequence[str]) -> None:
         if listener := self._context.execution.listener:
             listener(Step(0.0, "screening", "\n".join([*lines, ""])))
@@ -294,7 +314,16 @@ class _Planner:
     def _show_provisional(self) -> None:
         is_slow = self.alternatives and self.stated[0].evaluator.requirements(*SIMULATED)
         if self._context.execution.listener and is_slow:
-            self._show(["Provisional result:", *decision_table(self._decision(self._rows()), intervals=False).lines()])
+            decision = self._decision(self._rows())
+            lines = ["Provisional purchases, from formulas:"]
+            for variant in decision.variants:
+                if candidate := variant.candidate:
+                    bound = "at least " if variant.is_lower_bound else ""
+                    bought = counted(candidate.units, f"{variant.kind} {decision.unit}".lstrip())
+                    lines.append(
+                        f"  {variant.name} needs {bound}{bought} for {format_number(candidate.purchase_usd)} USD."
+                    )
+            self._show(lines)
 
     def _describe_left_out(self) -> Iterator[str]:
         """Yield a sentence for each reason why a scheme that might cost no more is no candidate."""
@@ -331,7 +360,7 @@ class _Planner:
             variants=tuple(variants),
             risks=self._risks,
             assumptions=(*purchase.assumptions(today), *_assumptions(evaluator)),
-            warnings=tuple(dict.fromkeys(self._warnings)),
+            warnings=format_warnings(dict.fromkeys(self.diagnostics)),
             policies=len(self.stated) + len(self.alternatives),
             **more,
         )
@@ -343,10 +372,13 @@ class _Planner:
         now = self._room_today
         if now.usable_bytes < purchase.data_bytes(today, 0):
             reason = "it exceeds the fill limit, if room to rebuild is kept" if now.usable_bytes else now.reason
-            self._warnings.append(f"today's cluster is too small for today's data: {reason}")
+            self._warn("too-small-today", f"today's cluster is too small for today's data: {reason}")
         is_limited = any("_latency_s" in line.metric for line in today.requirements)
         if not is_limited and chosen.slower is not None:
-            self._warnings.append("faster repair slows clients, and no requirement limits that: add a load and a latency")
+            self._warn(
+                "unlimited-latency",
+                "faster repair slows clients, and no requirement limits that: add a load and a latency",
+            )
         self._context.phase = "simulating each year"
         schedule = yield from self._schedule(chosen, now.usable_bytes)
         self._context.phase = "testing worse assumptions"
@@ -403,15 +435,18 @@ class _Planner:
             for year in range(1, math.ceil(final.years))
         ]
         totals = yield from together(_size_of_year(evaluator, 0, units) for evaluator in earlier)
+        at_horizon = {(diagnostic.code, diagnostic.subject) for diagnostic in chosen.diagnostics}
         before = 0
         data_bytes = purchase.data_bytes(today, 0)
         years = [Year(year=0, add_units=0, machines=servers, demand_bytes=data_bytes, usable_bytes=usable_bytes)]
         for evaluator, own in zip((*earlier, final), (*totals, units), strict=True):
             total = own if own >= before else (yield from _size_of_year(evaluator, before, units))
             evaluation = yield from evaluator.evaluate(total)
-            self._warnings += (
-                f"year {evaluator.years:g}: {text}" for text in evaluation.warnings if text not in chosen.warnings
-            )
+            if evaluator is not final:
+                self.basis.append(evaluator.create_basis(f"the cluster of year {evaluator.years:g}", total))
+            for diagnostic in evaluation.diagnostics:
+                if (diagnostic.code, diagnostic.subject) not in at_horizon:
+                    self.diagnostics.append(_add_scope(diagnostic, f"year {evaluator.years:g}"))
             years.append(
                 Year(
                     year=evaluator.years,
@@ -440,7 +475,7 @@ class _Planner:
         if not (evaluator.requirements("durability") and doubled):
             return changes
         if len(doubled) < len(faults):
-            self._warnings.append("only faults with a rate are doubled in the test of twice the failure rate")
+            self._warn("faults-not-doubled", "only faults with a rate are doubled in the test of twice the failure rate")
         return {"twice the failure rate": doubled, **changes}
 
     def _sensitivity(self, change: str, evaluator: Evaluator, units: int) -> Steps[Sensitivity]:
@@ -511,6 +546,10 @@ class _Planner:
                 folder, name, f"# The recommended cluster at the end of the horizon. {purpose}\n{resolved_yaml(data)}"
             )
         return f"{RECOMMENDED}/scenario.yaml"
+
+
+def _add_scope(diagnostic: Diagnostic, scope: str) -> Diagnostic:
+    return replace(diagnostic, message=f"{scope}: {diagnostic.message}")
 
 
 def _sort_lazily(options: Iterable[Option], key: Callable[[Option], tuple[float, ...]]) -> Iterator[Option]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 from feitian_sim.experiments.planning import purchase
-from feitian_sim.experiments.planning.alternatives import tighten_spread
+from feitian_sim.experiments.planning.alternatives import format_spread, tighten_spread
 from feitian_sim.experiments.planning.document import Risk, Risks
-from feitian_sim.experiments.planning.text import risk_lines
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.pangu.survey.levels import classify_rebuild
 from feitian_sim.scenario import Loaded, load
 
@@ -43,9 +43,37 @@ def assess_risks(today: Loaded) -> Risks:
     )
 
 
-def describe_risks(path: Path) -> list[str]:
-    """Return the risks of the scenario in a file as lines of text, or why they are unknown."""
+def describe_risks(risks: Risks) -> list[str]:
+    """Return sentences on what the loss of one domain of each level does today."""
+    if not risks.levels:
+        return [f"Today's risks are unknown, since the data cannot be placed: {risks.reason}"]
+    sentences = [f"Today, a lost {risk.level} {_describe_risk(risk, risks.fill_limit)}." for risk in risks.levels]
+    if risks.safer_spread:
+        levels = " or ".join(risk.level for risk in risks.levels if risk.lost_ratio and risk.level in risks.safer_spread)
+        sentences.append(
+            f"With pangu.spread: {format_spread(risks.safer_spread)}, a lost {levels} would destroy no data."
+        )
+    return sentences
+
+
+def _describe_risk(risk: Risk, fill_limit: float) -> str:
+    if risk.rebuild == "data is lost":
+        return f"DESTROYS DATA: {format_quantity(risk.lost_ratio, 'ratio')} of it, on average"
+    effect = f"destroys no data, but stops {' and '.join(risk.stops)}" if risk.stops else "destroys no data"
+    if risk.rebuilt_fill_ratio is None:
+        return f"{effect}. The placement rule leaves nowhere to rebuild it until it is replaced"
+    if risk.rebuild == "no legal place":
+        return f"{effect}. For some, the placement rule leaves nowhere to rebuild until they are replaced"
+    fill = f"{100 * risk.rebuilt_fill_ratio:.0f} %"
+    if risk.rebuild == "no room":
+        return f"{effect}. There is NO ROOM to rebuild it evenly: a disk would be {fill} full"
+    above = f", above the limit of {100 * fill_limit:.0f} %" if risk.rebuild != "yes" else ""
+    return f"{effect}. Rebuilding it fills a disk up to {fill}{above}"
+
+
+def describe_file_risks(path: Path) -> list[str]:
+    """Return sentences on the risks of the scenario in a file, or why they are unknown."""
     try:
-        return risk_lines(assess_risks(load(path, lint=False)))
+        return describe_risks(assess_risks(load(path, lint=False)))
     except ScenarioError as error:
         return [f"Today's risks are unknown: {error}"]

@@ -31,7 +31,7 @@ from feitian_sim.experiments.runs.run_folder import finished_runs
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.task import Job, Task, isolated
 from feitian_sim.experiments.studies.request import StudyRequest, read_plan_entry
-from feitian_sim.experiments.studies.result import Execution, StudyResult
+from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.runner import run_study
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
@@ -125,7 +125,7 @@ class _Interruption(BaseException):
     """Stops the repetition of an interrupted study, so that its folder is written as the stored one was."""
 
 
-def _interrupt(_: StudyResult[Any]) -> None:
+def _interrupt(_: Path) -> None:
     raise _Interruption
 
 

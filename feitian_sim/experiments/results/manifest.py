@@ -16,6 +16,7 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.kernel.diagnostic import Diagnostic
 from feitian_sim.kernel.shortfall import Shortfall, drop_withheld
 
 SCHEMA_VERSION = 1
@@ -42,8 +43,7 @@ class RunRecord:
     metrics: dict[str, float] = field(default_factory=dict)
     #: The warm-up that its metrics leave out, as configured or as detected.
     warmup_s: float = 0.0
-    #: Warnings for the user.
-    warnings: tuple[str, ...] = ()
+    diagnostics: tuple[Diagnostic, ...] = ()
     #: The violated invariant that stopped it, followed by the notes of the error; empty if there is none.
     violation: tuple[str, ...] = ()
     #: Where its sample fell short. The metrics that they name are missing from ``metrics``.
@@ -132,6 +132,17 @@ def file_hashes(folder: Path, index: str = MANIFEST) -> dict[str, dict[str, Any]
     return {
         path.relative_to(folder).as_posix(): {"bytes": path.stat().st_size, "sha256": file_hash(path)} for path in paths
     }
+
+
+@dataclass(frozen=True, slots=True)
+class Setup:
+    """What decides which evidence covers a study."""
+
+    #: The presets that its scenario extends.
+    presets: Sequence[str] = ()
+    #: Whether any variant uses a batched model, and whether any has a fault or a planned change.
+    is_batched: bool = False
+    has_incident: bool = False
 
 
 def file_hash(path: Path) -> str:

@@ -21,6 +21,7 @@ from feitian_sim.experiments.results.manifest import file_hash
 from feitian_sim.experiments.results.store import locate
 from feitian_sim.experiments.results.summary import measured
 from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity, format_failures, format_warnings, read_diagnostics
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.tables import open_columns, read_columns
 from feitian_sim.runtime.lint import suggestion
@@ -63,19 +64,27 @@ class StudyFolder:
         return str(self.manifest.get("digest", ""))
 
     @property
+    def diagnostics(self) -> list[Diagnostic]:
+        """What qualifies the results, grouped over the runs on which the answer rests."""
+        try:
+            return list(read_diagnostics(self.manifest))
+        except (ValueError, TypeError, KeyError):
+            raise EnvironmentFailure(f"{self.directory} has a damaged manifest.json: run the scenario again") from None
+
+    @property
     def warnings(self) -> list[str]:
-        """The warnings that the command prints."""
-        return list(self.manifest.get("warnings", ()))
+        """The text of the warnings among :attr:`diagnostics`."""
+        return list(format_warnings(self.diagnostics))
 
     @property
     def notes(self) -> dict[str, list[str]]:
-        """Each known limitation of the model that applies, as a sentence, with the names of the values it affects."""
-        return {note["text"]: list(note["metrics"]) for note in self.manifest.get("notes", ())}
+        """The text of each note, such as a limitation of the model, with the names of the values it affects."""
+        return {str(note): list(note.metrics) for note in self.diagnostics if note.severity is Severity.NOTE}
 
     @property
     def failures(self) -> list[str]:
         """For each run or variant that failed, which one and why."""
-        return list(self.manifest.get("failures", ()))
+        return list(format_failures(self.diagnostics))
 
     @property
     def is_single(self) -> bool:

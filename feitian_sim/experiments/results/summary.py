@@ -63,7 +63,7 @@ class Summary:
         """Whether every expectation held, and no invariant was violated."""
         return not self.violation and all(verdict.held for verdict in self.verdicts)
 
-    def document(self, definitions: Mapping[str, str], warnings: Sequence[str] = ()) -> dict[str, Any]:
+    def document(self, definitions: Mapping[str, str]) -> dict[str, Any]:
         """The content of summary.json."""
         return {
             "schema_version": SCHEMA_VERSION,
@@ -76,7 +76,6 @@ class Summary:
                 metric_row(estimate) | {"definition": definitions.get(estimate.name, "")} for estimate in self.metrics
             ],
             "expectations": [expectation_row(verdict) for verdict in self.verdicts],
-            "warnings": list(warnings),
         }
 
 

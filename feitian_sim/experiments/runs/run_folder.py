@@ -31,6 +31,7 @@ from feitian_sim.experiments.results.manifest import RunRecord, file_hashes
 from feitian_sim.experiments.results.ownership import read_cost
 from feitian_sim.experiments.results.summary import plain, write_json
 from feitian_sim.experiments.runs.single_run import Done
+from feitian_sim.kernel.diagnostic import dump_diagnostics, read_diagnostics
 from feitian_sim.kernel.metric import AtLeast, Column, Tables
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.kernel.tables import FactTables, open_columns
@@ -72,7 +73,7 @@ def write_run(path: Path, final: Path, done: Done) -> None:
             "duration_s": done.tables.duration_s,
             "warmup_s": done.tables.warmup_s,
             "events": record.events,
-            "warnings": record.warnings,
+            "diagnostics": dump_diagnostics(record.diagnostics),
             **({"violation": record.violation} if record.violation else {}),
             **({"shortfalls": list(map(_describe_shortfall, record.shortfalls))} if record.shortfalls else {}),
             "metrics": {name: plain(value) for name, value in record.metrics.items()},
@@ -157,7 +158,7 @@ def read_record(path: Path) -> RunRecord | None:
             spent["wall_seconds"],
             metrics,
             about["warmup_s"],
-            tuple(about["warnings"]),
+            read_diagnostics(about),
             tuple(about.get("violation", ())),
             tuple(Shortfall(**fields) for fields in about.get("shortfalls", ())),
         )

@@ -116,7 +116,7 @@ def run_once(
         wall_seconds=round(monotonic() - wall_s, 3),
         metrics=ran.metrics,
         warmup_s=ran.tables.warmup_s,
-        warnings=ran.warnings,
+        diagnostics=ran.diagnostics,
         violation=(str(ran.violation), *getattr(ran.violation, "__notes__", ())) if ran.violation else (),
         shortfalls=ran.shortfalls,
     )

@@ -19,10 +19,12 @@ from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.experiments.results.event_files import StoredEvents, recorder_for
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.store import wrapping_os_errors
+from feitian_sim.experiments.results.utilisation import write_utilisation
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.run_folder import is_intact, publish, read_record, staged_run, write_run
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.single_run import run_once
+from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, SimulatedError
 from feitian_sim.kernel.compiled_work import start_task
 from feitian_sim.process_lock import exclusive
@@ -165,7 +167,9 @@ def run_task(task: Task) -> Outcome:
                     staged=staged,
                     may_refine=task.may_refine,
                 )
+            utilisation = measure_utilisation(loaded, done.record.metrics, done.tables, done.record.shortfalls)
             with wrapping_os_errors(task.folder):
+                write_utilisation(make_folder(staged.parent, staged.name), utilisation)
                 if reads is not None:
                     fields = {format_field(type(model), name) for (_, name), model in reads.items()}
                     write_file(make_folder(staged), FIELDS_READ, "".join(f"{name}\n" for name in sorted(fields)))

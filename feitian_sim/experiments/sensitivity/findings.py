@@ -10,7 +10,7 @@ from pydantic import BaseModel
 from feitian_sim.experiments.results.statistics import mean
 from feitian_sim.experiments.sensitivity.effects import MIN_SIZE, is_beyond_chance, is_lower, measure_size, pair_up
 from feitian_sim.experiments.sensitivity.screening import DOUBLED, HALVED, Probe, Screening
-from feitian_sim.experiments.sensitivity.settings import Setting, format_setting
+from feitian_sim.experiments.settings import Setting, format_setting
 from feitian_sim.kernel.metric import Direction, upper_bound
 
 SIDES = {HALVED: "halved", DOUBLED: "doubled"}
@@ -115,6 +115,19 @@ class Findings(BaseModel):
     unresolved_size: float
     #: Keys that were never changed, by reason.
     not_screened: dict[str, list[str]]
+    #: What sentences call a variant, if not by its label.
+    names: dict[str, str] = {}
+
+    def get_name(self, label: str) -> str:
+        """Return what sentences call a variant."""
+        return self.names.get(label, label)
+
+    @property
+    def has_lower_bound(self) -> bool:
+        """Whether the metric is only a lower bound in a variant, or after a change that matters."""
+        effects = [effect for variant in self.variants for effect in variant.effects if effect.matters]
+        changes = [change for effect in effects for change in effect.changes.values()]
+        return any(change.at_least for change in changes) or any(variant.at_least for variant in self.variants)
 
 
 def describe_variant(

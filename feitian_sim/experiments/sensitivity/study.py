@@ -30,11 +30,12 @@ from feitian_sim.experiments.sensitivity.findings import (
 )
 from feitian_sim.experiments.sensitivity.metric import choose_metric, resolve_metric
 from feitian_sim.experiments.sensitivity.screening import DOUBLED, Probe, Screening
-from feitian_sim.experiments.sensitivity.settings import STATED, Setting, find_preset_keys, list_overrides, list_settings
+from feitian_sim.experiments.settings import STATED, Setting, list_overrides, list_settings
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario import Loaded, load
@@ -50,6 +51,7 @@ class Sensitivity(StudyKind):
     """
 
     name: ClassVar[str] = "sensitivity"
+    report: ClassVar[str] = "feitian_sim.report.kinds.sensitivity:build_report"
     document_file: ClassVar[str] = "sensitivity.json"
     other_files: ClassVar[tuple[str, ...]] = ()
     default_runs: ClassVar[int] = 3
@@ -71,7 +73,7 @@ class Sensitivity(StudyKind):
             )
         if self.metric is not None:
             resolve_metric(study.base, self.metric)
-        preset_keys = find_preset_keys(study.base) if request.provenance is None else request.provenance.preset_keys
+        preset_keys = study.base.preset_keys if request.provenance is None else request.provenance.preset_keys
         study = replace(study, preset_keys=preset_keys)
         known = _merge(_list_unvaried(study)) if self.keys else {}
         for key in self.keys:
@@ -111,13 +113,17 @@ class Sensitivity(StudyKind):
         document = findings.model_dump(mode="json")
         write_json(context.folder / self.document_file, document)
         unchanged = tuple(record for runs in records.values() for record in runs)
-        of_runs = (_prefix(point, text) for point, runs in records.items() for text in runs[0].warnings)
+        diagnostics = list(simulator.failures)
+        if findings.has_lower_bound:
+            message = "some runs ended too early to show every effect: lengthen duration, or choose another --metric"
+            diagnostics.append(create_warning("effect-cut-off", message))
         return StudyResult(
             study=study,
             document=document,
             digest=total_digest([*(record.digest for record in unchanged), *simulator.digests]),
             details=findings,
-            warnings=tuple(dict.fromkeys((*study.warnings, *of_runs, *simulator.failures))),
+            diagnostics=tuple(diagnostics),
+            basis=study.list_basis(context.folder),
             records=unchanged,
         )
 
@@ -160,6 +166,7 @@ class Sensitivity(StudyKind):
             unresolved=unresolved,
             unresolved_size=max((group.size for group in screening.pending), default=0.0),
             not_screened=not_screened,
+            names={point.label: point.name for point in study.points},
         )
 
 
@@ -221,7 +228,7 @@ class _Simulator:
         self.invalid: set[Probe] = set()
         self.digests: list[str] = []
         #: A warning for each changed scenario whose run failed.
-        self.failures: list[str] = []
+        self.failures: list[Diagnostic] = []
 
     def restrict(self, probe: Probe) -> Probe:
         """See :class:`.screening.Simulator`."""
@@ -287,7 +294,7 @@ class _Simulator:
     def _read_value(self, task: Task) -> float | None:
         outcome = self._context.outcomes.get(task.folder)
         if not isinstance(outcome, RunRecord):
-            self.failures.append(f"a run with {task.variant} failed: {outcome}")
+            self.failures.append(create_warning("probe-failed", f"a run with {task.variant} failed: {outcome}"))
             return None
         self.digests.append(outcome.digest)
         value = outcome.metrics.get(self.metric, math.nan)
@@ -296,7 +303,7 @@ class _Simulator:
     def explain_omission(self, setting: Setting) -> str:
         """Return why a setting was never changed."""
         if not setting.can_scale(DOUBLED):
-            return "zero"
+            return "the value is zero"
         if setting.key in self._rejected_keys:
             return "invalid if changed"
-        return "of unknown direction" if setting.acts is None else "beyond the budget"
+        return "no known direction of effect" if setting.acts is None else "beyond --max-runs"

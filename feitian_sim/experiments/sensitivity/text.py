@@ -1,4 +1,4 @@
-"""The answer and the tables of a sensitivity study as text, for the terminal, the report and Python."""
+"""The answer of a sensitivity study, as sentences."""
 
 from __future__ import annotations
 
@@ -7,24 +7,19 @@ from collections.abc import Sequence
 
 from feitian_sim.experiments.sensitivity.effects import MIN_CHANGE, MIN_SIZE, UNBOUNDED_SIZE
 from feitian_sim.experiments.sensitivity.findings import Change, Effect, Findings, Upset, Variant
-from feitian_sim.experiments.sensitivity.settings import DEFAULT, STATED
+from feitian_sim.experiments.settings import DEFAULT, STATED
 from feitian_sim.kernel.metric import AtLeast
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import counted, format_quantity
+from feitian_sim.kernel.phrases import capitalize, join_words
 
-COLUMNS = ("setting", "value", "from", "source", "halved", "doubled")
-LEGEND = "Changes against runs with the same random draws; [ ] may be chance; > is a lower bound."
 _THRESHOLD = format_quantity(MIN_CHANGE, "ratio")
 _MAX_UPSETS = 3
 
 
-def answer_lines(findings: Findings) -> list[str]:
+def describe_findings(findings: Findings) -> list[str]:
     """Return whether the ranking survives, if there are variants, and what the metric of each rests on."""
     lines = _describe_ranking(findings) if len(findings.variants) > 1 else []
     lines += [_describe_variant(findings, variant) for variant in findings.variants]
-    effects = [effect for variant in findings.variants for effect in variant.effects if effect.matters]
-    has_cut_effect = any(change.at_least for effect in effects for change in effect.changes.values())
-    if has_cut_effect or any(variant.at_least for variant in findings.variants):
-        lines.append("A lower bound hides effects: lengthen duration, or choose another metric with --metric.")
     return lines
 
 
@@ -36,20 +31,23 @@ def _describe_variant(findings: Findings, variant: Variant) -> str:
     value = _format_value(variant.value, findings.unit, at_least=variant.at_least)
     low, high = (format_quantity(end, findings.unit) for end in (variant.low, variant.high))
     spread = f" ({low} to {high} in {findings.baseline_runs} runs)" if low != high else ""
-    text = f"{f'With {variant.label}, ' if variant.label else ''}{findings.metric} is {value}{spread}."
+    subject = (
+        f"With {findings.get_name(variant.label)}, {findings.label}" if variant.label else capitalize(findings.label)
+    )
+    text = f"{subject} is {value}{spread}."
     established = [effect for effect in variant.effects if effect.strongest[1].is_established]
     if not established:
         if any(effect.matters for effect in variant.effects) or findings.unresolved:
             return f"{text} No effect of one setting is established: raise --runs and --max-runs, or lengthen duration."
-        return f"{text} No screened setting moves it by {_THRESHOLD} or more."
+        return f"{text} No setting that was tried moves it by {_THRESHOLD} or more."
     text += f" The largest effect found is that of {_describe_effect(established[0], findings.unit)}."
     unstated = next((effect for effect in established if effect.origin != STATED), None)
     if unstated is established[0]:
         origin = "a default" if unstated.origin == DEFAULT else f"from the {unstated.origin}"
-        text += f" This value is {origin}; it is {unstated.source}."
+        text += f" You did not state it: this {unstated.source} value is {origin}."
     elif unstated is not None:
         effect = _describe_effect(unstated, findings.unit)
-        text += f" Of the values that you did not state, it is the {unstated.source} {effect}."
+        text += f" Of the values that you did not state, the most important is the {unstated.source} {effect}."
     return text + _describe_gain(findings, established)
 
 
@@ -99,7 +97,8 @@ def _describe_ranking(findings: Findings) -> list[str]:
         (low, high) for low, high in order if not any((low, mid) in order and (mid, high) in order for mid in labels)
     ]
     better = f" ({findings.better} is better)" if findings.better else ""
-    ranking = f"The ranking {'; '.join(f'{low} < {high}' for low, high in direct)}{better}"
+    pairs = join_words([f"with {findings.get_name(low)} than with {findings.get_name(high)}" for low, high in direct])
+    ranking = f"{capitalize(findings.label)} is lower {pairs}{better}. This ranking"
     upsets = sorted(findings.upsets, key=lambda upset: upset.outcome)
     if not upsets:
         if not any(variant.effects for variant in findings.variants) and not findings.without_effect:
@@ -107,28 +106,17 @@ def _describe_ranking(findings: Findings) -> list[str]:
         caveat = f", but {len(findings.unresolved)} that may matter were not tried alone" if findings.unresolved else ""
         return [f"{ranking} survives every change of one setting that was tried{caveat}."]
     verdict = "may not survive" if upsets[0].outcome == "unknown" else "does not survive"
-    more = [f"{len(upsets) - _MAX_UPSETS} more are in sensitivity.json"] if len(upsets) > _MAX_UPSETS else []
-    return [f"{ranking} {verdict}: {'; '.join((*map(_describe_upset, upsets[:_MAX_UPSETS]), *more))}."]
-
-
-def _describe_upset(upset: Upset) -> str:
-    outcomes = {"reversed": "change places", "tied": f"are within {_THRESHOLD}", "unknown": "cannot be ranked"}
-    return f"with {upset.key} {upset.change}, {upset.lower} and {upset.higher} {outcomes[upset.outcome]}"
-
-
-def table_rows(findings: Findings, variant: Variant) -> list[list[str]]:
-    """Return a row of :data:`COLUMNS` for each setting that matters or was asked for."""
     return [
-        [
-            effect.key,
-            effect.value,
-            effect.origin,
-            effect.source,
-            *(format_change(change, findings.unit) for change in effect.changes.values()),
-        ]
-        for effect in variant.effects
-        if effect.matters or effect.key in findings.chosen_keys
+        f"{ranking} {verdict} {counted(len(upsets), 'change')}.",
+        *(describe_upset(findings, upset) for upset in upsets[:_MAX_UPSETS]),
     ]
+
+
+def describe_upset(findings: Findings, upset: Upset) -> str:
+    """Return a sentence on what a change does to the order of two variants."""
+    outcomes = {"reversed": "change places", "tied": f"are within {_THRESHOLD}", "unknown": "cannot be ranked"}
+    pair = f"{findings.get_name(upset.lower)} and {findings.get_name(upset.higher)}"
+    return f"With {upset.key} {upset.change}, {pair} {outcomes[upset.outcome]}."
 
 
 def list_other_settings(findings: Findings) -> dict[str, list[str]]:
@@ -144,21 +132,12 @@ def list_other_settings(findings: Findings) -> dict[str, list[str]]:
     joint = (
         "remove the value or change it greatly"
         if size >= UNBOUNDED_SIZE
-        else f"move it by up to a factor of {math.exp(size):.3g}"
+        else f"move the metric by up to a factor of {math.exp(size):.3g}"
     )
     lists = {
-        f"In groups that {joint}; raise --max-runs to split them": findings.unresolved,
-        f"Under {_THRESHOLD}, halved or doubled": [key for key, sides in tried.items() if len(sides) > 1],
-        f"Under {_THRESHOLD}, tried in one direction": [key for key, sides in tried.items() if len(sides) <= 1],
-        **{f"Not screened, {reason}": keys for reason, keys in findings.not_screened.items()},
+        f"Tried only in groups, which {joint} (raise --max-runs)": findings.unresolved,
+        f"Effect under {_THRESHOLD} if halved or doubled": [key for key, sides in tried.items() if len(sides) > 1],
+        f"Effect under {_THRESHOLD}, tried in one direction": [key for key, sides in tried.items() if len(sides) <= 1],
+        **{f"Not tried: {reason}": keys for reason, keys in findings.not_screened.items()},
     }
     return {heading: keys for heading, keys in lists.items() if keys}
-
-
-def coverage_lines(findings: Findings) -> list[str]:
-    """Return a line with the first keys of each list of :func:`list_other_settings`."""
-    lines = []
-    for heading, keys in list_other_settings(findings).items():
-        lines.append(f"{heading}: {', '.join(keys[:2])}{f' and {len(keys) - 2} more' if len(keys) > 2 else ''}")
-    each = " of each variant" if len(findings.variants) > 1 else ""
-    return [*lines, f"{findings.runs} runs{each}. The report and sensitivity.json list all keys; --key KEY tries one."]

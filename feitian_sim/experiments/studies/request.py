@@ -19,6 +19,7 @@ from feitian_sim.experiments.results.manifest import PLAN
 from feitian_sim.experiments.results.stored_scenario import input_dirs, load_stored, read_input_files, read_plugin_files
 from feitian_sim.experiments.studies.study import SOURCE, Axes, Point, Study, study_of
 from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.diagnostic import Diagnostic
 from feitian_sim.scenario.source.extends import read_extended
 from feitian_sim.scenario.source.in_memory import InMemory
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -34,6 +35,8 @@ class StudyKind(BaseModel, ABC):
     model_config = ConfigDict(frozen=True, extra="forbid")
 
     name: ClassVar[str]
+    #: The function that builds the report of a results folder, as ``module:function``.
+    report: ClassVar[str]
     #: The file with the answer.
     document_file: ClassVar[str] = "summary.json"
     #: Patterns of the other files that :meth:`steps` writes beside ``runs/``.
@@ -44,6 +47,8 @@ class StudyKind(BaseModel, ABC):
     is_search: ClassVar[bool] = False
     #: Whether the name of a task's folder covers all of its inputs, so that other studies of this kind can reuse it.
     shares_tasks: ClassVar[bool] = False
+    #: Whether it simulates incidents of its own in the batched model, whatever the scenario states.
+    injects_incidents: ClassVar[bool] = False
 
     @classmethod
     def is_summary_file(cls, name: str) -> bool:
@@ -72,8 +77,8 @@ class Provenance(BaseModel):
 
     scenario_file: Path
     data: tuple[Path, ...]
-    #: The scenario's warnings, with their positions.
-    warnings: tuple[str, ...] = ()
+    #: The scenario's warnings, with their positions; None in a folder of version 0.3.0 or earlier.
+    diagnostics: tuple[Diagnostic, ...] | None = None
     #: ``file:line`` of each fault.
     fault_lines: tuple[str, ...] = ()
     #: See :class:`.study.Study`. The copy of the scenario has its presets merged in.

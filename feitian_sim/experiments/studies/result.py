@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Generic, Literal, TypeVar
 
-from feitian_sim.experiments.answer.notes import Note
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.executors import Engine, InProcessEngine
 from feitian_sim.experiments.runs.progress import Listener, print_note
 from feitian_sim.experiments.runs.task import Job
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.study import Study
+from feitian_sim.kernel.diagnostic import Diagnostic, dump_diagnostics, format_failures, format_warnings
 
 _T = TypeVar("_T")
 #: Yields tasks, receives an outcome for each, and finally returns a value. An outcome is the task's result, the reason
@@ -34,22 +35,32 @@ class StudyResult(Generic[_T]):
     details: _T
     #: ``missed``: an expectation, an invariant or a target. ``unknown``: the question could not be answered.
     outcome: Literal["met", "missed", "unknown"] = "met"
-    warnings: tuple[str, ...] = ()
-    #: For each task that failed, which one and why.
-    failures: tuple[str, ...] = ()
+    #: Those of the study as a whole, such as failed tasks. The runner adds those of ``study`` and of ``basis``.
+    diagnostics: tuple[Diagnostic, ...] = ()
+    #: The tasks on which the answer rests, by variant.
+    basis: tuple[Basis, ...] = ()
     #: The finished runs that the digest covers.
     records: tuple[RunRecord, ...] = ()
     #: The violated invariant that stopped the study, if any.
     violation: str = ""
-    #: The limitations that affect the results, the results folder and the drawn files; the runner sets them.
-    notes: tuple[Note, ...] = ()
+    #: The results folder and the drawn files; the runner sets them.
     directory: Path = Path()
     figures: tuple[Path, ...] = ()
 
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """The text of the warnings among the diagnostics."""
+        return format_warnings(self.diagnostics)
+
+    @property
+    def failures(self) -> tuple[str, ...]:
+        """For each task that failed, which one and why."""
+        return format_failures(self.diagnostics)
+
     def as_json(self) -> dict[str, Any]:
-        """Return the document with the digest, the warnings, the notes and the paths."""
+        """Return the document with the digest, the diagnostics, the text of the warnings, and the paths."""
         paths = {"directory": str(self.directory), "figures": [str(path) for path in self.figures]}
-        remarks = {"warnings": list(self.warnings), "notes": [asdict(note) for note in self.notes]}
+        remarks = {"warnings": list(self.warnings), "diagnostics": dump_diagnostics(self.diagnostics)}
         return {**self.document, "digest": self.digest, **remarks, **paths}
 
 
@@ -64,9 +75,9 @@ class Execution:
     listener: Listener | None = None
     #: Whether a failed task stops the study.
     fail_fast: bool = False
-    #: Called with the loaded study before its first task, and with the result before the figures are drawn.
+    #: Called with the loaded study before its first task, and with its complete folder before the figures are drawn.
     on_start: Callable[[Study], None] = lambda _: None
-    on_result: Callable[[StudyResult[Any]], None] = lambda _: None
+    on_result: Callable[[Path], None] = lambda _: None
     #: Receives notes about earlier results that are reused or kept.
     notify: Callable[[str], None] = print_note
     #: Whether to execute every task, even if an earlier execution has stored its result.

@@ -6,7 +6,7 @@ A violated invariant ends the study: the results up to the violation are stored,
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import ClassVar, Literal
@@ -20,10 +20,12 @@ from feitian_sim.experiments.results.summary import Summary, write_json
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.run_folder import run_folder, stored_tables
 from feitian_sim.experiments.runs.task import Task
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, InvariantError, ScenarioError
+from feitian_sim.kernel.diagnostic import create_warning
 from feitian_sim.scenario.metrics import declared
 
 
@@ -34,10 +36,6 @@ class Experiment:
     summary: Summary
     duration_s: float
     answer: Answer
-    #: The answers of the first run's queries as CSV text, by the file that holds each.
-    query_answers: Mapping[Path, str]
-    #: The number of the run that violated an invariant; None if none did, or only the baseline.
-    violated_run: int | None
     #: What the violated invariant claims.
     violation_notes: tuple[str, ...]
 
@@ -46,6 +44,7 @@ class Run(StudyKind):
     """Simulates the scenario's runs and, with ``baseline: true``, one more without faults."""
 
     name: ClassVar[str] = "run"
+    report: ClassVar[str] = "feitian_sim.report.kinds.run:build_report"
 
     #: What is stored of the events of each run, for ``feitian diff``.
     events: Literal["", "checkpoints", "lines"] = ""
@@ -54,9 +53,8 @@ class Run(StudyKind):
         """See :class:`.request.StudyKind`."""
         study = request.study(own_sweep="ignored")
         axes = ", ".join(study.base.scenario.sweep)
-        return study.with_warnings(
-            *[f"sweep has no effect in `feitian run`: use `feitian sweep` to vary {axes}"] * bool(axes)
-        )
+        message = f"sweep has no effect in `feitian run`: use `feitian sweep` to vary {axes}"
+        return study.with_warnings(*[create_warning("sweep-ignored", message)] * bool(axes))
 
     def folder_name(self, study: Study) -> str:
         """See :class:`.request.StudyKind`."""
@@ -115,22 +113,17 @@ def _write_results(
     values = {estimate.name: estimate.value for estimate in summary.metrics}
     shortfalls = [shortfall for record in records for shortfall in record.shortfalls]
     answer = answer_of(loaded, first, stored_tables(first, duration_s, records[0].warmup_s), values, shortfalls)
-    of_runs = (f"run {record.run}: " * (len(records) > 1) + text for record in records for text in record.warnings)
-    warnings = (*study.warnings, *of_runs)
-    document = summary.document(summaries.definitions_of(metrics), warnings) | {"answer": answer.document()}
+    answer = replace(answer, violated_run=number)
+    document = summary.document(summaries.definitions_of(metrics)) | {"answer": answer.document()}
     summaries.write_csv(context.folder / "summary.csv", records, summaries.units_of(metrics))
     write_json(context.folder / Run.document_file, document)
-    queries = {
-        context.final / path.relative_to(context.folder): path.read_text(encoding="utf-8")
-        for path in sorted(first.glob("answers/*.csv"))
-    }
     return StudyResult(
         study,
         document | {"digests": [record.digest for record in records]},
         summary.digest,
-        Experiment(summary, duration_s, answer, queries, number, tuple(violation[1:])),
+        Experiment(summary, duration_s, answer, tuple(violation[1:])),
         "met" if summary.held else "missed",
-        warnings,
+        basis=(Basis("", tuple(run_folder(first.parent, record.run) for record in records)),),
         records=tuple(records),
         violation=summary.violation,
     )

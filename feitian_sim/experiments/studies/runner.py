@@ -15,13 +15,13 @@ from pathlib import Path
 from time import monotonic
 from typing import Any
 
-from feitian_sim.experiments.answer.notes import Note, find_notes
 from feitian_sim.experiments.results.confinement import link, list_files, remove, remove_files, write_file, write_files
 from feitian_sim.experiments.results.manifest import (
     MANIFEST,
     PLAN,
     SCHEMA_VERSION,
     RunRecord,
+    Setup,
     document,
     file_hashes,
     wall_clock,
@@ -35,13 +35,16 @@ from feitian_sim.experiments.runs.progress import Step
 from feitian_sim.experiments.runs.run_folder import finished_runs, is_intact, read_record, remove_unfinished
 from feitian_sim.experiments.runs.same_code import source_hash
 from feitian_sim.experiments.runs.task import Job, isolated
+from feitian_sim.experiments.studies.basis import group_diagnostics
 from feitian_sim.experiments.studies.request import Provenance, StudyRequest, read_source_files
 from feitian_sim.experiments.studies.result import Context, Execution, StudyResult
 from feitian_sim.experiments.studies.reuse import StudyIdentity
 from feitian_sim.experiments.studies.study import Study
 from feitian_sim.kernel import SECOND, EnvironmentFailure
+from feitian_sim.kernel.diagnostic import dump_diagnostics, sort_diagnostics
 from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.scenario.lint.batched_limits import max_jobs
+from feitian_sim.scenario.lint.model_support import list_batched
 from feitian_sim.scenario.resolved import resolved_overrides
 
 _RESOLVED = "scenario.resolved.yaml"
@@ -57,8 +60,8 @@ def run_study(request: StudyRequest, execution: Execution | None = None, stored:
     """
     execution = execution or Execution()
     study = request.params.prepare(request)
-    if request.provenance is not None:
-        study = replace(study, warnings=request.provenance.warnings)
+    if request.provenance is not None and request.provenance.diagnostics is not None:
+        study = replace(study, diagnostics=request.provenance.diagnostics)
     identity = StudyIdentity.of(request, study)
     if stored and identity.has_same_code(stored) and not identity.has_same_study(stored):
         raise EnvironmentFailure(
@@ -115,9 +118,9 @@ class _Runner:
         self._provenance = request.provenance or Provenance(
             scenario_file=Path(str(base.origin.absolute())),
             data=tuple(path.absolute() for path in base.data_dirs if path.is_dir()),
-            warnings=study.warnings,
+            diagnostics=study.diagnostics,
             fault_lines=base.fault_lines,
-            preset_keys=study.preset_keys,
+            preset_keys=base.preset_keys,
         )
         #: The variant of each task so far, by the task's folder.
         self._variants: dict[Path, str] = {}
@@ -141,7 +144,9 @@ class _Runner:
                         f"{self._reused} of {len(self._variants)} runs were finished before, and are reused; "
                         "--fresh simulates them again"
                     )
-            result = replace(result, notes=self._find_notes(result.study))
+            of_tasks = group_diagnostics(result.basis, self._context.outcomes)
+            diagnostics = sort_diagnostics((*self._study.diagnostics, *result.diagnostics, *of_tasks))
+            result = replace(result, diagnostics=diagnostics)
             errors = self._present(result)
         folder.commit(has_same_results=self._has_same_results(result))
         if errors:
@@ -160,14 +165,6 @@ class _Runner:
         loaded_file = Path(str(self._study.base.origin.absolute()))
         original = self._provenance.scenario_file
         return reason.replace(str(loaded_file), str(original)).replace(str(loaded_file.parent), str(original.parent))
-
-    def _find_notes(self, study: Study) -> tuple[Note, ...]:
-        variants = {point.label: variant for point, variant in study.variants.items()}
-        return find_notes(
-            (variants[label], record.metrics)
-            for folder, label in self._variants.items()
-            if label in variants and isinstance(record := self._context.outcomes.get(folder), RunRecord)
-        )
 
     def _execute(self, tasks: Sequence[Job[Any]]) -> list[Any]:
         """Return the outcome of each task: the stored one if it is intact, or else that of its execution."""
@@ -241,7 +238,7 @@ class _Runner:
         status = "failed" if result.violation else "incomplete" if result.failures else "finished"
         self._write_manifest(result, status)
         with _deferred(errors):
-            self._execution.on_result(result)
+            self._execution.on_result(folder.path)
         with _deferred(errors):
             if self._execution.render is not None:
                 self._figures = self._execution.render(folder.path)
@@ -291,7 +288,7 @@ class _Runner:
             "name": study.base.scenario.name,
             **self._request.model_dump(mode="json", exclude=None if self._request.listed_points else {"listed_points"}),
             **({} if study.is_listed else {"axes": study.axes}),
-            **self._provenance.model_dump(mode="json", exclude=None if study.preset_keys else {"preset_keys"}),
+            **self._provenance.model_dump(mode="json"),
             "study": self._identity.study,
             "source_hash": self._identity.source_hash,
             "runs_of_each": study.run_count,
@@ -305,6 +302,15 @@ class _Runner:
         if names := study.base.scenario.variant_names:
             plan["variant_names"] = names
         write_json(self._folder.path / PLAN, plan)
+
+    def _describe_setup(self, study: Study) -> Setup:
+        scenarios = [variant.scenario for variant in study.variants.values()]
+        return Setup(
+            presets=sorted({*self._provenance.preset_keys.values()}),
+            is_batched=self._kind.injects_incidents or any(map(list_batched, scenarios)),
+            has_incident=self._kind.injects_incidents
+            or any(scenario.faults or scenario.operations for scenario in scenarios),
+        )
 
     def _write_manifest(self, result: StudyResult[Any], status: str) -> None:
         root, study, provenance = self._folder.path, result.study, self._provenance
@@ -324,9 +330,8 @@ class _Runner:
             "sim_duration_s": scenario.duration / SECOND,
             "fault_lines": provenance.fault_lines,
             "calibrated": scenario.calibrated,
-            "warnings": result.warnings,
-            "notes": [asdict(note) for note in result.notes],
-            "failures": result.failures,
+            "setup": asdict(self._describe_setup(study)),
+            "diagnostics": dump_diagnostics(result.diagnostics),
             **({"violation": result.violation} if result.violation else {}),
             "variants": {path.relative_to(root).as_posix(): label for path, label in self._variants.items()},
         }

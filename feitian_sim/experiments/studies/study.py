@@ -20,7 +20,9 @@ from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
+from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning, diagnose_problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
@@ -86,7 +88,7 @@ class Study:
     #: Whether the points were listed, rather than all combinations of the axes.
     is_listed: bool = False
     #: The warnings that are known before the first run.
-    warnings: tuple[str, ...] = ()
+    diagnostics: tuple[Diagnostic, ...] = ()
     #: The preset of each key that has its value from one, for a kind that reports it.
     preset_keys: dict[str, str] = field(default_factory=dict)
     #: Whether the number of runs is the default of its kind, because the user has stated none.
@@ -127,6 +129,14 @@ class Study:
             tasks += [Task(spec, run_folder(runs, run), point.label, run) for run in range(count)]
         return tasks
 
+    def list_basis(self, folder: Path) -> tuple[Basis, ...]:
+        """Return all runs of each point in the results folder ``folder``, as the basis of an answer."""
+        runs = range(self.run_count)
+        return tuple(
+            Basis(point.name, tuple(run_folder(self.folder_of(folder, point), run) for run in runs))
+            for point in self.points
+        )
+
     def with_runs(self, runs: int) -> Study:
         """Return the study with another number of runs; finished runs stay valid."""
 
@@ -135,7 +145,7 @@ class Study:
 
         return replace(self, base=update(self.base), variants={at: update(each) for at, each in self.variants.items()})
 
-    def warn_of_unequal_data(self) -> tuple[str, ...]:
+    def warn_of_unequal_data(self) -> tuple[Diagnostic, ...]:
         """Return a warning with the amounts of data, if a fill gives variants of different redundancy different ones."""
         sizes = {}
         schemes = set()
@@ -147,20 +157,25 @@ class Study:
         if len(schemes) < 2 or len(set(sizes.values())) < 2:
             return ()
         amounts = "; ".join(f"{name}: {size}" for name, size in sizes.items())
-        return (
+        message = (
             f"the dataset is stated as a fill, so variants of different redundancy hold different amounts of data "
-            f"({amounts}). For equal data, set pangu.dataset.bytes",
+            f"({amounts}). For equal data, set pangu.dataset.bytes"
         )
+        return (create_warning("unequal-data", message),)
 
-    def with_warnings(self, *more: str) -> Study:
+    def with_warnings(self, *more: Diagnostic) -> Study:
         """Return the study with the warnings of its scenarios and ``more``, for a kind that simulates them as written."""
-        own = (str(problem) for variant in self.variants.values() for problem in variant.warnings)
+        own = (diagnose_problem(problem) for variant in self.variants.values() for problem in variant.warnings)
         unevaluated = (
-            f"`feitian {self.kind}` does not evaluate {line.text}: use `feitian plan`"
+            create_warning(
+                "not-evaluated",
+                f"`feitian {self.kind}` does not evaluate {line.text}: use `feitian plan`",
+                subject=line.metric,
+            )
             for line in self.base.requirements
             if line.needs_study and self.kind != "find"
         )
-        return replace(self, warnings=tuple(dict.fromkeys((*own, *unevaluated, *self.warn_of_unequal_data(), *more))))
+        return replace(self, diagnostics=tuple(dict.fromkeys((*own, *unevaluated, *self.warn_of_unequal_data(), *more))))
 
 
 def study_of(

@@ -6,18 +6,20 @@ reports it at the end.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, ClassVar
 
-from feitian_sim.experiments.answer.goals import value_names
+from feitian_sim.experiments.answer.goals import goal_of, ranked, value_names
+from feitian_sim.experiments.answer.sameness import describe_sameness
 from feitian_sim.experiments.answer.shown_metrics import select_metrics
 from feitian_sim.experiments.results import summary as summaries
-from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, total_digest
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported, total_digest
 from feitian_sim.experiments.studies.request import StudyKind, StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
 from feitian_sim.experiments.studies.study import Point, Study, format_value
+from feitian_sim.kernel.diagnostic import create_failure, create_warning
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
@@ -72,12 +74,13 @@ class Sweep(StudyKind):
     """Runs every point."""
 
     name: ClassVar[str] = "sweep"
+    report: ClassVar[str] = "feitian_sim.report.kinds.sweep:build_report"
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`..studies.request.StudyKind`."""
         study = request.study()
         text = "baseline has no effect in a sweep or comparison: only `feitian run` adds a fault-free run"
-        return study.with_warnings(*[text] * study.base.scenario.baseline)
+        return study.with_warnings(*[create_warning("baseline-ignored", text)] * study.base.scenario.baseline)
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
@@ -98,17 +101,6 @@ def run_points(study: Study, context: Context, runs_of: Mapping[Point, int] | No
         if not verdict.held
     )
     return Outcomes(records, tuple(FailedRun(*run) for run in ended if isinstance(run[2], str)), tuple(missed))
-
-
-def group_runs(texts: Iterable[tuple[Point, int, str]]) -> list[str]:
-    """Return each text once for each point, prefixed with the point and the runs that have it."""
-    runs: dict[tuple[Point, str], list[int]] = {}
-    for point, run, text in texts:
-        runs.setdefault((point, text), []).append(run)
-    return [
-        f"{' '.join(point.overrides)} {f'run {numbers[0]}' if len(numbers) == 1 else f'{len(numbers)} runs'}: {text}"
-        for (point, text), numbers in runs.items()
-    ]
 
 
 def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None:
@@ -148,16 +140,16 @@ def write_results(study: Study, outcomes: Outcomes, folder: Path) -> StudyResult
         ],
         "expectations": [{"axes": point["axes"], **row} for point in summary["points"] for row in point["expectations"]],
     }
-    of_runs = group_runs((point, record.run, text) for point, record in outcomes.records for text in record.warnings)
+    failures = (f"{' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}" for failed in outcomes.failed)
     return StudyResult(
         study,
         document,
         summary["digest"],
         replace(outcomes, summary=summary),
         "met" if all(missed.declared for missed in outcomes.missed) else "missed",
-        (*study.warnings, *of_runs),
-        tuple(f"{' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}" for failed in outcomes.failed),
-        records,
+        diagnostics=tuple(map(create_failure, failures)),
+        basis=study.list_basis(folder),
+        records=records,
     )
 
 
@@ -174,6 +166,22 @@ def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
     return key + _ENDINGS[unit], cells
 
 
+def _list_asked(study: Study) -> list[str]:
+    """Return the metric values of ``show``, or else the expected ones and the headlines."""
+    expected = [expectation.metric for expectation in study.base.expectations]
+    headlines = ranked(declared(), expected, study.axes, differs=lambda _: True)
+    goals = [name for name in headlines if name in expected or goal_of(name, library()).better]
+    return list(value_names(study.base.scenario.show, library()) or goals)
+
+
+def _describe_sameness(study: Study, outcomes: Outcomes, units: Mapping[str, str]) -> str:
+    variants = [
+        {record.run: values for record, values in zip(records, list_reported(records), strict=True)}
+        for records in outcomes.by_point.values()
+    ]
+    return describe_sameness(variants, [goal_of(name, library()) for name in _list_asked(study)], units)
+
+
 def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[str, Any]:
     base, finished = study.base, [record for _, record in outcomes.records]
     show = value_names(base.scenario.show, library())
@@ -188,6 +196,8 @@ def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[st
         "axes": {key: list(values) for key, values in study.axes.items()},
         "show": list(show),
         "shown": list(select_metrics(expected, study.axes, declared(), finished)),
+        "asked": [name for name in _list_asked(study) if any(record.metrics.get(name) for record in finished)],
+        "sameness": _describe_sameness(study, outcomes, units),
         "sharing_layout": [point.label for point, variant in study.variants.items() if variant.scenario.shares_layout],
         "points": [
             {
@@ -196,7 +206,9 @@ def _summary(study: Study, outcomes: Outcomes, units: dict[str, str]) -> dict[st
                 "digests": [record.digest for record in records],
                 "metrics": [summaries.metric_row(estimate) for estimate in summaries.estimates(records, units)],
                 "expectations": [
-                    summaries.expectation_row(verdict) for verdict in summaries.evaluated(base.expectations, records)
+                    summaries.expectation_row(verdict)
+                    | ({"expected": True} if not verdict.held and _declared(study, point, verdict.metric) else {})
+                    for verdict in summaries.evaluated(base.expectations, records)
                 ],
             }
             for point, records in outcomes.by_point.items()

@@ -35,9 +35,12 @@ class QuestionKind:
 class Evidence:
     """The evidence for one kind of question, as the cells of a table."""
 
+    #: The class of its strongest validation, such as ``recorded``; empty without any.
     best: str
     #: The range of simulated / measured in the blind predictions of the testbed; empty without any.
     testbed: str
+    #: The same for each preset that was tested.
+    by_preset: dict[str, str]
     #: The same for the predictions of published measurements.
     published: str
     #: The validations that give these ranges, or else the best evidence.

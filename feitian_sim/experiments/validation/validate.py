@@ -24,6 +24,7 @@ from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.experiments.validation.recorded_alarms import counted_samples
 from feitian_sim.kernel import SECOND, MissingDataError, ScenarioError
 from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
+from feitian_sim.kernel.diagnostic import format_warnings
 from feitian_sim.kernel.metric import AtLeast, Tables, upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
@@ -199,7 +200,10 @@ def _compared_with_published(
         )
         first = number * variant.scenario.runs
         runs = [run_once(variant, run, reporter, first + run) for run in range(variant.scenario.runs)]
-        for warning in (*map(str, variant.warnings), *(warning for run in runs for warning in run.record.warnings)):
+        for warning in (
+            *map(str, variant.warnings),
+            *(warning for run in runs for warning in format_warnings(run.record.diagnostics)),
+        ):
             warn(warning)
         values[given] = {
             place: _simulated(variant, published, runs, oracles.get(place, {}))

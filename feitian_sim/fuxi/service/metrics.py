@@ -9,10 +9,10 @@ from typing import Any
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded
 from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables, count, rows
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.stalled import silent_since_s
-from feitian_sim.runtime.health import Degraded
 
 _LOADED, _UNLOADED, _MOVED = "fuxi.partition_loaded", "fuxi.partition_unloaded", "fuxi.partition_moved"
 _STARTED = "fuxi.service_started"
@@ -282,12 +282,16 @@ SERVICE_METRICS: tuple[Metric, ...] = (
 )
 
 
-def find_degraded(tables: Tables) -> Iterator[Degraded]:
+def find_degraded(tables: Tables) -> Iterator[Diagnostic]:
     """Yield the services, OTS included, that end the run short of workers, or with unserved partitions (FX7L)."""
     for app in wanted_services(tables):
         if gaps := unserved(tables, app):
-            yield Degraded("fuxi", f"service {app}", f"has {counted(len(gaps), 'unserved key range')}")
+            yield create_degraded(
+                "keys-unserved", f"at the end, service {app} has {counted(len(gaps), 'unserved key range')}", subject=app
+            )
         wanted = rows(tables.columns("fuxi.units_wanted"), app=app, awaits_machines=True)
         if wanted and (wanted["since_s"] < silent_since_s(tables)).any():
             workers = counted(int(wanted["count"].sum()), "worker")
-            yield Degraded("fuxi", f"service {app}", f"lacks {workers} while a machine is down")
+            yield create_degraded(
+                "workers-missing", f"at the end, service {app} lacks {workers} while a machine is down", subject=app
+            )

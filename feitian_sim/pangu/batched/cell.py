@@ -369,6 +369,7 @@ class BatchedCell:
         self._plan_review(self._sim.now)
         self._emit_losses()
         self._risk.emit()
+        self._risk.emit_levels()
         if self.scheduler.open_count or self._has_gained:
             self.balancing.wake()
         for callback in self.after_change:

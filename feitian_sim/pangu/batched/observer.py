@@ -12,7 +12,6 @@ from feitian_sim.hardware.network.topology import NIC, RACK, ZONE
 from feitian_sim.kernel import Fact, Simulation, Unfinished
 from feitian_sim.pangu import facts
 from feitian_sim.pangu.batched.cell import BatchedCell
-from feitian_sim.pangu.batched.copies.loop import account_move
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, NO_LINK, REPAIR, RESPREAD, UP, LogRow
 from feitian_sim.pangu.batched.facts import Audit, Health, MovedInBatch
 from feitian_sim.pangu.batched.record import Rows
@@ -29,7 +28,7 @@ from feitian_sim.pangu.facts import (
 )
 from feitian_sim.pangu.move_facts import Balance, ReplicaMoved
 from feitian_sim.pangu.observer.open_work import with_open_traffic
-from feitian_sim.pangu.repair_limits import emit_limits, emit_move_limits
+from feitian_sim.pangu.repair_limits import emit_limits
 
 _REASONS = {DRAIN: "drain", BALANCE: "balance", RESPREAD: "misplaced"}
 
@@ -124,11 +123,6 @@ class Observer:
         chunks = self._chunks + cell.ingest.chunks
         self._sim.emit(Survival(chunks, table.counts.lost_chunks, table.under_replicated_chunks()))
         emit_limits(self._sim, self._config, cell.scheduler.limit_durations_s())
-        durations_ns = cell.scheduler.copies.move_limit_ns.copy()
-        for copy in cell.scheduler.list_running():
-            account_move(cell.scheduler.copies, copy, durations_ns, self._sim.now)
-        for lane, reason in _REASONS.items():
-            emit_move_limits(self._sim, reason, durations_ns[lane].tolist())
         cell.set_disk_use(np.arange(len(cell.disks)))
 
     def _emit_unfinished(self) -> None:

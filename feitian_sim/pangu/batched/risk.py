@@ -6,7 +6,7 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import REPAIR
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.facts import AtRisk
+from feitian_sim.pangu.facts import AtRisk, RedundancyChanged
 
 
 class RiskSeries:
@@ -42,6 +42,12 @@ class RiskSeries:
             progress.critical_repairs = 0
             progress.critical_repair_ends_ns = 0.0
         self._emit_step(now_ns, counts.degraded_groups, counts.critical_groups)
+
+    def emit_levels(self) -> None:
+        """Emit the groups by their number of missing pieces. Call it after each change of the cluster."""
+        if self._table.counts.tracks_risk and self._last.groups:
+            for missing, groups in enumerate(self._table.by_missing().tolist()):
+                self._sim.emit(RedundancyChanged(self._sim.now, missing, groups))
 
     def _emit_step(self, since_ns: int, groups: int, critical_groups: int) -> None:
         if (groups, critical_groups) != (self._last.groups, self._last.critical_groups):

@@ -17,8 +17,8 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import chunk_count
 
 REQUEST_BUDGET = "pangu.request_budget"
-#: The start of the warning that disks are busier than the model is tested for. Their queues may outlast its windows.
-UNTESTED_LOAD = "without the gain from deeper queues the loads would take"
+#: The code of the warning that the loads exceed the range in which latencies are tested.
+UNTESTED_LOAD = "untested-load"
 MAX_PIECES = "pangu.max_pieces"
 #: A sample is refined by at most this factor.
 REFINEMENT = 4

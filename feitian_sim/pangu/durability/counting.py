@@ -41,7 +41,7 @@ _NUMERICAL = 1e-3
 
 def counted_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, precision: float, stream: Stream
-) -> tuple[Losses, str]:
+) -> tuple[Losses, list[str]]:
     """Estimate data loss in a time span with the counting method; also describe any causes that it omits.
 
     Raises :class:`Degenerate` if the method does not apply.
@@ -67,7 +67,7 @@ def counted_losses(
         left_out.append("failures during the repair of a burst")
     if len(destroying) < len(sources) and not is_timed:
         left_out.append("outages that delay repairs")
-    return total, ", ".join(left_out)
+    return total, left_out
 
 
 def _takes_one_piece(table: PieceTable, source: Source) -> bool:

@@ -75,6 +75,11 @@ class Moves:
         """Return whether the cluster-wide limit on concurrent moves of this kind is reached."""
         return self._counts[reason] >= self.throttles[reason].cluster_slots
 
+    def has_full_server(self, reason: Reason) -> bool:
+        """Return whether some server sends or receives as many moves of this kind as it may."""
+        taken = np.maximum(self._outgoing[reason], self._incoming[reason])
+        return bool((taken >= self.throttles[reason].server_slots).any())
+
     def find_busy_sources(self, reason: Reason) -> Mask:
         """Return a mask of the servers that are repairing, or that may send no further move of this kind."""
         return self._find_busy(reason, self._outgoing[reason])

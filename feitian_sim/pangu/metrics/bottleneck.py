@@ -14,9 +14,9 @@ from feitian_sim.pangu.repair_limits import DELAY, LIMITS, NO_TARGET, SERVERS, L
 
 #: What keeps a loss undetected.
 TIMEOUT, SCAN, SCRUB = RISK_LIMITS = (
-    Limit("detection", "heartbeat timeouts", "pangu.heartbeat.timeout", "lower"),
-    Limit("scan", "scans for silent servers", "pangu.heartbeat.scan", "lower"),
-    Limit("scrub", "undetected damage", "pangu.scrub.every", "lower"),
+    Limit("detection", "heartbeat timeouts", "pangu.heartbeat.timeout"),
+    Limit("scan", "scans for silent servers", "pangu.heartbeat.scan"),
+    Limit("scrub", "undetected damage", "pangu.scrub.every"),
 )
 
 

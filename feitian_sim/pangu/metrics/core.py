@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, insort
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from functools import partial
 
 import numpy as np
@@ -21,7 +21,6 @@ from feitian_sim.kernel.metric import (
     largest,
     rows,
 )
-from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_bins import BIN_SUFFIX, request_count, weights, with_bins
 from feitian_sim.kernel.request_latency import (
     FAILURES_COUNT,
@@ -33,7 +32,6 @@ from feitian_sim.kernel.request_latency import (
     sum_within,
 )
 from feitian_sim.pangu.facts import SERVICES
-from feitian_sim.pangu.metrics.moves import find_blocked_drains
 from feitian_sim.pangu.metrics.recovery import (
     critical_group_s,
     find_repair_periods_s,
@@ -41,9 +39,8 @@ from feitian_sim.pangu.metrics.recovery import (
     restored_s,
     time_at_risk_s,
 )
-from feitian_sim.runtime.health import Degraded
 from feitian_sim.runtime.overload_metrics import overload_metrics
-from feitian_sim.runtime.warm_cache import measure_hit_ratio, warn_of_rising_hits
+from feitian_sim.runtime.warm_cache import measure_hit_ratio
 
 _OPERATION = "pangu.operation"
 _BIN = _OPERATION + BIN_SUFFIX
@@ -638,26 +635,3 @@ METRICS: tuple[Metric, ...] = (
     ),
     *overload_metrics("pangu", "Pangu", "pangu.operation"),
 )
-
-
-def find_degraded(tables: Tables) -> Iterator[Degraded]:
-    """Yield the chunks that end the run lost or without their full redundancy; a check requires it by PG3 and PG20.
-
-    Also yield the drains that are blocked.
-    """
-    if count := int(tables.last("pangu.survival", "under_replicated") or 0):
-        is_full = tables.count("pangu.repair_limited", limit="disk_space")
-        cause = "; repair found the disks full" if is_full else ""
-        if lost := int(tables.last("pangu.survival", "lost") or 0):
-            total = int(tables.last("pangu.survival", "chunks") or 0)
-            yield Degraded("pangu", f"{lost:,} of {counted(total, 'chunk')}", "lost for good")
-        if count > lost:
-            yield Degraded("pangu", counted(count - lost, "chunk"), f"below full redundancy{cause}")
-    for server, reason in find_blocked_drains(tables).items():
-        yield Degraded("pangu", f"the drain of {server}", f"is blocked: {reason}")
-
-
-def warn_of_cold_caches(tables: Tables) -> Iterator[str]:
-    """Yield a warning if the page caches have not reached their steady state."""
-    if not len(tables.column("pangu.operation_bin", "count")):
-        yield from warn_of_rising_hits("pangu.page_cache_use", "the chunk servers' page caches", tables)

@@ -73,18 +73,6 @@ def summarize_moves(reason: str, tables: Tables) -> MoveSummary | None:
     )
 
 
-def measure_last_round_ratio(reason: str, tables: Tables) -> float:
-    """Return the share of the time of the finished moves for ``reason`` that is of those after whose end none started.
-
-    It is 0 for weighted rows, each of which takes many rounds.
-    """
-    moves = rows(tables.columns(_MOVE) or tables.columns(_BATCH), reason=reason)
-    if not moves or not len(moves["time_s"]) or tables.count("pangu.weighted"):
-        return 0.0
-    durations_s = (moves["time_s"] - moves["started_s"]) * moves.get("moves", 1)
-    return float(durations_s[moves["time_s"] > moves["started_s"].max()].sum() / durations_s.sum())
-
-
 def _with_open(tables: Tables, starts_s: Column, ends_s: Column, ends_as: str, *what: str) -> tuple[Floats, Floats]:
     """Add the unfinished work of a kind to the starts and ends. Its end is infinite."""
     still = tables.durations(None, ends_as, *what)

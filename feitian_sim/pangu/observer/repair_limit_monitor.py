@@ -1,4 +1,4 @@
-"""Measures which limit (:mod:`..repair_limits`) constrains repair and moves when each transfer is simulated.
+"""Measures which limit (:mod:`..repair_limits`) constrains repair when each transfer is simulated.
 
 While repairs run, the master is in one of three states: no chunk is waiting, chunks wait for the cluster-wide concurrency
 limit, or chunks wait for per-server limits. The time in each state is divided among the bottlenecks of the transfers that
@@ -21,7 +21,6 @@ from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.master.moves import Reason
-from feitian_sim.pangu.master.repair.backfills import BackfillScheduler
 from feitian_sim.pangu.observer.masters import Masters
 
 _STATES = (limits.NONE, limits.CLUSTER_SLOTS, limits.SERVER_SLOTS, limits.STARTS)
@@ -40,8 +39,6 @@ class _Transfer(NamedTuple):
     """The limit of a transfer, and the times of its copy."""
 
     limit: int
-    #: Its limit without other transfers.
-    slowest: int
     is_saturated: bool
     transfer_ns: float
     dispatch_ns: float
@@ -81,8 +78,6 @@ class RepairLimitMonitor:
         self._active_since_ns = 0
         self._is_active = False
         self._work_s: defaultdict[int, float] = defaultdict(float)
-        # The durations of moves by reason and limit.
-        self._move_ns: defaultdict[str, list[float]] = defaultdict(lambda: [0.0] * len(limits.LIMITS))
         network.observe_background(self)
         self._sim.final_probes.append(self._emit)
 
@@ -148,7 +143,7 @@ class RepairLimitMonitor:
             return
         transfer = self._measure(flow, start)
         if start.reason is not None:
-            self._account_move(start.reason, transfer, transfer.dispatch_ns + self._sim.now - flow.start_ns)
+            # A move counts only as work of its links.
             return
         total_ns = transfer.transfer_ns + transfer.dispatch_ns + transfer.decode_ns
         for state, before_ns in start.each_ns.items():
@@ -215,7 +210,6 @@ class RepairLimitMonitor:
         )
         return _Transfer(
             limit=limits.separate_seeks(limit, seek_ns / alone_ns, transfer_s * SECOND / alone_ns, stream_seek_ns),
-            slowest=slowest,
             is_saturated=is_saturated,
             transfer_ns=transfer_s * SECOND,
             dispatch_ns=0 if is_later_stage else dispatch_ns,
@@ -235,27 +229,6 @@ class RepairLimitMonitor:
                     max_work_s = self._work_s[link]
         return limit
 
-    def _account_move(self, reason: Reason, transfer: _Transfer, span_ns: float) -> None:
-        core = self._masters.core
-        durations_ns = self._move_ns[reason]
-        if reason == "drain" and core is not None and core.context.repair.slots.starts.blocked_until_ns is not None:
-            durations_ns[limits.STARTS] += span_ns
-            return
-        if core is None or transfer.is_saturated:
-            durations_ns[transfer.limit] += span_ns
-            return
-        dispatch_ratio = transfer.dispatch_ns / (transfer.dispatch_ns + transfer.transfer_ns)
-        durations_ns[limits.DISPATCH] += span_ns * dispatch_ratio
-        durations_ns[transfer.limit] += span_ns * (1 - dispatch_ratio)
-        planner = core.context.repair
-        if isinstance(planner, BackfillScheduler):
-            if planner.awaited_slots != limits.NONE:
-                durations_ns[planner.awaited_slots] += span_ns
-            return
-        slots = limits.CLUSTER_SLOTS if core.moves.is_full(reason) else limits.SERVER_SLOTS
-        slot_ratio = limits.compute_slot_ratio(slots, transfer.slowest, dispatch_ratio, is_backfill=False)
-        durations_ns[slots] += span_ns * slot_ratio
-
     def _emit(self) -> None:
         self._account()
         for flow, start in self._flows.items():
@@ -263,13 +236,14 @@ class RepairLimitMonitor:
         durations_ns = [float(idle_ns) for idle_ns in self._idle_ns]
         for state, verdicts in self._verdicts.items():
             if not any(verdicts):
-                # No byte has moved yet.
-                verdicts[limits.DISPATCH] = float(state != limits.STARTS)
+                # No byte has moved: the copies are still being dispatched, or else they fail.
+                is_early = self._busy_ns[state] <= self._config.typical_dispatch_ns * (
+                    1 + self._config.repair.dispatch_spread
+                )
+                verdicts[limits.DISPATCH if is_early else limits.RETRIES] = float(state != limits.STARTS)
                 if state != limits.NONE:
                     verdicts[state] = 1.0
             total = plain_sum(verdicts[limits.RATE :])
             for limit, part in enumerate(verdicts):
                 durations_ns[limit] += self._busy_ns[state] * part / total
         limits.emit_limits(self._sim, self._config, [duration_ns / SECOND for duration_ns in durations_ns])
-        for reason, move_ns in self._move_ns.items():
-            limits.emit_move_limits(self._sim, reason, move_ns)

@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.facts import AtRisk, BelowMinimum, MasterReady, MasterStopped, Unserved
+from feitian_sim.pangu.facts import AtRisk, BelowMinimum, MasterReady, MasterStopped, RedundancyChanged, Unserved
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.intact_count import IntactCount
 from feitian_sim.pangu.observer.shortfall import Minimum
@@ -52,6 +52,7 @@ class RiskObserver:
         self._unserved = 0
         self._was_blocked = False
         self._counts = (0, 0)
+        self._missing = 0
         #: Whether any chunk was missing a replica at the last evaluation.
         self.at_risk = False
         self._is_wanted = any(map(sim.facts.wants, (AtRisk, Unserved)))
@@ -101,6 +102,10 @@ class RiskObserver:
         if (degraded, shortfall.critical) != self._counts:
             self._counts = degraded, shortfall.critical
             self._sim.emit(AtRisk(since_ns, *self._counts))
+        if shortfall.missing > self._missing:
+            for missing, chunks in enumerate(shortfall.by_level):
+                self._sim.emit(RedundancyChanged(since_ns, missing, chunks))
+        self._missing = shortfall.missing
         if shortfall.unreadable != self._unserved:
             self._unserved = shortfall.unreadable
             self._sim.emit(Unserved(since_ns, self._unserved))

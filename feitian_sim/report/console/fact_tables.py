@@ -20,7 +20,7 @@ from feitian_sim.report.stored_run import StoredRun, failed, is_routine
 
 #: Kinds of facts that always indicate trouble.
 _TROUBLE = re.compile(
-    r"faults\.started|shennong\.alarm_fired|run\.stalled|pangu\.(wrong_bytes|corruption_found)|hardware\.out_of_memory"
+    r"faults\.started|shennong\.alarm_fired|pangu\.(wrong_bytes|corruption_found)|hardware\.out_of_memory"
     r"|.*_(lost|crashed|failed|dead|damaged|unavailable|expired|rejected|down|offline|absent|stopped|disabled|blocked)"
 )
 #: Fields that are instants, and not durations.

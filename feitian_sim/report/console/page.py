@@ -20,7 +20,7 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.request_bins import binned_kinds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
-from feitian_sim.report.curves import Curves, curves_of, unseen_repairs_ratio
+from feitian_sim.report.curves import Curves, curves_of
 from feitian_sim.report.machine_views import STATES, View, views_of
 from feitian_sim.report.run_data import RunData
 from feitian_sim.report.stored_run import NotRecorded, StoredRun
@@ -28,8 +28,6 @@ from feitian_sim.report.stored_run import NotRecorded, StoredRun
 #: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
 MAX_FACTS = 1_500_000
 MAX_BLOCK_BYTES = 18_000_000
-#: The page warns if at least this share of repairs fell between two samples.
-_UNSEEN_RATIO = 0.1
 _SCRIPTS = ("words", "columns", "facts", "address", "racks", "timebar", "plots", "list", "story", "gate", "main")
 
 
@@ -92,11 +90,6 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
         notices.append("The experiment was interrupted. This run of it is complete.")
     if (runs := len(run.results.digests)) > 1:
         notices.append(f"This page shows one of {runs:,} runs: --run {run.number}. The folder has --run 0 to {runs - 1}.")
-    if (unseen := unseen_repairs_ratio(run)) >= _UNSEEN_RATIO:
-        notices.append(
-            f"{100 * unseen:.0f} % of the repaired chunks were short only between two samples, so the plots do "
-            "not show them as missing. Run it again with a shorter sample_every."
-        )
     if binned_kinds(run.facts):
         notices.append(
             "The batched model records latency histograms, not single requests. The plots of requests show means over "

@@ -43,11 +43,7 @@ def draw(data: RunData, width_in: float, with_baseline: bool = True) -> Drawing 
         axes.yaxis.set_major_locator(FixedLocator(range(len(links))))
         before = ["", *(link.layer for link in links)]
         axes.set_yticklabels(
-            # The fault is labelled by its kind only: it may have many targets.
-            [
-                f"{link.layer if link.layer != before[row] else ''}  {link.what if row else link.what.split()[0]}"
-                for row, link in enumerate(links)
-            ],
+            [f"{link.layer if link.layer != before[row] else ''}  {link.what}" for row, link in enumerate(links)],
             fontsize=6,
         )
         axes.set_ylim(len(links) - 0.4, -0.6)
@@ -90,5 +86,5 @@ def _bar(
 def _caption(links: tuple[Link, ...]) -> str:
     return (
         f"What {links[0].what} did in run 0, from the hardware up to users. Each bar is as long as the state beside it "
-        "lasted. The table of the report has the causes."
+        "lasted. The table of the report has the details."
     )

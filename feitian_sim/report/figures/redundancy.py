@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.figures.throughput import format_runs
+from feitian_sim.report.redundancy_levels import trace_redundancy
 from feitian_sim.report.run_data import RunData
-from feitian_sim.report.series import Floats, Series, held, over_runs
+from feitian_sim.report.series import Series, held_over_runs
 from feitian_sim.report.style import BLUE, DASHED, DOTTED, ORANGE, SOLID, VERMILLION, SeriesStyle, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
@@ -47,13 +47,8 @@ def redundancy_panel(builder: FigureBuilder, data: RunData) -> Panel:
 
 
 def levels(data: RunData) -> tuple[int, ...]:
-    """Return the distinct per-chunk counts of missing replicas seen in any sample, in ascending order."""
-    seen = set()
-    for run in data.runs:
-        columns = run.columns("pangu.redundancy")
-        if columns:
-            seen |= set(columns["missing"][(columns["missing"] > 0) & (columns["chunks"] > 0)].tolist())
-    return tuple(sorted(seen))
+    """Return the distinct per-chunk counts of missing replicas of any run, in ascending order."""
+    return tuple(sorted({level for run in data.runs for level in trace_redundancy(run).chunks}))
 
 
 def caption(data: RunData) -> str:
@@ -76,23 +71,8 @@ def _is_coded(data: RunData) -> bool:
 
 
 def _chunks(data: RunData, level: int) -> Series:
-    times_s = _sample_times(data.runs[0])
-    return over_runs(times_s, [held(*_samples(run, level), times_s) for run in data.runs])
-
-
-def _samples(run: Tables, level: int) -> tuple[Floats, Floats]:
-    columns = run.columns("pangu.redundancy")
-    times_s = _sample_times(run)
-    chunks = np.zeros(len(times_s))
-    if columns:
-        chosen = columns["missing"] == level
-        chunks[np.searchsorted(times_s, columns["time_s"][chosen])] = columns["chunks"][chosen]
-    return times_s, chunks
-
-
-def _sample_times(run: Tables) -> Floats:
-    columns = run.columns("pangu.redundancy")
-    return np.unique(columns["time_s"].astype(np.float64)) if columns else np.zeros(1)
+    runs = [trace_redundancy(run) for run in data.runs]
+    return held_over_runs([(run.times_s, run.chunks.get(level, np.zeros(len(run.times_s)))) for run in runs])
 
 
 def _label(level: int, part: str) -> str:

@@ -6,7 +6,8 @@ from collections.abc import Container, Iterator
 
 from feitian_sim.faults.cluster_names import places, process_name
 from feitian_sim.faults.config import FaultConfig
-from feitian_sim.runtime.lint import Problem, suggestion
+from feitian_sim.kernel.problem import Problem
+from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import roles
 from feitian_sim.scenario.source.schema_walk import branches

@@ -7,13 +7,15 @@ from typing import Any
 
 from feitian_sim.fuxi.ports import JOB_KINDS
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.memory_limits import MemoryLimit, memory_limits
+from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
-from feitian_sim.runtime.lint import Position, Problem, dotted
+from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import changed_keys
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
@@ -195,7 +197,7 @@ def list_driven_loads(scenario: Scenario) -> list[str]:
     ]
 
 
-def left_out(scenario: Scenario, *, is_alone: bool = False) -> tuple[str, ...]:
+def left_out(scenario: Scenario, *, is_alone: bool = False) -> tuple[Diagnostic, ...]:
     """Describe the parts of a scenario that the batched model ignores, in one sentence per category.
 
     ``is_alone``: whether Pangu runs without Fuxi and Shennong, as in an assessment of durability. Only that leaves out
@@ -229,23 +231,26 @@ def left_out(scenario: Scenario, *, is_alone: bool = False) -> tuple[str, ...]:
         "these keys": _ignored_keys(scenario, pangu, has_loads=has_loads, has_nuwa="nuwa" in beside),
     }
     return tuple(
-        f"the batched model leaves out {what}: {', '.join(dict.fromkeys(map(str, found)))}"
+        create_warning(
+            "batched-left-out", f"the batched model leaves out {what}: {', '.join(dict.fromkeys(map(str, found)))}"
+        )
         for what, found in parts.items()
         if found
     )
 
 
-def describe_differences(scenario: Scenario) -> tuple[str, ...]:
+def describe_differences(scenario: Scenario) -> tuple[Diagnostic, ...]:
     """Warn of features in use whose results differ from the explicit model's by design; sizes from ``make accuracy``."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
     kinds = {load.kind for load in simulated_loads(scenario).values()}
     if scenario.pangu.code is None or scenario.pangu.codes_on_write or "write" not in kinds:
         return ()
-    return (
+    message = (
         "the batched model cannot write replicas and code them later, so it codes each write at once and stripes it "
         "over all pieces, which changes its latency, traffic and space: set pangu.coding.on_write: true if your system "
-        "does that, or else use pangu.model: explicit",
+        "does that, or else use pangu.model: explicit"
     )
+    return (create_warning("batched-coding", message),)
 
 
 def _ignored_keys(scenario: Scenario, pangu: PanguConfig, *, has_loads: bool, has_nuwa: bool) -> list[str]:

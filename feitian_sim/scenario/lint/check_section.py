@@ -9,7 +9,7 @@ from feitian_sim.checking.config import BudgetConfig
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.runtime.lint import Problem
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario

@@ -16,6 +16,7 @@ from feitian_sim.hardware.disk.models import DiskConfig
 from feitian_sim.hardware.network.config import TreeNetwork
 from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.hardware.variation import MAX_EXACT_EPISODES, VariationConfig
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kuafu import ClientPolicyConfig, KuafuConfig
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_trace_config import BlockTraceLoad
@@ -23,7 +24,6 @@ from feitian_sim.pangu.loads.config import AppendLoad, ClientLoad, MixLoad, Read
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.pangu.scrub_load import MAX_SHARE, compute_scrub_share
 from feitian_sim.replog.config import ReplogConfig
-from feitian_sim.runtime.lint import Problem
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 from feitian_sim.runtime.packages.config import SpreadConfig
 from feitian_sim.scenario.load_kinds import KINDS

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.hardware.location import Location, select_client_machines
-from feitian_sim.runtime.lint import KeyPath, Problem
+from feitian_sim.kernel.problem import Problem
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import bare_machines, machines_added_later
 

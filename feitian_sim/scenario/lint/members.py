@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from feitian_sim.faults.cluster_names import machine_of, places
 from feitian_sim.faults.targets import unknown
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import NUWA_ROLE, roles
 

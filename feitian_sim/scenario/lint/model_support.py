@@ -6,13 +6,13 @@ from collections.abc import Iterator
 
 from feitian_sim.fuxi.ports import JOB_KINDS
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.runtime.lint import KeyPath, Problem, dotted
+from feitian_sim.kernel.problem import Problem
+from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.lint.batched_limits import list_simulated, list_simulated_faults, simulates_role
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.roles import MASTER_ROLE
-from feitian_sim.shennong.metric_catalogue import list_unbatched
 from feitian_sim.workloads.custom import is_controller
 
 
@@ -66,8 +66,10 @@ def check_plannable(scenario: Scenario) -> None:
 def list_controller_limits(scenario: Scenario) -> dict[str, str]:
     """Return an error message for each command, gauge and kind of fact that the models cannot give a controller."""
     batched = list_batched(scenario)
-    if not batched:
+    if not batched or not any(map(is_controller, scenario.load)):
         return {}
+    from feitian_sim.shennong.metric_catalogue import list_unbatched
+
     reasons = dict.fromkeys(list_unbatched(scenario.load_kinds), "the batched models do not measure it here:")
     if "pangu" in batched:
         reasons["set_replicas"] = "Pangu's batched model has no further copies for readers:"

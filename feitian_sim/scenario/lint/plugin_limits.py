@@ -5,11 +5,11 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Iterable, Iterator
 
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.policy import is_vectorised
-from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.components import list_replaced
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario

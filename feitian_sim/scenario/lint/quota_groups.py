@@ -18,7 +18,8 @@ from feitian_sim.fuxi.lint import (
 )
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.quota import DEFAULT, QuotaGroupConfig, apply_share
-from feitian_sim.runtime.lint import KeyPath, Problem, shortened
+from feitian_sim.kernel.problem import Problem
+from feitian_sim.runtime.lint import KeyPath, shortened
 from feitian_sim.scenario.partial_scenario import PartialScenario
 
 

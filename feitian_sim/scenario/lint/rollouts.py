@@ -9,8 +9,9 @@ from pydantic import ValidationError
 from feitian_sim.dayu.config import PackageConfig
 from feitian_sim.dayu.plan import Batch, PlanRejected
 from feitian_sim.dayu.ports import PACKAGE
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath, Problem, dotted, suggestion
+from feitian_sim.runtime.lint import KeyPath, dotted, suggestion
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, planned

@@ -20,10 +20,11 @@ from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Metric, kind_of, without_kind
 from feitian_sim.kernel.number_format import counted
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left, removed_servers
 from feitian_sim.pangu.spread_lint import rule_of, wants_racks, widest_group
-from feitian_sim.runtime.lint import KeyPath, LintRule, Problem, shortened
+from feitian_sim.runtime.lint import KeyPath, LintRule, shortened
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.custom_items import instantiate_for_lint, requests_are_generators, spares_exist
 from feitian_sim.scenario.expectations import parse_expectation

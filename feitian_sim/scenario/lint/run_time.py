@@ -9,9 +9,10 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
-from feitian_sim.runtime.lint import KeyPath, Problem, dotted
+from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads

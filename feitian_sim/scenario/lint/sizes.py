@@ -14,12 +14,13 @@ import numpy as np
 
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.metric import Floats
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
 from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
-from feitian_sim.runtime.lint import KeyPath, Problem
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario

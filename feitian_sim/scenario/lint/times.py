@@ -11,8 +11,9 @@ from typing import Any
 from pydantic import BaseModel, PlainSerializer
 from pydantic.fields import FieldInfo
 
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import MICROSECOND, format_duration
-from feitian_sim.runtime.lint import KeyPath, Problem
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.source.schema_walk import annotation_of, branches
 

@@ -24,6 +24,7 @@ from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel import SECOND, Fact, FactTables, ScenarioError, Simulation, no_collection
 from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
 from feitian_sim.kernel.units import YEAR
@@ -41,6 +42,7 @@ from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.batched.table.weights import choose_weight
+from feitian_sim.pangu.batched.usage_monitor import UsageMonitor
 from feitian_sim.pangu.loads.batched.disk_latencies import DiskLatencies
 from feitian_sim.pangu.loads.batched.mean_load import MeanLoad
 from feitian_sim.pangu.loads.batched.request_hardware import demands
@@ -244,7 +246,9 @@ class BatchedRuns:
             self.requests = Requests(self.datacenter, cell, self.layout, *given, find, self._capacity_check)
         sim.probes.append(self._capacity_check.sample)
         observer = Observer(sim, cell, self._config, self.layout.chunks)
+        usage = UsageMonitor(self.datacenter, cell)
         if self.requests is not None:
+            self.requests.hardware.on_served = usage.sample_requests
             observer.client_bytes = self.requests.hardware.carried_bytes
             RequestProgress(sim, self.requests.hardware, {name: load.kind for name, load in self._loads.items()})
             self.utilization = self.requests.utilization
@@ -264,45 +268,53 @@ class BatchedRuns:
                 self._disk_latencies = DiskLatencies(self.datacenter, cell, self.requests, scenario.shennong.inspect)
         return cell
 
-    def list_warnings(self) -> Iterator[str]:
+    def list_warnings(self) -> Iterator[Diagnostic]:
         """At the end of the :meth:`observed` run, yield what it has met that this model does not represent."""
         cell = self._observed
         yield from self.requests.warnings if self.requests else ()
         yield from self._disk_latencies.list_warnings() if self._disk_latencies else ()
         if cell.had_no_quorum:
-            yield (
+            yield create_warning(
+                "batched-quorum-lost",
                 "a majority of Pangu's masters was down, cut off or without its log, which stops repairs and lookups; "
-                "the batched model's master is always available. Use pangu.model: explicit, or raise pangu.masters"
+                "the batched model's master is always available. Use pangu.model: explicit, or raise pangu.masters",
             )
         if len(cell.table.arrays.weights) and cell.was_near_loss:
-            yield (
+            yield create_warning(
+                "weighted-loss",
                 "a disk was lost while some chunks could not lose another piece, and the rows of the table are weighted: "
                 "a small loss can be missed, and one that is seen can be too large. Use `feitian durability`, or raise "
-                "pangu.max_pieces"
+                "pangu.max_pieces",
             )
         if cell.jobs is None or cell.files is None:
             return
         streams = cell.jobs.streams
         if streams.late_ns > _MAX_LATE_RATIO * streams.total_ns:
-            yield (
+            yield create_warning(
+                "batched-ticks",
                 f"{streams.late_ns / streams.total_ns:.0%} of the jobs' transfer time is an error of the batched model, "
-                "whose ticks are longer than many of their reads: use larger files, or the explicit models"
+                "whose ticks are longer than many of their reads: use larger files, or the explicit models",
             )
         copying_ns = cell.scheduler.active_ns
         lead_ns = self._config.typical_dispatch_ns
         if streams.total_ns and 0 < _MAX_LEAD_RATIO * copying_ns < lead_ns:
-            yield (
+            yield create_warning(
+                "batched-dispatch",
                 f"repairs or moves ran for only {copying_ns / SECOND:.3g} s, which can be off by "
                 f"{lead_ns / SECOND:.3g} s: in the batched model, a copy competes with jobs before its dispatch cost, "
-                "not after it. Use the explicit models"
+                "not after it. Use the explicit models",
             )
         if cell.files.has_written and self._config.code is not None and not self._config.codes_on_write:
-            yield (
+            yield create_warning(
+                "batched-job-coding",
                 "jobs write their files as replicas, but the batched model stores them as stripes at once, without the "
-                "traffic of coding them later: set pangu.coding.on_write: true, or use the explicit models"
+                "traffic of coding them later: set pangu.coding.on_write: true, or use the explicit models",
             )
         if self._config.page_cache:
-            yield "the reads of jobs bypass pangu.page_cache in the batched model: use the explicit models if they hit it"
+            yield create_warning(
+                "batched-job-cache",
+                "the reads of jobs bypass pangu.page_cache in the batched model: use the explicit models if they hit it",
+            )
 
     def find_shortfalls(self, tables: Tables) -> Iterator[Shortfall]:
         """Check the :meth:`observed` run at its end, and yield where its rows or its requests do not support a metric."""

@@ -52,9 +52,19 @@ class Inspections:
             self._emit_names(nuwa)
         for notify in context.at_inspection:
             notify()
-        for _, (subject, problem, is_met, machines, backlog, progress) in context.inspect_health():
-            if machines:
-                context.sim.emit(HealthStatus(subject, problem, is_met, " ".join(machines), backlog, progress))
+        for _, condition in context.inspect_health():
+            if condition.machines:
+                machines = " ".join(condition.machines)
+                context.sim.emit(
+                    HealthStatus(
+                        condition.subject,
+                        condition.problem,
+                        condition.is_met,
+                        machines,
+                        condition.backlog,
+                        condition.progress,
+                    )
+                )
         self._emit_cost()
         context.sim.emit(Inspected(self._end_ns))
 

@@ -11,6 +11,7 @@ import numpy as np
 
 from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.columns import peek
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.kernel.request_bins import binned_kinds, request_count, weights, with_bins
@@ -34,13 +35,14 @@ _LATE_SHARE = 0.9
 
 def load_warnings(
     loads: Sequence[Any], load_kinds: Sequence[LoadKind], facts: FactTables, tables: Tables
-) -> Iterator[str]:
+) -> Iterator[Diagnostic]:
     """Yield warnings for a full cluster, for loads that completed no request, and for drops at ``max_in_flight``."""
     if full := tables.columns("pangu.cluster_full"):
-        yield (
+        yield create_warning(
+            "cluster-full",
             f"the cluster filled up after {format_seconds(full['time_s'][0])}: {full['full'][0]} of {full['servers'][0]} "
             "chunk servers had no room for a chunk, so writes waited or failed; raise cluster.machine.disk.capacity, "
-            "add machines, or write less"
+            "add machines, or write less",
         )
     dropped = dropped_arrivals(tables)
     kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
@@ -51,13 +53,15 @@ def load_warnings(
         if getattr(load, "kind", "") not in disruptive and not is_controller(load) and start_s < tables.duration_s:
             errors = _errors(load, name, kinds, tables)
             if errors is not None and (reason := _reason(load, name, errors, tables)):
-                yield f"load {name} completed nothing: {reason}"
+                yield create_warning("load-completed-nothing", f"load {name} completed nothing: {reason}", subject=name)
         yield from _warn_of_missed_curve(load, name, tables)
         late = int(tables.total("workloads.mix_dropped", "rows", load=name, reason=AFTER_THE_END))
         if late and late > _LATE_SHARE * tables.lookup("workloads.mix_read", "load", "rows")[name]:
-            yield (
+            yield create_warning(
+                "trace-after-the-end",
                 f"load {name}: {late:,} rows, nearly all of its trace, come {AFTER_THE_END}: raise duration, "
-                "choose a part with window or limit, or check that the earliest timestamp is right"
+                "choose a part with window or limit, or check that the earliest timestamp is right",
+                subject=name,
             )
         if own := rows(dropped, load=name):
             at_limit = np.char.endswith(own["reason"].astype(str), "were in flight")
@@ -65,17 +69,23 @@ def load_warnings(
                 remedy = (
                     "raise its max_in_flight, or lower its rate" if hasattr(load, "max_in_flight") else "lower its rate"
                 )
-                yield (
+                yield create_warning(
+                    "arrivals-dropped",
                     f"load {name} dropped {count:,} of its arrivals because {own['reason'][at_limit][0]}, so its "
-                    f"latencies are too low: {remedy}"
+                    f"latencies are too low: {remedy}",
+                    subject=name,
                 )
             early = own["reason"][np.char.startswith(own["reason"].astype(str), FILES_NOT_READY)]
             if len(early):
                 remedy = ": raise its warm" if early[-1] == FILES_NOT_READY else ""
-                yield f"load {name} dropped {len(early):,} of its arrivals because {early[-1]}{remedy}"
+                yield create_warning(
+                    "arrivals-too-early",
+                    f"load {name} dropped {len(early):,} of its arrivals because {early[-1]}{remedy}",
+                    subject=name,
+                )
 
 
-def _warn_of_missed_curve(load: Any, name: str, tables: Tables) -> Iterator[str]:
+def _warn_of_missed_curve(load: Any, name: str, tables: Tables) -> Iterator[Diagnostic]:
     """Yield a warning if a spike or a stage was due while the load was still preparing or waiting for its service."""
     started_s = tables.lookup("workloads.curve_started", "load", "time_s").get(name)
     if started_s is None:
@@ -88,9 +98,11 @@ def _warn_of_missed_curve(load: Any, name: str, tables: Tables) -> Iterator[str]
     # A stage at the start only sets the initial rate.
     due_ns |= {f"stages[{index}]": stage.at for index, stage in enumerate(load.stages) if stage.at > load.start}
     if missed := [key for key, time_ns in due_ns.items() if time_ns < round(started_s * SECOND)]:
-        yield (
+        yield create_warning(
+            "load-started-late",
             f"load {name} started only at {format_seconds(started_s)}, when it and its service were ready, and so missed "
-            f"all or part of {', '.join(missed)}: raise at, which counts from the start of the run"
+            f"all or part of {', '.join(missed)}: raise at, which counts from the start of the run",
+            subject=name,
         )
 
 

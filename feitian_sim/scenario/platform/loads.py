@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, resolved
 from feitian_sim.scenario.lint.loads import load_names
@@ -39,13 +40,15 @@ def set_up(
     return running
 
 
-def warn_of_missing_facts(loads: Sequence[RunningLoad]) -> Iterator[str]:
+def warn_of_missing_facts(loads: Sequence[RunningLoad]) -> Iterator[Diagnostic]:
     """After a batched run, yield a warning for each kind of fact that a controller has followed in vain."""
     for load in loads:
         for kind in getattr(load, "missing_facts", ()):
-            yield (
+            yield create_warning(
+                "facts-missing",
                 f"a controller follows {kind}, but the run had no such fact. The batched models emit fewer kinds of "
-                "facts: check a small copy of the scenario with the explicit models"
+                "facts: check a small copy of the scenario with the explicit models",
+                subject=kind,
             )
 
 

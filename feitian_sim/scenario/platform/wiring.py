@@ -12,7 +12,7 @@ import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from feitian_sim.authority import Authorizer, CredentialIssuer
@@ -41,12 +41,12 @@ from feitian_sim.kernel import (
 )
 from feitian_sim.kernel.causes import CausalSimulation, Causes
 from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning, format_warnings, sort_diagnostics
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
 from feitian_sim.kernel.metric import Tables, measure, measure_kinds
 from feitian_sim.kernel.plugin_metrics import list_plugin_metrics
-from feitian_sim.kernel.shortfall import Refined, Shortfall, drop_withheld, format_warnings, read_shortfalls
-from feitian_sim.kernel.stalled import format_text
+from feitian_sim.kernel.shortfall import Refined, Shortfall, drop_withheld, read_shortfalls
 from feitian_sim.kernel.unfinished import Violated
 from feitian_sim.kuafu import NameResolver
 from feitian_sim.kuafu.rpc import Kuafu
@@ -55,8 +55,10 @@ from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.runtime.health import Degraded
-from feitian_sim.runtime.subsystem import LoadKind, Subsystem, building_order, resolved
+from feitian_sim.runtime.health import diagnose_conditions
+from feitian_sim.runtime.limitations import GENERAL, diagnose_limitations
+from feitian_sim.runtime.measured_run import MeasuredRun
+from feitian_sim.runtime.subsystem import building_order, resolved
 from feitian_sim.scenario.components import DEFAULT, create_replacements, list_components, list_replaced
 from feitian_sim.scenario.custom_items import instantiate
 from feitian_sim.scenario.custom_load_code import LoadCode
@@ -72,10 +74,11 @@ from feitian_sim.scenario.lint.batched_limits import (
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.lint.model_support import check_support, list_batched, list_controller_limits
 from feitian_sim.scenario.load import Loaded
-from feitian_sim.scenario.load_kinds import KINDS, load_kinds
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.load_kinds import load_kinds
+from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform import loads as workloads
+from feitian_sim.scenario.platform.diagnostics import diagnose_recovery, diagnose_sample
 from feitian_sim.scenario.platform.early_stop import early_stop_for
 from feitian_sim.scenario.platform.inspection import Inspections
 from feitian_sim.scenario.platform.load_warnings import load_warnings
@@ -90,7 +93,6 @@ from feitian_sim.scenario.platform.warmup import (
 )
 from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import bare_machines, list_spares, machines_added_later, roles
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.custom import is_controller
 
 if TYPE_CHECKING:
@@ -102,7 +104,7 @@ if TYPE_CHECKING:
 _EVENTS_PER_INSTANT, _EVENTS_PER_ACTOR = 1_000_000, 100
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class RunResult:
     """The results of a run in memory."""
 
@@ -110,35 +112,44 @@ class RunResult:
     tables: Tables
     digest: str
     event_digest: str
-    subsystems: tuple[Subsystem, ...] = SUBSYSTEMS
+    loaded: Loaded
     #: Why it ended before its time; empty if it did not.
     ended_because: str = ""
-    #: The parts of the scenario that had no effect, in sentences.
-    left_out: tuple[str, ...] = ()
-    #: The configurations of the loads that ran.
-    loads: Sequence[Any] = ()
-    #: The general kinds of load, and those of the subsystems that the scenario uses.
-    load_kinds: tuple[LoadKind, ...] = KINDS
+    #: The parts of the scenario that had no effect.
+    left_out: tuple[Diagnostic, ...] = ()
+    #: The conditions of health that were not met at the end.
+    health: tuple[Diagnostic, ...] = ()
     #: The violation that stopped the run, if any.
     violation: InvariantError | None = None
 
-    @property
-    def warnings(self) -> tuple[str, ...]:
-        """Warnings for the user: why the run ended early, stalled work, idle loads and ineffective faults."""
-        early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
+    @cached_property
+    def diagnostics(self) -> tuple[Diagnostic, ...]:
+        """What the reader of this run's results must know, the most important first."""
         if self.violation is not None:
             # Work that the violation cut short is no reason for a warning.
             return self.left_out
-        of_loads = load_warnings(self.loads, self.load_kinds, self.facts, self.tables)
-        return (
-            *format_warnings(self.tables),
-            *self.left_out,
-            *filter(None, [early]),
-            *format_text(self.tables),
-            *of_loads,
-            *(text for subsystem in self.subsystems for text in resolved(subsystem.run_warnings)(self.tables)),
-            *ineffective_faults(self.tables),
-        )
+        return sort_diagnostics(self._diagnose())
+
+    def _diagnose(self) -> Iterator[Diagnostic]:
+        scenario = self.loaded.scenario
+        tables = self.tables
+        run = MeasuredRun(scenario=scenario, values=self.metrics, tables=tables, create_policy=self.loaded.create_policy)
+        yield from diagnose_sample(tables)
+        yield from self.left_out
+        if self.ended_because:
+            yield create_warning("ended-early", f"the run ended after {tables.duration_s:.0f} s: {self.ended_because}")
+        yield from self.health
+        yield from diagnose_recovery(scenario, self.facts, tables)
+        for subsystem in scenario.measured:
+            yield from resolved(subsystem.diagnose)(run)
+        yield from load_warnings(scenario.load, load_kinds(scenario.used), self.facts, tables)
+        yield from ineffective_faults(tables)
+        yield from diagnose_limitations(run, GENERAL)
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """The text of the warnings among :attr:`diagnostics`."""
+        return format_warnings(self.diagnostics)
 
     @property
     def shortfalls(self) -> tuple[Shortfall, ...]:
@@ -146,9 +157,14 @@ class RunResult:
         return read_shortfalls(self.tables)
 
     @property
+    def library(self) -> MetricTable:
+        """The built-in metrics that apply to the run."""
+        return library(self.loaded.scenario.measured, load_kinds(self.loaded.scenario.used))
+
+    @cached_property
     def metrics(self) -> dict[str, float]:
         """The value of every measurable metric that is not withheld, both overall and per kind of machine or fault."""
-        metrics = [*library(self.subsystems, self.load_kinds), *list_plugin_metrics(self.tables)]
+        metrics = [*self.library, *list_plugin_metrics(self.tables)]
         return drop_withheld(measure(metrics, self.tables) | measure_kinds(metrics, self.tables), self.shortfalls)
 
 
@@ -201,8 +217,8 @@ class Platform:
 
     #: The layout, the clients and the checks of batched Pangu; None in the explicit model.
     batched: BatchedRuns | None = None
-    #: The parts of the scenario that have no effect, in sentences.
-    left_out: tuple[str, ...] = ()
+    #: The parts of the scenario that have no effect.
+    left_out: tuple[Diagnostic, ...] = ()
     # The number of events after which the heap is next moved into huge pages.
     _huge_pages_at = EVENTS_BETWEEN
     _has_reported_unfinished = False
@@ -495,36 +511,22 @@ class Platform:
             tables.warmup_s = detect_warmup_s(tables, scenario.warmup / SECOND)
             if self._utilization is not None and tables.warmup_s > scenario.warmup / SECOND:
                 self._utilization.emit_since(round(tables.warmup_s * SECOND))
-        for problem in self._find_degraded(tables) if violation is None else ():
-            self.sim.emit(problem)
+        health = tuple(diagnose_conditions(self.context.inspect_health())) if violation is None else ()
         for shortfall in self.batched.find_shortfalls(tables) if self.batched and violation is None else ():
             self.sim.emit(shortfall)
-        for subsystem in scenario.used:
-            if subsystem.stalled is not None:
-                for found in resolved(subsystem.stalled)(tables):
-                    self.sim.emit(found)
         for trigger in trigger_facts(scenario.load, tables):
             self.sim.emit(trigger)
-        digests = self.sim.facts.digest(), self.sim.event_digest()
-        kinds = load_kinds(scenario.used)
         return RunResult(
-            self.facts,
-            tables,
-            *digests,
-            scenario.measured,
-            self.sim.ended_because,
-            self.left_out,
-            scenario.load,
-            kinds,
-            violation,
+            facts=self.facts,
+            tables=tables,
+            digest=self.sim.facts.digest(),
+            event_digest=self.sim.event_digest(),
+            loaded=self._loaded,
+            ended_because=self.sim.ended_because,
+            left_out=self.left_out,
+            health=health,
+            violation=violation,
         )
-
-    def _find_degraded(self, tables: Tables) -> Iterator[Degraded]:
-        """Yield what is not healthy at the end of the run, the highest layer first."""
-        unmet = [(part, condition) for part, condition in self.context.inspect_health() if not condition.is_met]
-        for subsystem in reversed(self._loaded.scenario.used):
-            yield from resolved(subsystem.degraded)(tables)
-            yield from (Degraded(part, *condition[:2]) for part, condition in unmet if part == subsystem.name)
 
     def _report_violation(self, error: InvariantError) -> None:
         """Emit the violation and the operations that it cut short. No probe runs: a model may be half updated."""
@@ -592,7 +594,8 @@ class Platform:
             self.left_out += tuple(workloads.warn_of_missing_facts(self.loads))
         for kind, part in list_replaced(scenario, self._loaded.policies):
             if not sim.plugins.created[kind.base]:
-                self.left_out += (f"{part.reference} had no effect: nothing in this run needed a {kind.name}",)
+                message = f"{part.reference} had no effect: nothing in this run needed a {kind.name}"
+                self.left_out += (create_warning("component-unused", message, subject=kind.name),)
         wrong = [message for load in self.loads for message in load.check()]
         if wrong:
             raise InvariantError("; ".join(wrong))

@@ -10,8 +10,9 @@ import os
 from pathlib import Path
 
 from feitian_sim.kernel.data_files import is_within
+from feitian_sim.kernel.problem import DICT_NAME, Problem
 from feitian_sim.kernel.value_errors import describe
-from feitian_sim.runtime.lint import DICT_NAME, Problem, ScenarioProblems
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.model import platform_model
 from feitian_sim.scenario.source.in_memory import InMemory, Origin
 from feitian_sim.scenario.source.layers import apply_layer

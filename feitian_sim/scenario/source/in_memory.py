@@ -6,7 +6,8 @@ import json
 from dataclasses import dataclass
 from pathlib import Path
 
-from feitian_sim.runtime.lint import DICT_NAME, Position, dotted
+from feitian_sim.kernel.problem import DICT_NAME, Position
+from feitian_sim.runtime.lint import dotted
 from feitian_sim.scenario.source.yaml_nodes import Source, index_values
 
 

@@ -9,7 +9,8 @@ from typing import Any, get_args
 from pydantic import BaseModel
 
 from feitian_sim.kernel.merge import KIND, PRESET, MergeSchema, merge
-from feitian_sim.runtime.lint import KeyPath, Position
+from feitian_sim.kernel.problem import Position
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.scenario.source.schema_walk import Branch, branches, field_names, inner
 from feitian_sim.scenario.source.yaml_nodes import Source, index_values
 

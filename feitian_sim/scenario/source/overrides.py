@@ -18,8 +18,9 @@ from typing import Any
 from pydantic import BaseModel
 
 from feitian_sim.kernel.merge import KIND, PRESET, REPLACE, mark_replacement, merge
+from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.value_errors import describe
-from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
 from feitian_sim.scenario.source.layers import KeySchema, apply_layer
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.yaml_nodes import Source, index_values

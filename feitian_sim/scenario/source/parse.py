@@ -18,9 +18,10 @@ from ruamel.yaml.error import MarkedYAMLError, YAMLError
 from ruamel.yaml.nodes import Node
 from ruamel.yaml.reader import ReaderError
 
+from feitian_sim.kernel.problem import Position, Problem
 from feitian_sim.kernel.shipped_files import names_like
 from feitian_sim.kernel.value_errors import describe
-from feitian_sim.runtime.lint import Position, Problem, nearest
+from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario.source.yaml_nodes import MAX_DEPTH, Source, Walk, mark, rejected
 
 #: A scenario is written by people; a larger file is a mistake.

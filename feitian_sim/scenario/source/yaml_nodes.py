@@ -12,7 +12,8 @@ from typing import Any
 
 from ruamel.yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted
+from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.runtime.lint import KeyPath, ScenarioProblems, dotted
 
 #: Values after aliases are expanded.
 MAX_VALUES = 100_000

@@ -4,35 +4,33 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-import numpy as np
-
-from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import counted
+from feitian_sim.runtime.decisions import Action, iterate_facts
 
 #: More scaling steps of one application than this are summarized.
 _MAX_STEPS = 6
 
 
-def describe_decisions(tables: Tables) -> Iterator[str]:
-    """Yield a sentence for each application that was scaled, and for each release that was rolled back."""
+def describe_decisions(tables: Tables) -> Iterator[Action]:
+    """Yield the scaling steps of each application, and each release that was rolled back."""
     for application in dict.fromkeys(tables.column("ace.scaled", "application").tolist()):
-        yield _describe_scaling(tables, application)
-    if releases := rows(tables.columns("ace.release_ended"), outcome="rolled-back"):
-        columns = (releases[name].tolist() for name in ("application", "version", "time_s", "reason"))
-        for application, version, time_s, reason in zip(*columns, strict=True):
-            yield f"{application} rolled back version {version} at {format_seconds(time_s)}: {reason}"
+        yield from _describe_scaling(tables, application)
+    for release in iterate_facts(tables, "ace.release_ended", outcome="rolled-back"):
+        text = f"rolls back version {release.version} of {release.application}: {release.reason}"
+        yield Action(text, release.time_s, release.time_s)
 
 
-def _describe_scaling(tables: Tables, application: str) -> str:
-    scaled = rows(tables.columns("ace.scaled"), application=application)
-    before = scaled["before"]
-    after = scaled["after"]
-    steps = [f"{count:,} at {format_seconds(time_s)}" for count, time_s in zip(after, scaled["time_s"], strict=True)]
-    opening = f"{application} scaled its desired instances from {before[0]:,}"
+def _describe_scaling(tables: Tables, application: str) -> Iterator[Action]:
+    steps = list(iterate_facts(tables, "ace.scaled", application=application))
     if len(steps) <= _MAX_STEPS:
-        return f"{opening} to {', '.join(steps)}"
-    steps_up = int(np.count_nonzero(after > before))
-    return (
-        f"{opening} in {len(steps):,} steps ({steps_up:,} up): first to {steps[0]}, "
-        f"highest to {steps[int(after.argmax())]}, last to {steps[-1]}"
+        for step in steps:
+            text = f"scales {application} from {step.before:,} to {counted(step.after, 'instance')}"
+            yield Action(text, step.time_s, step.time_s)
+        return
+    peak = max(steps[0].before, *(step.after for step in steps))
+    text = (
+        f"scales {application} from {steps[0].before:,} to {counted(steps[-1].after, 'instance')} "
+        f"in {len(steps):,} steps, with a peak of {peak:,}"
     )
+    yield Action(text, steps[0].time_s, steps[-1].time_s)

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, suggestion
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, suggestion
 from feitian_sim.services.ace.config import AceConfig, ApplicationConfig
 from feitian_sim.services.ace.loads.config import WebLoad
 from feitian_sim.services.ace.pages import GetObjectStep, ReadRowStep, TransactionStep, WriteRowStep

@@ -7,23 +7,18 @@ from collections.abc import Iterator
 
 import numpy as np
 
+from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.incident import Incident, Span, waves
 from feitian_sim.kernel.intervals import lengths, longest_pause
-from feitian_sim.kernel.metric import (
-    AtLeast,
-    Durations,
-    Floats,
-    Measured,
-    Metric,
-    Tables,
-    count,
-    ratio,
-    rows,
-)
+from feitian_sim.kernel.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, ratio, rows
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
-from feitian_sim.runtime.incident import Incident, Span, waves
-from feitian_sim.runtime.limitations import Limitation, MeasuredRun
+from feitian_sim.runtime.health import diagnose_stalls
+from feitian_sim.runtime.limitations import Limitation, diagnose_limitations
+from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
+from feitian_sim.services.ace.config import AceConfig
+from feitian_sim.services.ace.stalls import stalled
 
 _PAGE, _REQUESTED, _SERVING = "ace.page", "ace.instance_requested", "ace.instance_serving"
 #: Number of evenly spaced instants at which instances are counted: each lifetime is exact to 0.01 % of the run.
@@ -244,12 +239,12 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
     """Yield ACE's spans for an incident timeline: periods in which routers retried requests."""
     pages = incident.after("ace.page")
     if pages and (retried := pages["tries"] > 1).any():
-        cause = f"{counted(int(retried.sum()), 'page')} sent to another instance"
-        yield from waves("retries", pages["start_s"][retried], pages["time_s"][retried], lambda _: cause, max_waves=1)
+        event = f"sends {counted(int(retried.sum()), 'request')} to another instance"
+        yield from waves("retries", pages["start_s"][retried], pages["time_s"][retried], lambda _: event, max_waves=1)
 
 
 def _has_scaled_out(run: MeasuredRun) -> bool:
-    applications = run.scenario.ace.applications
+    applications = run.config(AceConfig).applications
     scales = any(application.scale is not None and application.scale.cpu is not None for application in applications)
     return scales and run.value("ace.instances_count.max") > sum(application.instances for application in applications)
 
@@ -258,8 +253,14 @@ LIMITATIONS = (
     Limitation(
         "autoscaler-lag",
         "ace.instances_count.* ace.page_latency_s.* ace.errors_ratio",
-        "scale-out is faster than in Kubernetes, whose autoscaler sees a pod's CPU only after a lag",
+        "Kubernetes would add instances later: its autoscaler sees their CPU use only after a delay",
         _has_scaled_out,
         factor=3,
     ),
 )
+
+
+def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
+    """Yield stalled applications and limitations."""
+    yield from diagnose_stalls(run, stalled(run.tables))
+    yield from diagnose_limitations(run, LIMITATIONS)

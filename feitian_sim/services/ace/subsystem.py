@@ -6,19 +6,18 @@ from collections.abc import Iterator
 from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
-from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import ComponentKind, LoadKind, Number, Subsystem, one_per_rack
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 
 
-def _advise_on_instances(scenario: Any) -> Iterator[Remedy]:
+def _list_instance_keys(scenario: Any) -> Iterator[str]:
     for application in scenario.ace.applications:
-        yield Remedy("raise", "ace.applications.scale.max" if application.scale else "ace.applications.instances")
+        yield "ace.applications.scale.max" if application.scale else "ace.applications.instances"
 
 
-def _advise_on_threads(scenario: Any) -> Iterator[Remedy]:
-    yield Remedy("raise", "ace.applications.threads")
-    yield from _advise_on_instances(scenario)
+def _list_thread_keys(scenario: Any) -> Iterator[str]:
+    yield "ace.applications.threads"
+    yield from _list_instance_keys(scenario)
 
 
 ACE = Subsystem(
@@ -47,8 +46,10 @@ ACE = Subsystem(
         ),
     ),
     resources=(
-        ResourceType("ace_vcpu", "app vCPUs", "ace.applications.instances", advise=_advise_on_instances),
-        ResourceType("application", "app threads", "ace.applications.threads", meter="slots", advise=_advise_on_threads),
+        ResourceType("ace_vcpu", "app vCPUs", "ace.applications.instances", find_keys=_list_instance_keys),
+        ResourceType(
+            "application", "app threads", "ace.applications.threads", meter="slots", find_keys=_list_thread_keys
+        ),
     ),
     load_limits="feitian_sim.services.ace.load_limits:LOAD_LIMITS",
     components=(
@@ -57,7 +58,7 @@ ACE = Subsystem(
         ComponentKind("page_handler", "feitian_sim.services.ace.page_steps:PageHandler"),
     ),
     metrics="feitian_sim.services.ace.metrics:METRICS",
-    limitations="feitian_sim.services.ace.metrics:LIMITATIONS",
+    diagnose="feitian_sim.services.ace.metrics:diagnose",
     load_metrics="ace.page_latency_s ace.goodput_per_s ace.errors_ratio",
     loads=(
         LoadKind(
@@ -72,9 +73,9 @@ ACE = Subsystem(
     error_codes="feitian_sim.services.ace.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.ace.messages:error_codes_in",
     health=lambda cell: cell.inspect_health(),
-    stalled="feitian_sim.services.ace.stalls:stalled",
     timeline="feitian_sim.services.ace.metrics:incident_spans",
     decisions="feitian_sim.services.ace.decisions:describe_decisions",
+    title="ACE (web hosting)",
     build="feitian_sim.services.ace.wiring:build",
     invariants="feitian_sim.services.ace.invariants:invariants",
 )

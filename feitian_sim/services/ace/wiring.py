@@ -141,7 +141,12 @@ class AceCell:
         """No application has lost capacity: instances that are added or replaced on purpose do not count (AC10)."""
         for term in filter(None, [server.term for server in self.controls]):
             for name, reconciler in term.reconcilers.items():
-                yield Condition(f"application {name}", "has too few healthy instances", reconciler.has_capacity)
+                yield Condition(
+                    f"application {name}",
+                    "has too few healthy instances",
+                    reconciler.has_capacity,
+                    code="too-few-instances",
+                )
 
     def _emit_unfinished(self) -> None:
         """Emit, for checkers, work in progress. Any server can hold it up, as a router that finds no instance does."""

@@ -6,22 +6,22 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.phrases import format_list, format_period
-from feitian_sim.runtime.decisions import iterate_facts
+from feitian_sim.kernel.phrases import format_list
+from feitian_sim.runtime.decisions import Action, iterate_facts
 
 #: By the reason of a placement.
 _ACTIONS = {
-    "host-lost": "rescheduled {instances} of lost hosts",
-    "ended": "rescheduled {instances} that had gone down",
-    "moved": "moved {instances}",
+    "host-lost": "reschedules {instances} of lost hosts",
+    "ended": "reschedules {instances} that had gone down",
+    "moved": "moves {instances}",
 }
 
 
-def describe_decisions(tables: Tables) -> Iterator[str]:
-    """Yield a sentence for each reason for which instances were placed again, with their latest hosts."""
+def describe_decisions(tables: Tables) -> Iterator[Action]:
+    """Yield an action for each reason for which instances were placed again, with their latest hosts."""
     for reason, action in _ACTIONS.items():
         placements = list(iterate_facts(tables, "ecs.instance_placed", reason=reason))
         if placements:
             moves = {fact.instance: f"{fact.instance} to {fact.host}" for fact in placements}
-            period = format_period(placements[0].time_s, placements[-1].time_s)
-            yield f"{action.format(instances=counted(len(moves), 'instance'))} {period}: {format_list(moves.values())}"
+            text = f"{action.format(instances=counted(len(moves), 'VM'))}: {format_list(moves.values())}"
+            yield Action(text, placements[0].time_s, placements[-1].time_s)

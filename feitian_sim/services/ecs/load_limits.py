@@ -5,17 +5,18 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import MeteredRun, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import Wait
+from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA
 from feitian_sim.services.ecs.facts import InstanceRequested
 
 
-def _measure_rejections(error: str, run: MeteredRun) -> float:
+def _measure_rejections(error: str, run: MeasuredRun) -> float:
     rejected = run.tables.count(InstanceRequested.kind, error=error)
     return rejected / run.tables.count(InstanceRequested.kind) if rejected else 0.0
 
 
-def _measure_quota(*, of_cores: bool, run: MeteredRun) -> float:
+def _measure_quota(*, of_cores: bool, run: MeasuredRun) -> float:
     share = _measure_rejections(QUOTA, run)
     if not share:
         return 0.0
@@ -24,11 +25,11 @@ def _measure_quota(*, of_cores: bool, run: MeteredRun) -> float:
     return share if (quota.cores < quota.instances * mean_cores) == of_cores else 0.0
 
 
-def _measure_few_hosts(run: MeteredRun) -> float:
+def _measure_few_hosts(run: MeasuredRun) -> float:
     return _measure_rejections(NO_STOCK, run) if run.scenario.ecs.hosts.count else 0.0
 
 
-def _measure_small_hosts(run: MeteredRun, *, of_cores: bool) -> float:
+def _measure_small_hosts(run: MeasuredRun, *, of_cores: bool) -> float:
     """Return the share of rejections, if every flavour in question exhausts a host's cores first, or else its memory."""
     ecs = run.scenario.ecs
     share = _measure_rejections(NO_STOCK, run)
@@ -42,7 +43,7 @@ def _measure_small_hosts(run: MeteredRun, *, of_cores: bool) -> float:
     return share if lacks_cores == {of_cores} else 0.0
 
 
-def _measure_boots(run: MeteredRun) -> float:
+def _measure_boots(run: MeasuredRun) -> float:
     start_s = run.values.get("ecs.start_s.mean", 0.0)
     images = [load.image for load in run.scenario.load if getattr(load, "image", None) in run.scenario.ecs.images]
     if not start_s or not images:
@@ -53,23 +54,21 @@ def _measure_boots(run: MeteredRun) -> float:
 _REJECTED = "of the VMs rejected"
 
 LOAD_LIMITS = (
-    Wait(
-        "the quota of VMs", raising("ecs.quota.instances"), lambda run: _measure_quota(of_cores=False, run=run), _REJECTED
-    ),
-    Wait("the quota of cores", raising("ecs.quota.cores"), lambda run: _measure_quota(of_cores=True, run=run), _REJECTED),
-    Wait("room on hosts", raising("ecs.hosts.count"), _measure_few_hosts, _REJECTED),
+    Wait("the quota of VMs", ("ecs.quota.instances",), lambda run: _measure_quota(of_cores=False, run=run), _REJECTED),
+    Wait("the quota of cores", ("ecs.quota.cores",), lambda run: _measure_quota(of_cores=True, run=run), _REJECTED),
+    Wait("room on hosts", ("ecs.hosts.count",), _measure_few_hosts, _REJECTED),
     Wait(
         "cores of hosts",
-        raising("cluster.machine.cores", "cluster.machines_per_rack"),
+        ("cluster.machine.cores", "cluster.machines_per_rack"),
         partial(_measure_small_hosts, of_cores=True),
         _REJECTED,
     ),
     Wait(
         "memory of hosts",
-        raising("cluster.machine.memory", "cluster.machines_per_rack"),
+        ("cluster.machine.memory", "cluster.machines_per_rack"),
         partial(_measure_small_hosts, of_cores=False),
         _REJECTED,
     ),
-    Wait("room on hosts", raising("cluster.machines_per_rack"), partial(_measure_rejections, NO_STOCK), _REJECTED),
-    Wait("booting", lowering("ecs.images.boot_cpu"), _measure_boots, "of the start of a VM", is_contention=False),
+    Wait("room on hosts", ("cluster.machines_per_rack",), partial(_measure_rejections, NO_STOCK), _REJECTED),
+    Wait("booting", ("ecs.images.boot_cpu",), _measure_boots, "of the start of a VM", is_contention=False),
 )

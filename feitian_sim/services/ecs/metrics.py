@@ -10,12 +10,14 @@ import numpy as np
 
 from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
 from feitian_sim.kernel.columns import select
+from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded
+from feitian_sim.kernel.incident import Effect, Incident, Span, overall_span
 from feitian_sim.kernel.intervals import Interval, lengths, merged
 from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, request_latencies
-from feitian_sim.runtime.health import Degraded
-from feitian_sim.runtime.incident import Incident, Span, overall_span
+from feitian_sim.runtime.health import diagnose_loss
+from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, THROTTLING, TIMEOUT
 
@@ -379,16 +381,17 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
     """Yield ECS's spans for an incident timeline: instance outages and disk stalls."""
     down_s, back_s = outages(incident.run)
     if (since := down_s >= incident.start_s).any():
-        cause = f"{counted(int(since.sum()), 'outage')}, until running on a reachable host"
-        yield overall_span("VMs down", down_s[since], back_s[since], cause)
+        event = f"has {counted(int(since.sum()), 'VM outage')}"
+        yield overall_span("VMs down", down_s[since], back_s[since], event, Effect.OUTAGE)
     if stalls := incident.after("ecs.disk_stalled"):
-        cause = f"{counted(len(np.unique(stalls['instance'])), 'VM')} waited for Pangu"
+        event = f"has {counted(len(np.unique(stalls['instance'])), 'VM')} waiting for storage"
         yield overall_span(
-            "disk stalls", stalls["start_s"], np.where(stalls["has_ended"], stalls["time_s"], np.inf), cause
+            "disk stalls", stalls["start_s"], np.where(stalls["has_ended"], stalls["time_s"], np.inf), event
         )
 
 
-def find_degraded(tables: Tables) -> Iterator[Degraded]:
-    """Yield the instances that end the run in an outage; a check requires them to run by EC6."""
-    if count := int(np.isinf(outages(tables)[1]).sum()):
-        yield Degraded("ecs", counted(count, "ECS instance"), "down")
+def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
+    """Yield lost writes, and the instances that end the run in an outage; a check requires them to run by EC6."""
+    yield from diagnose_loss(run, "ecs.flushed_lost_count", "ECS", "flushed block")
+    if count := int(np.isinf(outages(run.tables)[1]).sum()):
+        yield create_degraded("instances-down", f"the run ended with {counted(count, 'ECS instance')} down")

@@ -63,7 +63,9 @@ class ActiveMaster(ActiveLeader[Term]):
         for name, host in registry.hosts.items():
             if host.is_alive and name not in drained:
                 is_open = registry.table.is_open(registry.table.index(name))
-                yield Condition(f"{HOST_ROLE} on {name}", "takes no new instances", is_open, (name,))
+                yield Condition(
+                    f"{HOST_ROLE} on {name}", "takes no new instances", is_open, (name,), code="server-excluded"
+                )
 
     def emit_unfinished(self, sim: Simulation, hosts: Iterable[EcsHost]) -> None:
         """Emit, for checkers, the master's work in progress, and where the hosts differ from its records."""

@@ -17,7 +17,7 @@ ECS = Subsystem(
     roles={MASTER_ROLE: one_per_rack("servers", place=5, has_first_leader=True), HOST_ROLE: every_server},
     elected=(MASTER_ROLE,),
     health=lambda cell: cell.active_master.inspect_health(cell.drains.machines),
-    degraded="feitian_sim.services.ecs.metrics:find_degraded",
+    diagnose="feitian_sim.services.ecs.metrics:diagnose",
     choices=(
         Choice(
             "ecs.placement",
@@ -72,6 +72,7 @@ ECS = Subsystem(
     error_codes_in="feitian_sim.services.ecs.messages:error_codes_in",
     decisions="feitian_sim.services.ecs.decisions:describe_decisions",
     timeline="feitian_sim.services.ecs.metrics:incident_spans",
+    title="ECS (virtual machines)",
     build="feitian_sim.services.ecs.wiring:EcsCell",
     invariants="feitian_sim.services.ecs.invariants:invariants",
 )

@@ -6,10 +6,11 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.phrases import format_list
+from feitian_sim.runtime.decisions import Action
 
 
-def describe_decisions(tables: Tables) -> Iterator[str]:
-    """Yield a sentence for each error code with its first message, then one for each plan that statements first got."""
+def describe_decisions(tables: Tables) -> Iterator[Action | str]:
+    """Yield an action for each error code, then a sentence for each plan that statements first got."""
     sent = [tables.column("odps.statement_sent", name).tolist() for name in ("query", "load", "name")]
     has_one_load = len(set(sent[1])) == 1
 
@@ -22,7 +23,8 @@ def describe_decisions(tables: Tables) -> Iterator[str]:
         queries = list(map(format_label, failed["load"], failed["name"]))
         names = format_list(dict.fromkeys(queries))
         times = f" {len(queries):,} times, first" if len(queries) > 1 else ""
-        yield f"{names} failed{times} with {code}: {failed['text'][0]}"
+        text = f"fails {names}{times} with {code}: {failed['text'][0]}"
+        yield Action(text, float(failed["time_s"][0]), float(failed["time_s"][-1]))
     first_plans: dict[str, str] = {}
     for query, plan in tables.lookup("odps.query_started", "query", "plan").items():
         if plan and query in labels:

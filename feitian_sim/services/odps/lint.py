@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.runtime.lint import LintContext, LintRule, Problem, suggestion
+from feitian_sim.kernel.problem import Problem
+from feitian_sim.runtime.lint import LintContext, LintRule, suggestion
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
-def _dominates(key: str, run: MeteredRun) -> bool:
+def _dominates(key: str, run: MeasuredRun) -> bool:
     """Whether ``key`` sets most of the instances' computation. The operators have no meters, and count as one."""
     queries = run.tables.columns("odps.query_started")
     if not queries or run.tables.count("fuxi.job_started") >= 2 * len(queries["query"]):
@@ -24,18 +25,18 @@ def _dominates(key: str, run: MeteredRun) -> bool:
 LOAD_LIMITS = (
     Wait(
         "the quota of queries",
-        raising("odps.projects.queries"),
+        ("odps.projects.queries",),
         lambda run: run.divide_by_requests(run.sum_durations_s("odps.quota_wait_s")),
     ),
     Wait(
         "compilation",
-        lowering("odps.compile"),
+        ("odps.compile",),
         lambda run: run.divide_by_requests(run.read_meter("odps.compile")),
         is_contention=False,
     ),
-    ServiceCost("odps.compile", "compilation", lowering("odps.compile"), "cpu"),
+    ServiceCost("odps.compile", "compilation", ("odps.compile",), "cpu"),
     *(
-        Relief(("fuxi.compute",), lowering(key), partial(_dominates, key))
+        RelatedKeys(("fuxi.compute",), (key,), partial(_dominates, key))
         for key in ("odps.costs.start", "odps.costs.scan", "odps.costs")
     ),
 )

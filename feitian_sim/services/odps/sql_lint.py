@@ -9,7 +9,8 @@ from itertools import groupby
 
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import open_text
-from feitian_sim.runtime.lint import KeyPath, LintContext, Position, Problem, dotted
+from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.runtime.lint import KeyPath, LintContext, dotted
 from feitian_sim.services.odps import errors
 from feitian_sim.services.odps.config import PROGRAM_STATEMENT, OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad

@@ -33,6 +33,7 @@ ODPS = Subsystem(
             "feitian_sim.services.odps.loads.config:OdpsQueriesLoad",
             "feitian_sim.services.odps.loads.queries:QueryClients",
             kind="odps-queries",
+            noun="statement",
             needs=("odps",),
             classes="feitian_sim.services.odps.loads.custom_classes:of_queries",
         ),
@@ -43,6 +44,7 @@ ODPS = Subsystem(
     error_codes_in="feitian_sim.services.odps.messages:error_codes_in",
     requests="feitian_sim.services.odps.metrics:load_requests",
     decisions="feitian_sim.services.odps.decisions:describe_decisions",
+    title="ODPS (SQL analytics)",
     build="feitian_sim.services.odps.wiring:OdpsCell",
     invariants="feitian_sim.services.odps.invariants:invariants",
 )

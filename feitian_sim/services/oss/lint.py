@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from feitian_sim.kernel import Distribution
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
-from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.errors import OssError

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, lowering, raising
+from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
-def _has_waiting_parts(run: MeteredRun) -> bool:
+def _has_waiting_parts(run: MeasuredRun) -> bool:
     """Whether most of the response time is that of objects with more parts than may be in flight."""
     operations = run.tables.settled("oss.operation")
     if not operations:
@@ -16,9 +17,7 @@ def _has_waiting_parts(run: MeteredRun) -> bool:
 
 
 LOAD_LIMITS = (
-    ServiceCost("oss.request", "OSS's CPU for requests", lowering("oss.request_cpu"), "cpu"),
-    ServiceCost("oss.digest", "OSS's checksums", raising("oss.digest_rate"), "cpu"),
-    Relief(
-        ("cpu", "disk", "nic", "latency.zone"), raising("oss.client.parallel"), _has_waiting_parts, needs_reserve=True
-    ),
+    ServiceCost("oss.request", "OSS's CPU for requests", ("oss.request_cpu",), "cpu"),
+    ServiceCost("oss.digest", "OSS's checksums", ("oss.digest_rate",), "cpu"),
+    RelatedKeys(("cpu", "disk", "nic", "latency.zone"), ("oss.client.parallel",), _has_waiting_parts),
 )

@@ -43,6 +43,7 @@ OSS = Subsystem(
     error_codes="feitian_sim.services.oss.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.oss.messages:error_codes_in",
     requests="feitian_sim.services.oss.metrics:load_requests",
+    title="OSS (object store)",
     build="feitian_sim.services.oss.wiring:OssCell",
     invariants="feitian_sim.services.oss.invariants:invariants",
 )

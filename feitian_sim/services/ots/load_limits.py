@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
+from feitian_sim.runtime.measured_run import MeasuredRun
 
 
-def _has_small_cache(run: MeteredRun) -> bool:
+def _has_small_cache(run: MeasuredRun) -> bool:
     return not run.scenario.ots.storage.cold_start and run.misses_cache("ots.cache_hits_ratio")
 
 
 LOAD_LIMITS = (
-    ServiceCost("ots.read", "OTS's CPU for reads", lowering("ots.cost.read"), "ots_worker"),
-    ServiceCost("ots.write", "OTS's CPU for writes", lowering("ots.cost.write"), "ots_worker"),
-    ServiceCost("ots.scan", "OTS's CPU for scans", lowering("ots.cost.scan"), "ots_worker"),
+    ServiceCost("ots.read", "OTS's CPU for reads", ("ots.cost.read",), "ots_worker"),
+    ServiceCost("ots.write", "OTS's CPU for writes", ("ots.cost.write",), "ots_worker"),
+    ServiceCost("ots.scan", "OTS's CPU for scans", ("ots.cost.scan",), "ots_worker"),
     Wait(
         "write stalls",
-        raising("ots.storage.memtable", "ots.storage.merge_rate"),
+        ("ots.storage.memtable", "ots.storage.merge_rate"),
         lambda run: run.divide_by_requests(run.read_meter("ots.stall")),
     ),
-    Relief(("disk",), raising("ots.storage.cache"), _has_small_cache),
+    RelatedKeys(("disk",), ("ots.storage.cache",), _has_small_cache),
 )

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 
 import numpy as np
 
+from feitian_sim.kernel.incident import Effect, Incident, Span, first_time
 from feitian_sim.kernel.metric import Column, Measured, Metric, Tables, total
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.runtime.incident import Incident, Span, first_time
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.services.ots import storage_metrics
 from feitian_sim.services.ots.errors import ALREADY_EXIST
@@ -65,10 +65,10 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
     """Yield an incident's OTS outage span: from when partitions lose their worker until they reload."""
     lost = incident.after("fuxi.partition_unloaded", reason=("died", "lease"))
     if lost:
-        cause = f"{counted(len(np.unique(lost['partition'])), 'partition')} to load on other workers"
-        yield (
-            "partitions down",
-            first_time(lost),
-            _back_s(lost, incident.after("fuxi.partition_loaded"), "partition"),
-            cause,
+        yield Span(
+            what="partitions down",
+            start_s=first_time(lost),
+            end_s=_back_s(lost, incident.after("fuxi.partition_loaded"), "partition"),
+            event=f"cannot serve {counted(len(np.unique(lost['partition'])), 'partition')} until reloaded",
+            effect=Effect.OUTAGE,
         )

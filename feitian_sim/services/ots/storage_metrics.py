@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from functools import partial
 
+from feitian_sim.kernel.diagnostic import Diagnostic
 from feitian_sim.kernel.metric import Measured, Metric, Tables, count, lasted, ratio, total
-from feitian_sim.runtime.limitations import MeasuredRun
+from feitian_sim.runtime.limitations import diagnose_limitations
+from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.warm_cache import declare_sample_limit, measure_hit_ratio, warn_of_rising_hits
+from feitian_sim.services.ots.config import OtsConfig
 
 _FLUSH, _COMPACTION, _USE = "ots.flush", "ots.compaction", "ots.partition_use"
 
@@ -15,11 +18,6 @@ _FLUSH, _COMPACTION, _USE = "ots.flush", "ots.compaction", "ots.partition_use"
 def _amplification(tables: Tables) -> Measured:
     flushed = tables.settled_total(_FLUSH, "size_bytes")
     return ratio(flushed + tables.settled_total(_COMPACTION, "written_bytes"), flushed)
-
-
-def warn_of_cold_caches(tables: Tables) -> Iterator[str]:
-    """Yield a warning if the block caches have not reached their steady state at the end of the run."""
-    return warn_of_rising_hits("ots.cache_use", "OTS's block caches", tables)
 
 
 def _at_end(column: str) -> Callable[[Tables], Measured]:
@@ -95,8 +93,14 @@ METRICS: tuple[Metric, ...] = (
 
 
 def _count_cached_blocks(run: MeasuredRun) -> int:
-    ots = run.scenario.ots
+    ots = run.config(OtsConfig)
     return int(ots.storage.cache // ots.storage.block * max((table.partitions for table in ots.tables), default=1))
 
 
 LIMITATIONS = (declare_sample_limit("ots", _count_cached_blocks),)
+
+
+def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
+    """Yield cold caches and limitations."""
+    yield from warn_of_rising_hits("ots.cache_use", "OTS's block caches", run.tables)
+    yield from diagnose_limitations(run, LIMITATIONS)

@@ -6,15 +6,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
-from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem
 
 
-def _advise_on_workers(scenario: Any) -> Iterator[Remedy]:
-    yield Remedy("raise", "ots.threads")
+def _list_worker_keys(scenario: Any) -> Iterator[str]:
+    yield "ots.threads"
     partitions = sum(table.partitions for table in scenario.ots.tables)
     if partitions != scenario.ots.workers:
-        yield Remedy("raise", "ots.workers" if partitions > scenario.ots.workers else "ots.tables.partitions")
+        yield "ots.workers" if partitions > scenario.ots.workers else "ots.tables.partitions"
 
 
 OTS = Subsystem(
@@ -34,11 +33,10 @@ OTS = Subsystem(
             ("choose", "level_of"),
         ),
     ),
-    resources=(ResourceType("ots_worker", "OTS threads", "ots.threads", advise=_advise_on_workers),),
+    resources=(ResourceType("ots_worker", "OTS threads", "ots.threads", find_keys=_list_worker_keys),),
     load_limits="feitian_sim.services.ots.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.ots.metrics:METRICS",
-    limitations="feitian_sim.services.ots.storage_metrics:LIMITATIONS",
-    run_warnings="feitian_sim.services.ots.storage_metrics:warn_of_cold_caches",
+    diagnose="feitian_sim.services.ots.storage_metrics:diagnose",
     load_metrics="ots.latency_s ots.goodput_per_s",
     loads=(
         LoadKind(
@@ -60,6 +58,7 @@ OTS = Subsystem(
     error_codes_in="feitian_sim.services.ots.messages:error_codes_in",
     timeline="feitian_sim.services.ots.metrics:incident_spans",
     requests="feitian_sim.services.ots.loads.metrics:load_requests",
+    title="OTS (table store)",
     build="feitian_sim.services.ots.wiring:OtsCell",
     invariants="feitian_sim.services.ots.invariants:invariants",
 )

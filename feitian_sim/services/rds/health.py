@@ -22,7 +22,7 @@ def inspect(cell: RdsCell) -> Iterator[Condition]:
         primary = cell.program.primary_of(database.name)
         if database.restore is not None and database.restore.at > cell.context.sim.now:
             continue
-        yield Condition(f"database {database.name}", "has no primary", primary is not None)
+        yield Condition(f"database {database.name}", "has no primary", primary is not None, code="no-primary")
         if primary is None:
             continue
         running = {member.name: member for member in members if member.database.name == database.name}
@@ -30,19 +30,37 @@ def inspect(cell: RdsCell) -> Iterator[Condition]:
             subject, member = f"{'replica' if role == 'replica' else 'standby'} {name}", running.get(name)
             blocks_commits = role != "replica" and database.on_standby_timeout == "wait"
             problem = "is down, so commits wait (on_standby_timeout)" if blocks_commits else "is down"
-            yield Condition(subject, problem, member is not None)
+            yield Condition(
+                subject, problem, member is not None, code="commits-blocked" if blocks_commits else "member-down"
+            )
             if member is None or member is primary:
                 continue
             host = member.instance.machine.name
             machines = () if host in cell.drains.machines else (host, primary.instance.machine.name)
             is_in_sync = primary.replicates_to(name)
             # A copy of all pages takes as long as the database is large. One that starts again and again is no progress.
-            yield Condition(subject, "is not in sync with its primary", is_in_sync, machines, 0, member.max_copied_pages)
+            yield Condition(
+                subject,
+                "is not in sync with its primary",
+                is_in_sync,
+                machines,
+                0,
+                member.max_copied_pages,
+                code="member-not-in-sync",
+            )
             backlog = max(0, primary.committed_lsn - member.applied_lsn)
             max_lag_ns = max(_MAX_LAG_NS, _HEARTBEATS * database.replication.heartbeat)
             keeps_up = not backlog or (member.applied_lsn >= 0 and (member.lag_ns or 0) <= max_lag_ns)
             progress = member.applied_lsn if member.is_applying else 0
-            yield Condition(subject, "lags behind its primary", keeps_up or not is_in_sync, machines, backlog, progress)
+            yield Condition(
+                subject,
+                "lags behind its primary",
+                keeps_up or not is_in_sync,
+                machines,
+                backlog,
+                progress,
+                code="member-behind",
+            )
             if member.is_replica:
                 is_listed = member.address in cell.context.cell(NuwaCell).listed(replicas_of(database.name))
-                yield Condition(subject, "is not offered to clients", is_listed, machines)
+                yield Condition(subject, "is not offered to clients", is_listed, machines, code="server-excluded")

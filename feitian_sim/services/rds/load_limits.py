@@ -4,26 +4,24 @@ from __future__ import annotations
 
 from functools import partial
 
-from feitian_sim.kernel.remedy import Remedy
-from feitian_sim.runtime.load_limits import MeteredRun, Relief, ServiceCost, Wait, lowering, raising
+from feitian_sim.runtime.load_limits import RelatedKeys, ServiceCost, Wait
+from feitian_sim.runtime.measured_run import MeasuredRun
 
-_GROUP_COMMIT = (Remedy("enable", "rds.databases.storage.group_commit"),)
+_GROUP_COMMIT = ("rds.databases.storage.group_commit",)
 
 
-def _measure_share(meter: str, run: MeteredRun) -> float:
+def _measure_share(meter: str, run: MeasuredRun) -> float:
     return run.divide_by_requests(run.read_meter(meter))
 
 
-def _has_small_buffer(run: MeteredRun) -> bool:
+def _has_small_buffer(run: MeasuredRun) -> bool:
     is_cold = any(database.storage.cold_start for database in run.scenario.rds.databases)
     return not is_cold and run.misses_cache("rds.cache_hits_ratio")
 
 
 LOAD_LIMITS = (
-    ServiceCost(
-        "rds.statement", "the CPU for statements", lowering("rds.databases.transactions.statement_cpu"), "rds_vcpu"
-    ),
-    ServiceCost("rds.commit", "the CPU for commits", lowering("rds.databases.transactions.commit_cpu"), "rds_vcpu"),
+    ServiceCost("rds.statement", "the CPU for statements", ("rds.databases.transactions.statement_cpu",), "rds_vcpu"),
+    ServiceCost("rds.commit", "the CPU for commits", ("rds.databases.transactions.commit_cpu",), "rds_vcpu"),
     Wait(
         "one log flush for each commit",
         _GROUP_COMMIT,
@@ -31,12 +29,12 @@ LOAD_LIMITS = (
     ),
     Wait(
         "row locks",
-        raising(*(f"rds.databases.dataset.{size}" for size in ("warehouses", "count", "accounts"))),
+        tuple(f"rds.databases.dataset.{size}" for size in ("warehouses", "count", "accounts")),
         partial(_measure_share, "rds.lock_wait"),
     ),
     Wait(
         "the terminals' think time", (), partial(_measure_share, "rds.think"), "of the clients' time", is_contention=False
     ),
-    Relief(("disk",), raising("rds.databases.storage.buffer"), _has_small_buffer),
-    Relief(("disk",), _GROUP_COMMIT, lambda run: _measure_share("rds.flush_wait", run) >= 0.5),
+    RelatedKeys(("disk",), ("rds.databases.storage.buffer",), _has_small_buffer),
+    RelatedKeys(("disk",), _GROUP_COMMIT, lambda run: _measure_share("rds.flush_wait", run) >= 0.5),
 )

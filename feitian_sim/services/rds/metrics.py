@@ -9,18 +9,23 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.kernel.columns import among, select
+from feitian_sim.kernel.diagnostic import Diagnostic
+from feitian_sim.kernel.incident import Effect, Incident, Span, overall_span
 from feitian_sim.kernel.intervals import Interval, lengths, longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.request_latency import FAILURES_COUNT, per_active_s, request_latencies
-from feitian_sim.runtime.incident import Incident, Span, overall_span
-from feitian_sim.runtime.limitations import MeasuredRun
+from feitian_sim.runtime.health import diagnose_loss, diagnose_stalls
+from feitian_sim.runtime.limitations import diagnose_limitations
+from feitian_sim.runtime.measured_run import MeasuredRun
 from feitian_sim.runtime.overload_metrics import overload_metrics
 from feitian_sim.runtime.warm_cache import declare_sample_limit, measure_hit_ratio, warn_of_rising_hits
 from feitian_sim.services.ecs.metrics import unreachable_hosts
+from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_OUTCOME
 from feitian_sim.services.rds.ports import name_process
+from feitian_sim.services.rds.stalls import stalled
 
 _TRANSACTION, _COMMIT = "rds.transaction", "rds.commit_answered"
 _STOPPED, _ELECTED, _READY = "rds.primary_stopped", "rds.primary_elected", "rds.primary_ready"
@@ -398,11 +403,6 @@ METRICS: tuple[Metric, ...] = (
 )
 
 
-def warn_of_cold_caches(tables: Tables) -> Iterator[str]:
-    """Yield a warning if the buffer pools have not reached their steady state at the end of the run."""
-    return warn_of_rising_hits("rds.cache_use", "RDS's buffer pools", tables)
-
-
 def incident_spans(incident: Incident) -> Iterator[Span]:
     """Yield the RDS span of an incident timeline: from the loss of a primary until one serves, with the outcome."""
     ended = [
@@ -422,18 +422,27 @@ def incident_spans(incident: Incident) -> Iterator[Span]:
             lossy += bool(ready["is_lossy"][term + 1])
         rejected_s = _times_s(incident.run, "rds.takeover_rejected", name)
         rejected += int(np.count_nonzero((from_s <= rejected_s) & (rejected_s <= until_s)))
-    causes = (
-        (promoted, f"{counted(promoted, 'failover')} to the standby" + (f" ({lossy} not in sync)" if lossy else "")),
-        (returned, "the same primary returned" + (f" {returned} times" if returned > 1 else "")),
-        (missing, f"{counted(missing, 'database')} left without a primary"),
-        (rejected, f"{counted(rejected, 'takeover')} rejected"),
+    outcomes = (
+        (promoted, f"fails over to {counted(promoted, 'standby')}" + (f" ({lossy} not in sync)" if lossy else "")),
+        (returned, "waits for the same primary to return" + (f" {returned} times" if returned > 1 else "")),
+        (missing, f"leaves {counted(missing, 'database')} without a primary"),
+        (rejected, f"rejects {counted(rejected, 'takeover')}"),
     )
+    event = ", and ".join(text for number, text in outcomes if number)
     lost_s, _, served_s = np.array([times_s for _, _, times_s in ended]).T
-    yield overall_span("no primary", lost_s, served_s, "; ".join(text for number, text in causes if number))
+    yield overall_span("no primary", lost_s, served_s, event, Effect.OUTAGE)
 
 
 def _count_cached_pages(run: MeasuredRun) -> int:
-    return int(max((database.storage.buffer for database in run.scenario.rds.databases), default=0) // PAGE_BYTES)
+    return int(max((database.storage.buffer for database in run.config(RdsConfig).databases), default=0) // PAGE_BYTES)
 
 
 LIMITATIONS = (declare_sample_limit("rds", _count_cached_pages),)
+
+
+def diagnose(run: MeasuredRun) -> Iterator[Diagnostic]:
+    """Yield lost transactions, databases that never started, cold caches and limitations."""
+    yield from diagnose_loss(run, "rds.lost_transactions_count", "RDS", "committed transaction")
+    yield from diagnose_stalls(run, stalled(run.tables))
+    yield from warn_of_rising_hits("rds.cache_use", "RDS's buffer pools", run.tables)
+    yield from diagnose_limitations(run, LIMITATIONS)

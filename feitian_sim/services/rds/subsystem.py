@@ -6,14 +6,13 @@ from collections.abc import Iterator
 from typing import Any
 
 from feitian_sim.hardware.resources import ResourceType
-from feitian_sim.kernel.remedy import Remedy
 from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
 from feitian_sim.services.rds.ports import AGENT_ROLE, PRIMARY_ROLE, REPLICA_ROLE, STANDBY_ROLE
 
 
-def _advise_on_cores(scenario: Any) -> Iterator[Remedy]:
+def _list_core_keys(scenario: Any) -> Iterator[str]:
     for database in scenario.rds.databases:
-        yield Remedy("raise", f"ecs.flavours.{database.flavour}.cores" if database.flavour else "rds.databases.cores")
+        yield f"ecs.flavours.{database.flavour}.cores" if database.flavour else "rds.databases.cores"
 
 
 RDS = Subsystem(
@@ -40,13 +39,12 @@ RDS = Subsystem(
         ),
     ),
     resources=(
-        ResourceType("rds_vcpu", "RDS vCPUs", "rds.databases.cores", advise=_advise_on_cores),
+        ResourceType("rds_vcpu", "RDS vCPUs", "rds.databases.cores", find_keys=_list_core_keys),
         ResourceType("rds_member", "RDS threads", "rds.databases.admission.threads", meter="slots"),
     ),
     load_limits="feitian_sim.services.rds.load_limits:LOAD_LIMITS",
     metrics="feitian_sim.services.rds.metrics:METRICS",
-    limitations="feitian_sim.services.rds.metrics:LIMITATIONS",
-    run_warnings="feitian_sim.services.rds.metrics:warn_of_cold_caches",
+    diagnose="feitian_sim.services.rds.metrics:diagnose",
     load_metrics="rds.transaction_latency_s rds.goodput_per_s",
     loads=(
         LoadKind(
@@ -80,9 +78,9 @@ RDS = Subsystem(
     error_codes="feitian_sim.services.rds.errors:SERVER_ERRORS",
     error_codes_in="feitian_sim.services.rds.messages:error_codes_in",
     health="feitian_sim.services.rds.health:inspect",
-    stalled="feitian_sim.services.rds.stalls:stalled",
     decisions="feitian_sim.services.rds.catch_up:describe_decisions",
     timeline="feitian_sim.services.rds.metrics:incident_spans",
+    title="RDS (databases)",
     build="feitian_sim.services.rds.wiring:build",
     invariants="feitian_sim.services.rds.invariants:invariants",
 )

@@ -96,7 +96,7 @@ def test_a_choice_must_be_shown_to_be_no_worse(others: dict, advice: str):
 def test_large_minor_differences_are_not_crowded_out(worse: int, count: int):
     names = (TIME, "pangu.balancing_s", "pangu.moved_bytes", "pangu.restore_after_detection_s", "hardware.uplink_bytes")
     answer = answer_of(compare(dict.fromkeys(names, ([10] * 5, [worse] * 5))))
-    assert sum("worse with b" in sentence for sentence in answer.sentences) == count
+    assert sum("worse with b" in sentence for sentence in (*answer.sentences, *answer.further_differences)) == count
 
 
 def test_an_objective_chooses_but_hides_no_drawback():
@@ -122,7 +122,7 @@ def test_no_choice_if_a_major_concern_was_not_measured(setting: str, is_chosen: 
     scenarios = [load(path, ["pangu.survey=null", *more], lint=False).scenario for more in ([], [setting])]
     answer = answer_of(replace(compare(FASTER), unmeasured=tuple(list_unmeasured(scenarios))))
     assert bool(answer.recommended) == is_chosen
-    assert answer.sentences[-1].startswith("Not compared") != is_chosen
+    assert any(diagnostic.code == "not-compared" for diagnostic in answer.diagnostics) != is_chosen
 
 
 def test_sentences_name_the_keys_of_numbers_and_of_several_axes():

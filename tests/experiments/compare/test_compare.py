@@ -219,7 +219,7 @@ def test_a_policy_that_is_wrong_is_named(
     )
     vary = "--vary=pangu.placement=rack-spread,bad.py:Bad"
     code = invoke(["compare", str(cell), vary, "--runs", "1", "-o", str(tmp_path / "out"), "-q"])
-    reported = capsys.readouterr().err
+    reported = " ".join(capsys.readouterr().out.split())
     assert code == ExitCode.SOME_FAILED, reported
     assert "bad.py" in reported
     assert wrong in reported
@@ -350,9 +350,8 @@ def test_published_numbers_stand_beside_the_variants_that_they_are_of(
     requested = ["compare", str(queue), "--runs", "2", "-o", str(tmp_path), "-q", "--metric", WAIT]
     assert invoke([*requested, "--vary", "cluster.machine.cores=1,2"]) == ExitCode.DONE
     lines = capsys.readouterr().out.splitlines()
-    place = next(number for number, line in enumerate(lines) if line.startswith(f"{library().label(WAIT)}  "))
-    assert lines[place + 1].split() == ["M/M/2", "19.1", "ms"]
-    assert lines[place + 1].endswith("19.1 ms")
+    place = next(number for number, line in enumerate(lines) if line.startswith(f"{library().label(WAIT)}, ms  "))
+    assert lines[place + 1].split() == ["reference:", "M/M/2", "-", "19.1"]
     (page,) = tmp_path.glob("*/report.html")
     assert "M/M/2" in page.read_text(encoding="utf-8")
     # They are those of the scenario as the file has it.

@@ -12,14 +12,15 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.cli.study_output import print_comparison
-from feitian_sim.experiments.answer.comparison_table import main_rows
 from feitian_sim.experiments.compare.compare import compare_results
 from feitian_sim.experiments.compare.comparison import Comparison
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.summary import evaluated, units_of
 from feitian_sim.kernel.metric import AtLeast, Metric
 from feitian_sim.report.comparison import Compared, pareto_optimal
+from feitian_sim.report.kinds.compare import describe_comparison
+from feitian_sim.report.model import Table
+from feitian_sim.report.renderers.terminal import format_screen
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import MetricTable
 from tests.support.paths import TEST_DATA
@@ -63,6 +64,13 @@ def comparison(values: Mapping[str, Mapping[str, Sequence[float]]], *expect: str
     return Comparison(tuple(runs), next(iter(runs)), runs, units_of(METRICS), verdicts=verdicts, declarations=METRICS)
 
 
+def read_rows(compared: Comparison, title: str = "") -> list[list[str]]:
+    """Return the cells of a table of the report; by default, of the main one."""
+    sections = describe_comparison(compared.document({}), []).sections
+    (table,) = [section for section in sections if isinstance(section, Table) and section.title == title]
+    return [list(row.cells) for row in table.rows]
+
+
 def best(compared: Comparison, name: str) -> tuple[str, ...]:
     return compared.best(compared.goal(name))
 
@@ -75,15 +83,15 @@ def test_failed_expectations_are_shown_for_each_variant(tmp_path: Path, capsys: 
     lines = capsys.readouterr().out.splitlines()
     assert lines[0].startswith("No variant meets the expectation: replicas=2 and replicas=3 fail")
     (row,) = [line for line in lines if "FAILED" in line]
-    assert row.count("FAILED") == row.count("in 2 of 2 runs") == 2
+    assert row.count("FAILED") == 2
     (folder,) = tmp_path.glob("*-compare")
     document = json.loads((folder / "comparison.json").read_text(encoding="utf-8"))
     assert [verdict["runs_failed"] for verdict in document["expectations"][0]["variants"].values()] == [2, 2]
     assert not document["recommended"]
     assert not any(row["best"] for row in document["metrics"])
-    top = (folder / "report.html").read_text(encoding="utf-8").partition("<figure")[0]
-    assert top.index("No variant meets") < top.index("<table")
-    assert top.count("FAILED") == 2
+    page = (folder / "report.html").read_text(encoding="utf-8")
+    assert page.index("No variant meets") < page.index("<table")
+    assert page.count("FAILED in 2 of 2 runs") == 2
     assert (folder / "figures" / "latency-cdf.svg").is_file()
 
 
@@ -91,7 +99,7 @@ def test_failed_expectations_are_shown_for_each_variant(tmp_path: Path, capsys: 
 def test_a_sweep_shows_each_expectation_at_each_point(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     arguments = ["sweep", str(HIDDEN), "--runs=2", "--set=pangu.replicas=2,3", "-q", "--no-figures", "-o", str(tmp_path)]
     assert invoke(arguments) == ExitCode.FAILED
-    head, _, table = capsys.readouterr().out.partition("\n\n")
+    _, head, table, *_ = capsys.readouterr().out.split("\n\n")
     assert " ".join(head.split()).count("in 2 of 2 runs") == table.count("FAILED") == 2
     invoke([*arguments, "--json"])
     rows = json.loads(capsys.readouterr().out)["expectations"]
@@ -126,7 +134,11 @@ def test_a_winner_must_beat_every_other_variant() -> None:
 
 @pytest.mark.parametrize(
     ("theirs", "phrase"),
-    [((9, 22, 27), "do not show a difference"), ((1,), "One run of each variant")],
+    [
+        ((9, 22, 27), "do not differ by more than 5 %"),
+        ((1, 2, 33), "do not show a difference"),
+        ((1,), "One run of each variant"),
+    ],
 )
 def test_no_choice_without_evidence(theirs: tuple[int, ...], phrase: str) -> None:
     document = comparison({"a": {PRICE: (10, 20, 30)[: len(theirs)]}, "b": {PRICE: theirs}}).document({})
@@ -176,7 +188,7 @@ def test_less_redundancy_is_stated_with_its_risk(tmp_path: Path, capsys: pytest.
     assert [counts["disk losses"] for counts in stored.tolerated.values()] == [1, 2]
 
 
-@pytest.mark.parametrize(("order", "note"), [(("done", "open"), "[> -20 %]"), (("open", "done"), "[< +25 %]")])
+@pytest.mark.parametrize(("order", "note"), [(("done", "open"), "> -20"), (("open", "done"), "< +25")])
 def test_unfinished_work_wins_nothing(order: tuple[str, str], note: str, tmp_path: Path) -> None:
     """At least 40 GB against 50 GB is at least -20 %, or the other way round at most +25 %."""
     values = {
@@ -186,10 +198,10 @@ def test_unfinished_work_wins_nothing(order: tuple[str, str], note: str, tmp_pat
     compared = comparison({label: values[label] for label in order})
     assert (best(compared, READ), best(compared, TRAFFIC), best(compared, PRICE)) == ((), (), ("open",))
     document = compared.document({})
-    assert "before open had finished" in document["answer"][-1]
-    (row,) = [row for row in main_rows(document, 10) if row.label == "repair reads"]
-    assert row.cells[order.index("open")].text == "> 40 GB"
-    assert row.cells[1].notes[0] == note
+    assert compared.answer.diagnostics[-1].code == "unfinished-variant"
+    only_reads = replace(compared, selected=(READ,))
+    assert read_rows(only_reads) == [["repair reads, GB", *("> 40" if label == "open" else "50" for label in order)]]
+    assert read_rows(only_reads, "Intervals and differences")[-1][3] == note
     (tmp_path / "comparison.json").write_text(json.dumps(document), encoding="utf-8")
     rows = {row["name"]: row for row in document["metrics"]}
     assert pareto_optimal(Compared(tmp_path), rows[READ], rows[PRICE]) == ["done"]
@@ -217,11 +229,11 @@ def test_order_of_the_rows() -> None:
     values = {label: {name: (1, 1) if name == P99 else (at, at) for name in names} for label, at in (("a", 1), ("b", 2))}
     compared = replace(comparison(values, f"{PRICE} < 5"), show=("a.detail",))
     assert [goal.metric for goal in compared.goals] == ["a.detail", LOST, PRICE, READ, TRAFFIC, P99]
-    assert "latency, p99" not in [row.label for row in main_rows(compared.document({}), 6)]
+    assert read_rows(compared)[-1][0] == "latency, p99, s"
 
 
 @pytest.mark.slow
-def test_four_variants_with_many_expectations_fit_one_screen(capsys: pytest.CaptureFixture[str]) -> None:
+def test_four_variants_with_many_expectations_fit_one_screen() -> None:
     values = {
         f"placement-{k}": {
             name: [(k + 1 if number % 2 else 5 - k) * 123.4 + 0.1 * k * run for run in range(5)]
@@ -230,19 +242,19 @@ def test_four_variants_with_many_expectations_fit_one_screen(capsys: pytest.Capt
         for k in range(4)
     }
     expect = [f"{P99} < 400s", *(f"{PRICE} < {limit}" for limit in range(1000, 1030))]
-    print_comparison(replace(comparison(values, *expect), question="Which one? " * 16), ())
-    lines = capsys.readouterr().out.splitlines()
+    document = replace(comparison(values, *expect), question="Which one? " * 16).document({})
+    lines = format_screen(describe_comparison(document, [])).splitlines()
     assert len(lines) <= 30
     assert max(map(len, lines)) <= 100
     assert any(line.count("PASS") == 3 and "FAILED" in line for line in lines)
 
 
-@pytest.mark.parametrize(("lost", "is_advised"), [((0, 0), True), ((0, 3), False)])
-def test_a_longer_run_is_advised_only_without_loss(lost: tuple[int, int], is_advised: bool) -> None:
+@pytest.mark.parametrize("lost", [(0, 0), (0, 3)])
+def test_a_lower_bound_is_explained_without_untested_advice(lost: tuple[int, int]) -> None:
     """Only the losses of the unfinished variant count."""
     values: dict[str, dict[str, Sequence[float]]] = {
         "done": {READ: (50e9, 50e9), LOST: (1, 1)},
         "open": {READ: (AtLeast(40e9), AtLeast(40e9)), LOST: lost},
     }
-    advice = comparison(values).document({})["answer"][-1]
-    assert ("Increase `duration`" in advice, "never restored" in advice) == (is_advised, not is_advised)
+    advice = comparison(values).answer.diagnostics[-1].message
+    assert ("duration" in advice, "never restored" in advice) == (False, any(lost))

@@ -10,7 +10,6 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.durability.figures import YEAR_S, loss_figures
-from feitian_sim.experiments.durability.formatting import answer_lines, format_cell
 from feitian_sim.experiments.place.place import cheapest, safest, survey_of
 from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.kernel.metric import AtLeast, Tables, measure
@@ -18,6 +17,7 @@ from feitian_sim.pangu.durability.estimates import Estimate, Losses
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.metrics import METRICS
+from feitian_sim.report.kinds.durability import describe_answer, format_cells
 from feitian_sim.scenario import load
 from feitian_sim.testing.placement import cluster
 from tests.support.paths import TEST_DATA
@@ -105,8 +105,8 @@ def test_usable_means_the_same_in_place_and_in_durability(tmp_path: Path):
     for name, value in (("usable_ratio", surveyed.usable_ratio), ("fill_ratio", surveyed.fill_ratio)):
         assert figures[f"durability.{name}"]["value"] == pytest.approx(value, rel=1e-4)
     assert (
-        answer_lines(document)[-1]
-        == "Losses and repair times are for disks that are 0.005 % full, and for the stated causes of failure only."
+        list(describe_answer(document))[-1]
+        == "Losses are for disks that are 0.005 % full, and only for the failures in the scenario."
     )
 
 
@@ -119,7 +119,7 @@ def test_no_loss_exceeds_the_dataset():
 @pytest.mark.parametrize(("value", "text"), [(6.61e-4, "0.0661 %"), (1.2e-5, "0.0012 %"), (1e-9, "1.0e-7 %")])
 def test_probabilities_have_one_unit(value: float, text: str):
     figures = {"p": {"value": value, "interval": [value, value], "method": "counting"}}
-    assert format_cell({"name": "p", "unit": "ratio"}, figures) == text
+    assert format_cells({"name": "p", "unit": "ratio"}, [{"figures": figures, "left_out": ""}]) == [text]
 
 
 def test_durability_names_ties_and_never_lets_a_bound_win():
@@ -128,13 +128,17 @@ def test_durability_names_ties_and_never_lets_a_bound_win():
     def variant(label: str, nines: float, usd: float, left_out: str = "") -> dict:
         cells = zip(names, (nines, usd), ("counting", "layout"), strict=True)
         figures = {name: {"value": x, "interval": [x - 0.5, x + 0.5], "method": method} for name, x, method in cells}
-        return {"label": label, "method": "counting", "left_out": left_out, "figures": figures}
+        return {"axes": {"key": label}, "method": "counting", "left_out": left_out, "figures": figures}
 
     variants = [variant("a", 9, 30), variant("b", 9.5, 20), variant("c", 5, 10), variant("d", 12, 40, "bursts")]
     metrics = [{"name": name, "unit": ""} for name in names]
-    durable, cheap = answer_lines({"variants": variants, "metrics": metrics, "target": None})
-    assert durable.endswith(": b, 9.50 (9.00 to 10.00) nines; tied with a.")
-    assert cheap == "Cheapest with full disks: c, 10 (9.5 to 10.5) USD per usable TB and year."
+    durable, cheap = describe_answer({"variants": variants, "metrics": metrics, "target": None})
+    assert durable.endswith(" is b, with 9.50 nines (9.00 to 10.00). It is tied with a.")
+    assert cheap == "The cheapest with full disks is c, at 10 USD per usable TB and year."
+    for nines, start in ((9, "The variants do not differ: each"), (9.5, "The variants do not differ in durability")):
+        durable, cheap = describe_answer({"variants": [variant("a", 9, 30), variant("b", nines, 30)], "target": None})
+        assert durable.startswith(start)
+        assert "each costs about 30 USD" in cheap
 
 
 def test_the_cost_of_an_unfinished_repair_is_a_lower_bound():

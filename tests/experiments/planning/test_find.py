@@ -69,11 +69,13 @@ def test_the_highest_rate_is_that_of_erlang_c(tmp_path: Path) -> None:
 def test_without_an_answer_the_nearest_candidate_is_named(tmp_path: Path) -> None:
     found = feitian_sim.find(queue(tmp_path), CORES, 1, 2, runs=2, output=tmp_path)
     assert found.value is None
-    assert "The nearest is 2: workloads.request_wait_s.mean < 3.5ms is missed" in found.answer
+    assert 'The nearest is 2, where "workloads.request_wait_s.mean < 3.5ms" is missed' in found.answer
 
 
 def test_an_invalid_end_is_missed_unless_it_hides_the_answer(tmp_path: Path) -> None:
-    assert feitian_sim.find(queue(tmp_path, "1h"), CORES, 0, 8, step=8, runs=1, output=tmp_path).value == "8"
+    found = feitian_sim.find(queue(tmp_path, "1h"), CORES, 0, 8, step=8, runs=1, output=tmp_path)
+    assert found.value == "8"
+    assert [diagnostic.subject for diagnostic in found.diagnostics if diagnostic.code == "invalid-candidate"] == ["0"]
     with pytest.raises(ScenarioError, match="the range ends at 0, which cannot be run"):
         feitian_sim.find(queue(tmp_path), CORES, 0, 2, runs=1, output=tmp_path)
 

@@ -17,9 +17,9 @@ from feitian_sim.experiments.planning.evaluation import Evaluation, Evaluator, S
 from feitian_sim.experiments.planning.formulas import Formulas
 from feitian_sim.experiments.planning.requirements import check_requirement
 from feitian_sim.experiments.planning.screening import Policy, Screen
-from feitian_sim.experiments.planning.text import recommendation
 from feitian_sim.experiments.runs.task import DocumentTask, Task
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.report.kinds.plan import describe_decision
 from feitian_sim.scenario import load
 from tests.support.paths import TEST_DATA
 from tests.support.plan_steps import execute
@@ -79,7 +79,7 @@ def test_a_machine_that_cannot_be_rebuilt_is_reported_and_not_scheduled(small: P
     today = load(small, ["pangu.redundancy=rs-4-2", "pangu.dataset.bytes=1TB"], lint=False)
     six, seven = (Evaluator(today, small.parent).capacity(units) for units in (0, 1))
     assert six.is_met
-    assert ["a lost machine cannot be rebuilt" in warning for warning in six.warnings + seven.warnings] == [True]
+    assert [(each.code, each.subject) for each in six.diagnostics + seven.diagnostics] == [("no-spare-domain", "machine")]
     assert not Evaluator(today, small.parent, needs_spare=True).capacity(0).is_met
 
 
@@ -241,7 +241,7 @@ def test_every_year_meets_the_requirements_or_is_named(
     today, *years = result.details.schedule
     assert [year.add_units for year in years] == added
     assert (today.verdict, years[0].verdict, years[1].verdict, result.outcome) == ("unevaluated", verdict, "met", verdict)
-    assert any(line.startswith("In year 1,") for line in recommendation(result.details)) == (verdict == "missed")
+    assert ("In year 1," in describe_decision(result.details).answer) == (verdict == "missed")
     (chosen,) = result.details.variants
     assert [step.add_units for step in chosen.price_steps] == [4, sum(added) - 4]
     # Without a formula for the requirement, the sensitivity is simulated.

@@ -6,11 +6,12 @@ from collections.abc import Callable
 
 import pytest
 
-from feitian_sim.experiments.planning.find import _row, requirement_text
+from feitian_sim.experiments.planning.find import _row
 from feitian_sim.experiments.planning.requirements import Result, check_figure, check_requirement, check_runs
 from feitian_sim.experiments.planning.search import Answer, Found, Query, Search, drive, search
 from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.report.kinds.find import _explain_miss
 from feitian_sim.scenario.expectations import Expectation
 
 ENOUGH = Expectation("a >= 0", "a", ">=", 0, "")
@@ -106,10 +107,11 @@ def test_runs_are_checked_by_their_interval(values: list[float | None], result: 
 
 @pytest.mark.parametrize(
     ("last", "ending"),
-    [(11, ", but 1 of 20 runs violated it"), (2, ")")],
+    [(11, ", because 1 of 20 runs violated it"), (2, ")")],
 )
 def test_a_result_that_is_worse_than_its_interval_says_why(last: float, ending: str) -> None:
-    assert requirement_text(_row(check_runs(FAST, [{"t": 1}] * 19 + [{"t": last}]))).endswith(ending)
+    check = _row(check_runs(FAST, [{"t": 1}] * 19 + [{"t": last}]))
+    assert _explain_miss({"error": "", "requirements": [check]}, FAST.text).endswith(ending)
 
 
 def test_one_run_with_a_loss_misses_an_equality() -> None:

@@ -14,10 +14,11 @@ from feitian_sim.experiments.planning.document import MIGRATION_FITS
 from feitian_sim.experiments.planning.evaluation import Evaluator
 from feitian_sim.experiments.planning.formulas import AT_RISK, NINES
 from feitian_sim.experiments.planning.purchase import capacity
-from feitian_sim.experiments.planning.risks import assess_risks
-from feitian_sim.experiments.planning.text import decision_lines, risk_lines
+from feitian_sim.experiments.planning.risks import assess_risks, describe_risks
 from feitian_sim.experiments.runs.task import Task
 from feitian_sim.pangu.redundancy import Replication
+from feitian_sim.report.kinds.plan import describe_decision
+from feitian_sim.report.renderers.terminal import format_screen
 from feitian_sim.scenario import load
 from tests.support.paths import TEST_DATA
 from tests.support.plan_steps import execute
@@ -53,8 +54,8 @@ def test_a_pool_whose_failure_domain_is_the_disk_has_three_nines_and_a_free_reme
     """A host has 3 of the 6 pieces of 1.5 % of the stripes; times 8 hosts, 1 % a year, and half of a stripe."""
     today = load(SHARED_HOSTS)
     assert Evaluator(today, tmp_path).predict_valid(0)[NINES].value == pytest.approx(3.22, abs=0.02)
-    _, disk, machine, remedy = risk_lines(assess_risks(today))
-    assert ("is survived" in disk, "DESTROYS DATA" in machine, "{machine: 1}" in remedy) == (True, True, True)
+    disk, machine, remedy = describe_risks(assess_risks(today))
+    assert ("destroys no data" in disk, "DESTROYS DATA" in machine, "{machine: 1}" in remedy) == (True, True, True)
     assert ("pangu.spread={machine: 1}",) in [layout.settings for layout in layouts(today)]
     assert not any("spread" in str(layout) for layout in layouts(load(SHARED_HOSTS, ["plan.keep=spread"])))
 
@@ -165,9 +166,9 @@ def test_faster_repair_is_measured_and_a_costly_policy_is_given_up(small: Path) 
     assert (chosen.candidate.units, max(candidate.units for candidate in today.evaluated)) == (0, 3)
     effect = decision.repair_effect
     assert effect.before[AT_RISK].value > 8 * 3600 > 3 * 3600 > effect.after[AT_RISK].value
-    text = " ".join(decision_lines(decision))
+    text = " ".join(format_screen(describe_decision(decision), everything=True).split())
     assert "the p99 of reads from" in text
-    assert "The search gave up on today's policy" in text
+    assert f"The search gave up on {today.name} (today)" in text
 
 
 @pytest.mark.slow

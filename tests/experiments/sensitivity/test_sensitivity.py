@@ -29,14 +29,14 @@ def test_a_value_from_a_preset_is_found_and_verified(tmp_path: Path, monkeypatch
     monkeypatch.setitem(PRESETS, "product", tmp_path / "product.yaml")
     results = feitian_sim.sensitivity(tmp_path / "queue.yaml", runs=2, max_runs=13, output=tmp_path)
     assert results.answer == (
-        "workloads.request_response_s.mean is 100 ms. The largest effect found is that of load[0].service (100ms): "
-        "+100 % if doubled. This value is from the preset product; it is fitted. "
+        "Request response time, mean is 100 ms. The largest effect found is that of load[0].service (100ms): "
+        "+100 % if doubled. You did not state it: this fitted value is from the preset product. "
         "The largest gain is from load[0].service (100ms): -50 % if halved."
     )
     assert {row[1]: row[2] for row in results.plot().rows} == pytest.approx(
         {"load[0].service halved": -0.5, "load[0].service doubled": 1.0}
     )
-    assert "cluster.racks" in results.not_screened["of unknown direction"]
+    assert "cluster.racks" in results.not_screened["no known direction of effect"]
     assert "cluster.costs.kwh_usd" not in (results.directory / "sensitivity.json").read_text()
     assert "__getattribute__" not in vars(StrictModel)
     assert verify(results.directory).ok
@@ -50,8 +50,9 @@ def test_a_ranking_that_rests_on_a_full_queue_does_not_survive(
     options = ["--vary=cluster.machine.cores=1,2", "--key=load[0].service", "--runs=2", "--max-runs=5", "--no-figures"]
     assert invoke(["sensitivity", str(tmp_path / "queue.yaml"), *options, "-q", "-o", str(tmp_path)]) == ExitCode.DONE
     assert " ".join(capsys.readouterr().out.split()).startswith(
-        "The ranking 2 < 1 (lower is better) does not survive: with load[0].service halved, 2 and 1 are within 2 %. "
-        "With 1, workloads.request_response_s.mean is 700 ms."
+        "Request response time, mean is lower with cores=2 than with cores=1 (lower is better). "
+        "This ranking does not survive 1 change. With load[0].service halved, cores=2 and cores=1 are within 2 %. "
+        "With cores=1, request response time, mean is 700 ms."
     )
 
 
@@ -61,8 +62,8 @@ def test_an_invalid_change_and_a_lost_metric_are_shown(tmp_path: Path, capsys: p
     options = ["--key=load[0].start", "--key=cluster.costs.power_usage_effectiveness", "--runs=2", "--max-runs=6"]
     assert invoke(["sensitivity", str(tmp_path / "queue.yaml"), *options, "--no-figures", "-o", str(tmp_path)]) == 0
     printed = " ".join(capsys.readouterr().out.split())
-    assert "load[0].start 3s stated yours 0 % no value" in printed
-    assert "power_usage_effectiveness 1.5 default assumed invalid 0 %" in printed
+    assert "load[0].start 3s your scenario 0 % no value" in printed
+    assert "power_usage_effectiveness 1.5 default (assumed) invalid 0 %" in printed
 
 
 @pytest.mark.parametrize(

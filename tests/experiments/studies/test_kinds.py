@@ -6,9 +6,10 @@ import json
 import re
 import shutil
 import warnings
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -17,17 +18,24 @@ import feitian_sim
 from feitian_sim.api.functions import RESULT_TYPES
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.cli.study_output import PRINTERS
 from feitian_sim.experiments.kinds import KINDS, import_kind
+from feitian_sim.experiments.planning.option import Option
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.results.ownership import list_user_files
 from feitian_sim.experiments.runs import executors
 from feitian_sim.experiments.runs.run_folder import finished_runs
 from feitian_sim.experiments.studies import reuse, runner
+from feitian_sim.experiments.studies.basis import Basis, group_diagnostics
 from feitian_sim.experiments.studies.request import read_plan
+from feitian_sim.experiments.studies.study import Point
+from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded, dump_diagnostics
+from feitian_sim.report.build import attach_diagnostics, build_report
 from feitian_sim.report.figure_builder import Drawing
-from feitian_sim.report.render_study import PAGES
+from feitian_sim.report.model import Priority
+from feitian_sim.report.renderers.html import format_page
+from feitian_sim.report.renderers.notebook import format_cell
+from feitian_sim.report.renderers.terminal import format_screen
 from tests.support.small_plan import SMALL
 
 QUEUE = """\
@@ -166,7 +174,7 @@ def _done_times(folder: Path) -> dict[Path, int]:
 
 
 def test_every_layer_knows_every_kind() -> None:
-    assert KINDS.keys() == CASES.keys() == PRINTERS.keys() == RESULT_TYPES.keys() == {"run", *PAGES}
+    assert KINDS.keys() == CASES.keys() == RESULT_TYPES.keys()
 
 
 @pytest.mark.slow
@@ -174,7 +182,7 @@ def test_every_layer_knows_every_kind() -> None:
 def test_killed_and_resumed_equals_uninterrupted(kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     site = Site(kind, tmp_path, capsys)
     whole = site.invoke(site.arguments("whole"))
-    assert whole["warnings"]
+    assert whole["diagnostics"]
     params = read_plan(Path(whole["directory"]))["params"]
     assert all(params[name] != field.default for name, field in import_kind(kind).model_fields.items())
     first = site.kill("repeated")
@@ -213,7 +221,7 @@ def test_the_command_equals_the_api(kind: str, tmp_path: Path, capsys: pytest.Ca
     printed = [line.removeprefix("warning: ") for line in site.stderr.splitlines() if line.startswith("warning: ")]
     assert printed == document["warnings"] == results.warnings == [str(warning.message) for warning in caught]
     assert {warning.filename for warning in caught} == {__file__}
-    assert all(text in repr(results) for text in printed)
+    assert all(text in " ".join(repr(results).split()) for text in printed)
     assert _results(document | {"directory": results.directory}) == _results(document)
     assert type(feitian_sim.load(results.directory)) is type(results)
 
@@ -231,7 +239,7 @@ def test_every_study_has_facts_and_a_report(
     assert list(facts.columns[: len(keys)]) == keys
     stored = [path for path in results.directory.rglob(f"{site.case.fact}.parquet") if "baseline" not in path.parts]
     assert facts.groupby(keys).ngroups == len(stored) > 1
-    assert results.warnings[0][-30:].partition("'")[0] in (results.directory / "report.html").read_text()
+    assert results.diagnostics[0].message[-30:].partition("'")[0] in (results.directory / "report.html").read_text()
 
 
 def _forgeries(folder: Path) -> Iterator[tuple[Path, bytes]]:
@@ -258,7 +266,7 @@ def test_verify_recomputes_every_result(kind: str, tmp_path: Path, capsys: pytes
     for path, content in forged.items():
         path.write_bytes(content)
     manifest = json.loads((folder / "manifest.json").read_text())
-    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": file_hashes(folder), "warnings": []}))
+    (folder / "manifest.json").write_text(json.dumps(manifest | {"files": file_hashes(folder), "diagnostics": []}))
     assert {folder / name for name in verify(folder).changed_files} == {*forged, folder / "manifest.json"}
 
 
@@ -275,3 +283,80 @@ def test_other_code_keeps_the_earlier_results_beside_the_new_ones(
     assert f"kept in {folder}.earlier-1" in site.stderr
     assert _done_times(Path(f"{folder}.earlier-1")) == killed
     assert not killed.items() & _done_times(folder).items()
+
+
+@pytest.mark.parametrize("kind", EVERY_KIND)
+def test_a_diagnostic_of_the_last_task_reaches_every_renderer(
+    kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    planted = create_degraded("planted", "PLANTED")
+
+    def plant_and_group(basis: Sequence[Basis], outcomes: Mapping[Path, Any]) -> list[Diagnostic]:
+        last = [task for variant in basis for task in variant.tasks][-1]
+        outcome = outcomes[last]
+        if isinstance(outcome, dict):
+            outcome = outcome | {"diagnostics": outcome["diagnostics"] + dump_diagnostics([planted])}
+        else:
+            outcome = replace(outcome, diagnostics=(*outcome.diagnostics, planted))
+        return group_diagnostics(basis, {**outcomes, last: outcome})
+
+    monkeypatch.setattr(runner, "group_diagnostics", plant_and_group)
+    site = Site(kind, tmp_path, capsys)
+    document = site.invoke(site.arguments("out"), "-j", "1")
+    (message,) = (each["message"] for each in document["diagnostics"] if each["code"] == planted.code)
+    assert message.endswith(": PLANTED"), "it must say which of the tasks has it"
+    report = build_report(Path(document["directory"]))
+    no_figures: Any = SimpleNamespace(drawings=[], omitted={})
+    for text in (format_screen(report), format_page(report, no_figures), format_cell(report, "")):
+        assert "PLANTED" in text
+
+
+def _scramble(text: str) -> str:
+    """Return a text that shares no word with the original, and sorts in the opposite order."""
+    return text and f"@{''.join(f'{255 - byte:03}' for byte in text.encode())}@"
+
+
+def _unscramble(text: str) -> str:
+    def decode(match: re.Match[str]) -> str:
+        return _unscramble(bytes(255 - int(digits) for digits in re.findall("...", match[1])).decode())
+
+    return re.sub(r"@(\d+)@", decode, text)
+
+
+#: The entry of each kind's document that holds its recommendation or its verdicts, if it has one.
+DECISIONS = {
+    "run": "expectations",
+    "sweep": "expectations",
+    "compare": "recommended",
+    "sensitivity": "without_effect",
+    "find": "value",
+    "durability": "target",
+    "plan": "schedule",
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", EVERY_KIND)
+def test_no_decision_depends_on_a_message_or_a_label(
+    kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    site = Site(kind, tmp_path, capsys)
+
+    def decide(output: str, *options: str) -> tuple[Any, ...]:
+        document = site.invoke(site.arguments(output), "-j", "1", *options)
+        report = build_report(Path(document["directory"]))
+        leading, trailing = attach_diagnostics(report, report.select(Priority.MAIN))
+        shown = [(each.code, each.severity, each.metrics) for each in (*leading, *trailing)]
+        decision = json.dumps(document[DECISIONS[kind]]) if kind in DECISIONS else report.answer
+        return document["exit_code"], _unscramble(decision), shown
+
+    expected = decide("plain")
+    create = Diagnostic.__init__
+    monkeypatch.setattr(
+        Diagnostic, "__init__", lambda self, message, **fields: create(self, message=_scramble(message), **fields)
+    )
+    for owner, name in ((Point, "label"), (Point, "name"), (Option, "name")):
+        read = vars(owner)[name].fget
+        monkeypatch.setattr(owner, name, property(lambda self, read=read: _scramble(read(self))))
+    # The user names a baseline by its label.
+    assert decide("scrambled", *(["--baseline", _scramble("2")] if kind == "compare" else [])) == expected

@@ -191,7 +191,7 @@ def test_a_folder_of_version_0_1_0_is_loaded_and_resumed(queue: Path, tmp_path: 
     folder = result.directory
 
     def downgrade(document: dict[str, Any]) -> None:
-        for key in ("params", "source_hash", "warnings", "failures", "fault_lines", "variants", "runs_in_all"):
+        for key in ("params", "source_hash", "diagnostics", "fault_lines", "variants", "runs_in_all"):
             document.pop(key, None)
         document.update({"baseline": 1} if "points" in document else {})
         document.pop("" if "points" in document else "kind", None)
@@ -209,8 +209,7 @@ def test_a_sweep_shows_intervals_and_says_if_its_points_are_identical(
 ) -> None:
     arguments = ["sweep", str(queue), "--runs", "2", "--set", f"show=[{MEAN}]", "-o", str(tmp_path), *QUIET]
     for axis, is_identical in (("question=a,b", True), ("load[0].service.mean=1ms,2ms", False)):
-        invoke([*arguments, "--vary", axis])
+        invoke([*arguments, "--vary", axis, "--all"])
         printed = capsys.readouterr().out
-        assert ("The runs are identical at all points" in printed) == is_identical
-        # An interval that is cut at zero is given by its ends.
-        assert printed.count("s ±") + printed.count("s (0 s to ") >= 2
+        assert ("their runs are identical" in printed) == is_identical
+        assert printed.partition("95 % interval")[2].count("s to ") >= 2

@@ -14,6 +14,8 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.runs.executors import engine_of
 from feitian_sim.experiments.studies.study import points_of
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.report.build import build_report
+from feitian_sim.report.model import Table
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load
 from feitian_sim.scenario.metrics import library
@@ -87,9 +89,9 @@ def test_an_expectation_is_evaluated_at_every_point(queue: Path, tmp_path: Path,
     queue.write_text(json.dumps(document), encoding="utf-8")
     arguments = ["sweep", str(queue), "--set", "cluster.machine.cores=1,64", "-o", str(tmp_path), "-q"]
     assert invoke(arguments) == ExitCode.FAILED
-    reported = capsys.readouterr().err
-    assert "cluster.machine.cores=1 run 0" in reported
-    assert "cluster.machine.cores=64" not in reported
+    reported = " ".join(capsys.readouterr().out.partition("FAILED")[2].partition("\n\n")[0].split())
+    assert "fails with cores=1 (" in reported
+    assert "cores=64" not in reported
 
 
 def test_the_tidy_table_has_numbers_in_the_unit_of_its_columns(queue: Path, tmp_path: Path):
@@ -121,8 +123,10 @@ def test_a_sweep_shows_what_its_scenario_asks_first(queue: Path, tmp_path: Path,
     axes = ["--set", "load[0].service.mean=1ms,0.1s,200ms", "--set", "cluster.machine.cores=1,2"]
     assert invoke(["sweep", str(queue), *axes, "--runs", "2", "-o", str(tmp_path), "-q"]) == ExitCode.DONE
     wanted = ["workloads.request_response_s.p99", "faults.injected_count", "workloads.request_wait_s.mean"]
-    header = capsys.readouterr().out.partition("\n\n")[2].splitlines()[0]
-    assert header.split()[2:] == " ".join(map(library().label, wanted)).split()
+    (folder,) = tmp_path.glob("*-sweep")
+    table = next(section for section in build_report(folder).sections if isinstance(section, Table))
+    assert table.rows[0].metrics == wanted
+    assert table.columns[2].startswith(library().label(wanted[0]))
     (path,) = tmp_path.glob("*/figures/sweep.csv")
     rows = list(csv.DictReader(path.read_text(encoding="utf-8").splitlines()))
     assert list(dict.fromkeys(row["panel"] for row in rows)) == wanted

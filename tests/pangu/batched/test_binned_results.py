@@ -10,9 +10,9 @@ import pytest
 
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.answer.answer import Answer, LoadResult
-from feitian_sim.experiments.answer.requests import WindowStats, requests_of, window_stats
+from feitian_sim.experiments.answer.load_phases import IncidentPhase, Stage
+from feitian_sim.experiments.answer.requests import WindowStats, window_stats
 from feitian_sim.experiments.answer.simulated_share import simulated_sentences
-from feitian_sim.experiments.answer.text import load_rows
 from feitian_sim.experiments.answer.timeline import timeline
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel import ScenarioError
@@ -24,7 +24,9 @@ from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report.figures.latency import percentile_curves
 from feitian_sim.report.figures.operations import failures, throughput
 from feitian_sim.report.latency_samples import latencies
+from feitian_sim.report.run_loads import format_phases
 from feitian_sim.scenario.platform.load_warnings import load_warnings
+from feitian_sim.scenario.platform.requests import requests_of
 from feitian_sim.scenario.platform.warmup import detect_warmup_s
 from tests.support.pangu.batched_tables import BINS, request_bins, request_tables
 
@@ -94,9 +96,9 @@ def test_the_summary_and_the_timeline_weigh_bins():
     assert (before.rate_per_s, before.errors, before.p50_s, before.p99_s) == pytest.approx((1000, 0, 0.01, 0.02))
     # Of 10,000 requests, the slowest 100 failed after 2 s: p99 lies 1 % of the way from 0.5 s to them.
     assert (during.rate_per_s, during.errors, during.p50_s, during.p99_s) == pytest.approx((990, 100, 0.03, 0.515))
-    assert [(link.start_s, link.end_s, link.cause) for link in timeline(tables, {"web": requests})[1:]] == [
-        (40, 80, "400 requests failed"),
-        (40, 80, "9,600 requests took over 40 ms"),
+    assert [(link.start_s, link.end_s, link.event) for link in timeline(tables, {"web": requests})[1:]] == [
+        (40, 80, "sees 400 requests fail"),
+        (40, 80, "sees 9,600 requests take over 40 ms"),
     ]
 
 
@@ -112,7 +114,7 @@ def test_a_load_whose_bins_all_failed_gets_a_warning_with_their_count():
     facts = SimpleNamespace(kinds=lambda: ["pangu.operation_bin"], column_names=lambda _: list(request_bins(BINS)))
     load = ReadLoad(kind="read", name="web", clients=1)
     assert list(load_warnings([load], (), facts, request_tables())) == []
-    assert list(load_warnings([load], (), facts, request_tables(BINS[4:5]))) == [
+    assert list(map(str, load_warnings([load], (), facts, request_tables(BINS[4:5])))) == [
         "load web completed nothing: 400 requests failed; the commonest error (400 times): timeout"
     ]
 
@@ -133,8 +135,8 @@ def test_a_percentile_needs_enough_simulated_requests_however_many_they_stand_fo
 
 def test_errors_before_and_during_an_incident_both_keep_their_share():
     before, during = (WindowStats(1.0, 100 - errors, errors, 0, None, None, None) for errors in (7, 12))
-    answer = Answer(incident_s=(1.0, 2.0), loads=(LoadResult("web", before, during),))
-    assert load_rows(answer)[0][2] == "7 (7 %) → 12 (12 %)"
+    answer = Answer(phases=(IncidentPhase(Stage.FAULT, ((1.0, 2.0),)),))
+    assert format_phases(answer, LoadResult("web", before, during, phases=(during,))).errors == ["7 (7 %)", "12 (12 %)"]
 
 
 def test_the_warm_up_is_detected_from_the_counts_of_bins():

@@ -145,7 +145,7 @@ def test_start_stop_and_limit_bound_a_load_and_unread_keys_are_named_as_left_out
     load = [reads(10, arrival="constant", name="a", start="50s", stop="150s"), reads(10, name="b", limit=70)]
     ran = run(load, {"coding": {"delay": "1s"}, "client": {"avoid": "1s"}})
     assert (count(ran, load="a"), count(ran, load="b")) == (999, 70)
-    assert [warning.rpartition(": ")[2] for warning in ran.left_out] == ["pangu.coding.delay"]
+    assert [warning.message.rpartition(": ")[2] for warning in ran.left_out] == ["pangu.coding.delay"]
 
 
 @pytest.mark.parametrize(

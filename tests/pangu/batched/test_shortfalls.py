@@ -136,8 +136,10 @@ def test_a_remaining_shortfall_withholds_its_metrics_from_all_results(monkeypatc
     assert values["pangu.row_weight_count"] == 4
     assert AT_RISK not in values
     assert AT_RISK not in path.with_suffix(".csv").read_text()
-    assert any(f"raise pangu.max_pieces. Withheld: {AT_RISK}" in warning for warning in summary["warnings"])
-    assert summary["answer"]["timeline"] == summary["answer"]["bottlenecks"] == []
+    assert any(
+        f"raise pangu.max_pieces. Withheld: {AT_RISK}" in warning for warning in feitian_sim.load(path.parent).warnings
+    )
+    assert summary["answer"]["timeline"] == []
     data = RunData(path.parent)
     assert "raise pangu.max_pieces" in found_text(data.expectations[0])
     assert "withheld" in gallery(data).omitted["recovery"]

@@ -91,7 +91,7 @@ def test_a_comparison_says_that_runs_share_a_layout_and_gives_no_interval_for_it
     path.write_text(text({"share_layout": True}, runs=3, faults=[LOSS], sweep={"pangu.placement": ["hdfs", "copyset"]}))
     found = compare(path, output=tmp_path).details.comparison
     assert layouts == [0, 0]
-    assert "The runs of each variant share one layout and survey" in found.document({}, only_goals=True)["answer"][-1]
+    assert "The runs of each variant share one layout and survey" in found.document({}, only_goals=True)["method"][-1]
     assert found.cell("pangu.burst_loss_ratio", "copyset").estimate.interval is None
     assert found.cell("pangu.time_at_risk_s", "copyset").estimate.interval is not None
     assert found.best(found.goal("pangu.burst_loss_ratio")) == ("copyset",)

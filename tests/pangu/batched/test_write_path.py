@@ -54,7 +54,7 @@ def test_a_striped_file_is_read_from_four_disks_at_once_and_a_lost_piece_costs_n
 def test_each_small_write_takes_every_disk_of_one_server():
     ran = run_case("one-server-code-refused", ON_WRITE, "pangu.replicas=1", "duration=30s")
     assert carried_bytes(ran, "disk-write") == pytest.approx(count(ran) * 500e3 * 12 / 8, rel=0.02)
-    assert not any("on_write" in warning for warning in ran.left_out)
+    assert not any("on_write" in warning for warning in ran.warnings)
 
 
 @pytest.mark.slow
@@ -66,7 +66,7 @@ def test_coded_writes_continue_without_one_disk_if_the_minimum_allows_it(setting
     ran = run_case("coded-writes-fail-after-one-disk", *settings)
     assert (ran.metrics["pangu.operations_failed_count"] > 100) == fails == (count(ran, ok=True) < 200)
     assert fails or not ran.metrics["pangu.operations_failed_count"]
-    assert any("pangu.coding.on_write" in warning for warning in ran.left_out) == (not settings)
+    assert any("pangu.coding.on_write" in warning for warning in ran.warnings) == (not settings)
 
 
 @pytest.mark.slow

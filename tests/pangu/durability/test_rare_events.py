@@ -140,7 +140,7 @@ def test_an_outage_of_the_last_copy_delays_the_repair():
     down = 10 * HOUR / YEAR
     exposed = 60 / YEAR + down * (down / 2 + 60 / YEAR) + 60 / YEAR * down
     assert_near(biased_losses(table, sources, waits, SPAN, CONFIG, stream()).groups, 100 * 2 * 0.01 * 0.01 * exposed)
-    assert "outages" in counted_losses(table, sources, waits, SPAN, 0.01, stream())[1]
+    assert "outages that delay repairs" in counted_losses(table, sources, waits, SPAN, 0.01, stream())[1]
 
 
 @pytest.mark.slow
@@ -166,7 +166,7 @@ def test_a_failure_during_the_repair_of_a_burst_is_found_by_biasing_and_named_by
     table, sources = table_of("replicas-3", 10, 1), [burst(10, 2), each_disk(10, 1e-5)]
     waits = stated(sources, "1h")
     counted, left_out = counted_losses(table, sources, waits, SPAN, 0.01, stream())
-    assert "during the repair of a burst" in left_out
+    assert "failures during the repair of a burst" in left_out
     # The burst takes two of the three, and the third fails within an hour before or after it.
     exact = 3 / 45 * 1e-5 * 2 * HOUR / YEAR
     assert counted.groups.value < exact / 1000

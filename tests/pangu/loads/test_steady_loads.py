@@ -29,7 +29,7 @@ def test_clients_of_one_disk_get_its_rate_or_that_of_their_cycle_also_in_windows
     assert count(ran) / duration_s == pytest.approx(min(1 / service_s, clients / (service_s + think_s)), rel=0.03)
     assert count(ran) / duration_s * (mean_s(ran) + think_s) == pytest.approx(clients, rel=0.02)
     assert ran.metrics["pangu.requests_simulated_count"] < 1.1 * budget
-    assert not [warning for warning in (*ran.warnings, *ran.left_out) if "batched" in warning]
+    assert not [warning for warning in ran.warnings if "batched" in warning]
 
 
 @pytest.mark.parametrize(("scale", "budget"), [(1, 10**6), (1000, 20_000)])

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.experiments.answer.answer import describe_moves
 from feitian_sim.experiments.answer.timeline import timeline
-from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.pangu.rebalance.plan import Plan
 from feitian_sim.scenario import build, load, load_text
 from tests.support.paths import TEST_DATA
+from tests.support.utilisation import find_activity, format_utilisation, list_remarks, list_shown_keys
 
 both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
 KINDS = {"threshold": "threshold", "greedy": "max_deviation", "two-choices": "threshold"}
@@ -31,10 +30,6 @@ operations: [{kind: machine-add, at: 15s, target: {machine: r2/m2}}]
 
 def run(model, *settings):
     return build(load_text(GROWTH, overrides=[f"pangu.model={model}", *settings])).run()
-
-
-def limits(result):
-    return dict(describe_bottlenecks(result.metrics, result.tables, has_load=False))
 
 
 def last_move_s(result):
@@ -87,21 +82,20 @@ def test_rebalancing_is_timed_from_the_operation_with_its_pauses(model):
     assert result.metrics["pangu.balancing_s"] == pytest.approx(last_move_s(result) - 15)
     # 13 moves in three rounds of 5 s.
     assert result.metrics["pangu.balancing_s"] == pytest.approx(585 + 3 * 5, abs=2)
-    assert limits(result)["balance"].endswith("(lower pangu.rebalance.interval)")
-    (phrase,) = describe_moves(result.tables)
-    assert phrase.startswith("rebalancing took 10 min: 1.3 GB at 2.17 MB/s")
+    assert "pangu.rebalance.interval" in list_shown_keys(result, "balance")
+    assert format_utilisation(result).startswith("Rebalancing took 10 min and moved 1.3 GB at 2.17 MB/s")
     assert [(link.what, link.start_s) for link in timeline(result.tables, {})[1:]] == [("rebalancing", 15)]
 
 
 @both_models
-@pytest.mark.parametrize(("interval", "key"), [("10s", "rate"), ("10m", "interval")])
+@pytest.mark.parametrize(("interval", "key"), [("10s", "bandwidth"), ("10m", "interval")])
 def test_unfinished_rebalancing_is_a_lower_bound_during_a_move_and_before_a_plan(model, interval, key):
     result = run(model, f"pangu.rebalance.interval={interval}", "pangu.rebalance.threshold=20%", "duration=75s")
     assert isinstance(result.metrics["pangu.balancing_s"], AtLeast)
     assert isinstance(result.metrics["pangu.moved_bytes"], AtLeast)
     assert result.metrics["pangu.balancing_s"] == pytest.approx(60)
-    assert next(describe_moves(result.tables)).startswith("rebalancing is unfinished after 1 min")
-    assert limits(result)["balance"].endswith(f" pangu.rebalance.{key})")
+    assert format_utilisation(result).startswith("Rebalancing was unfinished after 60 s")
+    assert f"pangu.rebalance.{key}" in list_shown_keys(result, "balance")
 
 
 @both_models
@@ -118,7 +112,7 @@ def test_a_rebalancer_that_waits_for_repair_says_so_and_resumes(model):
     crash = "faults=[{kind: disk-fail, at: 5s, target: {disk: r0/m2/d0}}]"
     result = run(model, crash, "pangu.rebalance={_replace: true, kind: greedy, interval: 10s}", "pangu.repair.delay=10m")
     assert 600 < last_move_s(result) < 800
-    assert limits(result)["balance"].startswith("waiting for repair")
+    assert list_remarks(result, "balance") == ["repair"]
 
 
 @both_models
@@ -129,7 +123,7 @@ def test_a_drain_has_its_duration_and_rate(model, kind):
     settings += ["pangu.drain={per_cluster: 1, per_server: 1, bandwidth: 10MB/s}"]
     result = run(model, *settings, "duration=6m")
     assert result.metrics["pangu.drain_bytes_per_s"] == pytest.approx(10e6, rel=0.03)
-    assert next(describe_moves(result.tables)).startswith("drain took")
+    assert format_utilisation(result).startswith("The drain took")
     cut = run(model, *settings, "duration=45s")
-    assert list(describe_moves(cut.tables)) == ["drain is unfinished after 30 s: 200 MB at 6.67 MB/s"]
+    assert find_activity(cut, "drain").summary == "The drain was unfinished after 30 s and moved 200 MB at 6.67 MB/s."
     assert timeline(cut.tables, {})[-1].end_s is None

@@ -14,6 +14,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.kernel.tables import read_columns, write_columns
 from feitian_sim.report.console import page
 from feitian_sim.report.console.fact_tables import rows_between, thinned
+from feitian_sim.report.curves import curves_of
 from feitian_sim.report.stored_run import StoredRun
 
 FACTS = "runs/base/run=0000/facts"
@@ -78,13 +79,10 @@ def test_a_run_of_a_comparison_has_the_verdict_of_its_variant_and_names_the_othe
         assert f"one of 4 runs: --run {number}" in found["notices"][0]
 
 
-def test_a_loss_between_two_samples_is_said(small: Path, coded: Path):
-    assert page.document(StoredRun(coded))["notices"] == []
-    run = StoredRun(small)
+def test_a_loss_between_two_samples_is_plotted(small: Path):
     # The disk fails just after the sample at 85 s, and its chunks are back before the next one.
-    (end_s,) = run.columns("pangu.repair", "time_s")
-    (notice,) = page.document(run)["notices"]
-    assert notice.startswith(f"{100 * np.mean((end_s > 85) & (end_s < 90)):.0f} % of the repaired chunks were short only")
+    (plot,) = (plot for plot in curves_of(StoredRun(small)) if "1 missing" in plot.values)
+    assert plot.values["1 missing"][(plot.times_s >= 85) & (plot.times_s < 90)].any()
 
 
 def test_the_page_is_opened_for_a_person_and_is_the_same_each_time(copy: Path, monkeypatch: pytest.MonkeyPatch):

@@ -5,28 +5,29 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
+from feitian_sim.runtime.decisions import Action
 from feitian_sim.services.ace.decisions import describe_decisions
 from tests.support.report.incidents import tables
 
 
 @pytest.mark.parametrize(
-    ("counts", "text"),
+    ("counts", "actions"),
     [
-        ([2, 8, 3], "from 2 to 8 at 1 s, 3 at 2 s"),
         (
-            [2, 4, 9, 5, 9, 6, 4, 3],
-            "from 2 in 7 steps (3 up): first to 4 at 1 s, highest to 9 at 2 s, last to 3 at 7 s",
+            [2, 8, 3],
+            [Action("scales shop from 2 to 8 instances", 1, 1), Action("scales shop from 8 to 3 instances", 2, 2)],
         ),
+        ([2, 4, 9, 5, 9, 6, 4, 3], [Action("scales shop from 2 to 3 instances in 7 steps, with a peak of 9", 1, 7)]),
     ],
 )
-def test_scaling_steps_are_listed_or_summarized(counts, text):
+def test_scaling_steps_are_listed_or_summarized(counts, actions):
     scaled = {
         "time_s": np.arange(1.0, len(counts)),
         "application": np.array(["shop"] * (len(counts) - 1)),
         "before": np.array(counts[:-1]),
         "after": np.array(counts[1:]),
     }
-    assert list(describe_decisions(tables(ace_scaled=scaled))) == [f"shop scaled its desired instances {text}"]
+    assert list(describe_decisions(tables(ace_scaled=scaled))) == actions
 
 
 def test_only_a_rollback_is_a_decision():
@@ -37,4 +38,6 @@ def test_only_a_rollback_is_a_decision():
         "outcome": np.array(["done", "rolled-back"]),
         "reason": np.array(["", "errors"]),
     }
-    assert list(describe_decisions(tables(ace_release_ended=ended))) == ["shop rolled back version 3 at 50 s: errors"]
+    assert list(describe_decisions(tables(ace_release_ended=ended))) == [
+        Action("rolls back version 3 of shop: errors", 50, 50)
+    ]

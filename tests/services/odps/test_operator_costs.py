@@ -253,8 +253,8 @@ def test_a_map_join_saves_the_shuffle_and_the_sort() -> None:
 def test_all_pairs_take_hours_and_an_oversized_map_join_fails() -> None:
     tables = run_case("join-costs-no-cpu-or-memory").tables
     assert tables.column("odps.statement", "load").tolist() == ["equal", "too-large"]
-    assert next(describe_decisions(tables)) == (
-        "too-large/q failed with ODPS-0121095: the map join in stage s2 needs 25.6 GB of memory for 400,000,000 rows "
+    assert next(describe_decisions(tables)).text == (
+        "fails too-large/q with ODPS-0121095: the map join in stage s2 needs 25.6 GB of memory for 400,000,000 rows "
         "(6.4 GB), and odps.worker.memory is 2.15 GB: raise it, or join on equal keys, without a hint and above "
         "odps.broadcast_threshold"
     )

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.kernel import SECOND, ScenarioError
-from feitian_sim.runtime.health import format_degraded
 from feitian_sim.scenario import RunResult, build, load, load_text
+from tests.support.health import list_unhealthy
 from tests.support.paths import TESTS
 
 CASES = TESTS / "data" / "services"
@@ -61,7 +61,7 @@ def test_a_fault_of_the_primary_costs_its_lease_and_no_commit(fault: str, overri
     result = run_with(fault, *overrides)
     assert 6.6 < result.metrics["rds.failover_s.max"] < 14
     assert result.metrics["rds.lost_transactions_count"] == 0
-    assert not result.tables.count("run.degraded")
+    assert not list_unhealthy(result)
     assert len(set(result.tables.column("ecs.instance_running", "host"))) == 3
 
 
@@ -137,4 +137,4 @@ def test_the_summary_says_that_commits_wait_for_a_lost_standby(policy: str):
     result = run_with("machine-crash, duration: 1h", defaults, target="role: rds.standby")
     is_blocked = result.metrics["rds.longest_commit_pause_s"] > 35
     assert is_blocked == (policy == "wait")
-    assert ("commits wait" in " ".join(format_degraded(result.tables))) == is_blocked
+    assert ("commits wait" in " ".join(list_unhealthy(result))) == is_blocked

@@ -9,8 +9,8 @@ import pytest
 from pydantic import ValidationError
 
 from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.incident import Incident
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.runtime.incident import Incident
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.instances import instances_of
 from feitian_sim.services.rds.metrics import METRICS, incident_spans
@@ -89,9 +89,9 @@ def test_metrics_report_a_failover_part_by_part_and_the_longest_pause():
 @pytest.mark.parametrize(
     ("may_lose", "returns", "cause"),
     [
-        (False, True, r"the same primary returned; \d+ takeovers? rejected"),
-        (False, False, r"1 database left without a primary; \d+ takeovers? rejected"),
-        (True, True, r"1 failover to the standby \(1 not in sync\)"),
+        (False, True, r"waits for the same primary to return, and rejects \d+ takeovers?"),
+        (False, False, r"leaves 1 database without a primary, and rejects \d+ takeovers?"),
+        (True, True, r"fails over to 1 standby \(1 not in sync\)"),
     ],
 )
 def test_the_incident_says_how_an_outage_ended(may_lose: bool, returns: bool, cause: str):
@@ -106,7 +106,7 @@ def test_the_incident_says_how_an_outage_ended(may_lose: bool, returns: bool, ca
         harness.run(10)
     tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
     (span,) = incident_spans(Incident(tables, 0, 0))
-    assert re.fullmatch(cause, span[3])
+    assert re.fullmatch(cause, span.event)
 
 
 def test_transactions_that_an_allowed_take_over_has_lost_are_counted():

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from feitian_sim.runtime.lint import LintContext, LintRule, Problem
+from feitian_sim.kernel.problem import Problem
+from feitian_sim.runtime.lint import LintContext, LintRule
 from tests.support.echo.config import EchoConfig
 
 

@@ -47,6 +47,7 @@ def write_job_results(folder: Path, tasks: int = 40) -> Path:
     for kind, columns in tables.items():
         write_columns(run / "facts" / f"{kind}.parquet", columns)
     (run / "DONE").touch()
+    (run / "summary.json").write_text(json.dumps({"duration_s": DURATION_S, "warmup_s": 0}), encoding="utf-8")
     return folder
 
 

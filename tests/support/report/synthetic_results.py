@@ -88,6 +88,7 @@ def write_results(folder: Path, runs: int = 1, baseline: bool = True, eventful: 
         else:
             path.mkdir(parents=True)
             (path / "DONE").touch()
+        (path / "summary.json").write_text(json.dumps({"duration_s": DURATION_S, "warmup_s": 60}), encoding="utf-8")
     if baseline:
         write_run(folder / "runs" / "baseline" / "run=0000", seed=0, faulty=False)
     return folder

@@ -308,11 +308,12 @@ def _check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     for load in collect_answer(loaded, result).loads:
         if load.before is None or load.during is None or (usual := load.before.rate_per_s * (end_s - start_s)) < 50:
             continue
+        lowest_per_s = min((stats.rate_per_s for stats in load.phases if stats), default=0.0)
         for requests in frames:
             own = requests[requests["load"] == load.name]
             answered = own["count"][own["ok"] & (own["time_s"] > start_s) & (own["from_s"] < end_s)].sum()
-            if not own.empty and answered < 0.1 * usual and load.during.rate_per_s > 0.5 * load.before.rate_per_s:
-                rates = f"{load.before.rate_per_s:.3g} -> {load.during.rate_per_s:.3g}/s"
+            if not own.empty and answered < 0.1 * usual and lowest_per_s > 0.5 * load.before.rate_per_s:
+                rates = f"{load.before.rate_per_s:.3g} -> {lowest_per_s:.3g}/s"
                 yield (
                     "the summary's rate hides an outage",
                     f"{load.name}: {rates}, but {answered} were answered during it",

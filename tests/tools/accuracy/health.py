@@ -13,13 +13,13 @@ from random import Random
 from typing import Any, NamedTuple
 
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import AtLeast, Metric, Tables, rows
-from feitian_sim.runtime.health import format_degraded
+from feitian_sim.kernel.metric import AtLeast, Metric, rows
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.platform.wiring import RunResult
 from feitian_sim.scenario.roles import roles
 from feitian_sim.workloads.facts import Invoked
+from tests.support.health import list_unhealthy
 from tests.tools.accuracy.trial import Finding, Trial
 
 Node = dict[str, Any]
@@ -103,14 +103,14 @@ def check_healthy_start(trial: Trial) -> Iterator[Finding]:
     scenario["cluster"].setdefault("zones", {"count": 2, "latency": f"{Random(trial.scenario.seed).randint(5, 40)}ms"})
     early = _observe(scenario, start_s=0, duration_s=_READY_S)
     delay_s = early.first_request_s if math.isfinite(early.first_request_s) else 0.0
-    if not any(kind.disruptive for kind in early.result.load_kinds if kind.name in trial.scenario.load_kinds):
+    if not any(kind.disruptive for kind in load_kinds(trial.scenario.used) if kind.name in trial.scenario.load_kinds):
         for problem, seen_s in early.problems.items():
             if seen_s > early.first_request_s:
                 yield "the load meets an unhealthy platform", f"{problem} at {seen_s:g} s; it began at {delay_s:g} s"
-        yield from _find_degraded(early.result.tables)
+        yield from _find_degraded(early.result)
     late = _observe(scenario, start_s=_READY_S, duration_s=2 * _READY_S - delay_s)
     late_metrics = late.result.metrics
-    table = library(early.result.subsystems, early.result.load_kinds)
+    table = early.result.library
     for name, value in early.result.metrics.items():
         metric, statistic = table.split(name)
         if name in late_metrics and statistic in (None, "max") and _is_worse(metric, value, late_metrics[name]):
@@ -127,8 +127,8 @@ def _is_worse(metric: Metric, early: float, late: float) -> bool:
     return metric.better == "lower" and early > 2 * late + margins.get(metric.category, math.inf)
 
 
-def _find_degraded(tables: Tables) -> Iterator[Finding]:
-    for problem in format_degraded(tables):
+def _find_degraded(result: RunResult) -> Iterator[Finding]:
+    for problem in list_unhealthy(result):
         yield "the run ends degraded", problem
 
 
@@ -146,9 +146,9 @@ def check_recovery(trial: Trial) -> Iterator[Finding]:
     if hasattr(trial.scenario.load[0], "stop"):
         load["stop"] = f"{end_s + 10}s"
     result = build(load_text(json.dumps(scenario | {"duration": f"{end_s + _RECOVERY_S}s", "faults": faults}))).run()
-    for cause, problem in _find_degraded(result.tables):
+    for cause, problem in _find_degraded(result):
         yield cause, f"{problem} after {faults}"
-    table = library(result.subsystems, result.load_kinds)
+    table = result.library
     for name, value in result.metrics.items():
         metric, _ = table.split(name)
         if metric.category == "duration" and isinstance(value, AtLeast) and value >= _RECOVERY_S:

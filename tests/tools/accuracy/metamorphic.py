@@ -17,7 +17,7 @@ from feitian_sim.experiments import bottleneck
 from feitian_sim.kernel.units import parse_size
 from feitian_sim.pangu.throttle import Throttle
 from feitian_sim.scenario import Loaded, RunResult
-from feitian_sim.scenario.metrics import library
+from tests.support.utilisation import find_activity
 from tests.tools.accuracy.bounds import COPIES, LATENCIES
 from tests.tools.accuracy.differential import BATCHED, models_of
 from tests.tools.accuracy.meter import rack_uplink_bps
@@ -26,6 +26,8 @@ from tests.tools.accuracy.trial import MIN_SEEDS, TOLERANCES, Finding, Run, Sett
 
 #: Doubling a limit must gain this share, or another limit must be named.
 _MIN_GAIN = 0.05
+#: From this utilisation on, an M/M/1 queue is occupied for half of the time.
+_SATURATED = 0.7
 #: Less data may cost this factor and these CPU seconds more.
 _COST_FACTOR, _COST_SLACK_S = 2, 0.5
 _MIN_RACKS_FOR_WRITES = 16
@@ -92,14 +94,14 @@ def _value_of(scenario: BaseModel, key: str) -> Any:
 
 
 def check_limit(trial: Trial) -> Iterator[Finding]:
-    """Copies have a ``Limit`` line. Doubling the resource that such a line names helps, or moves the limit."""
+    """Copies report their utilisation. Doubling the resource that a plan would name helps, or moves the limit."""
     models = models_of(trial.scenario)
     model = models[trial.scenario.seed % len(models)]
     base = trial.run(model)
     keys = _limit_keys(base)
     for subject in ("load", "time at risk", *COPIES):
-        if subject in COPIES and subject not in keys and _speed(base, subject):
-            yield f"no limit is named for {subject}", ""
+        if subject in COPIES and _speed(base, subject) and not find_activity(base.result, subject).usages:
+            yield f"no utilisation is shown for {subject}", ""
         if subject not in keys or not (relief := _relieve(base, keys[subject])) or not _speed(base, subject):
             continue
         gains = []
@@ -113,9 +115,14 @@ def check_limit(trial: Trial) -> Iterator[Finding]:
 
 
 def _limit_keys(run: Run) -> dict[str, str]:
-    """Return the scenario key that each ``Limit`` line names, by its subject."""
-    limits = bottleneck.find_bottlenecks(run.metrics, run.result.tables, has_load=bool(run.loaded.scenario.load))
-    return {subject: limit.key for subject, limit in limits.items() if getattr(limit, "is_saturated", True)}
+    """Return the scenario key of each bottleneck, by its subject."""
+    load = bottleneck.load_bottleneck(run.metrics) if run.loaded.scenario.load else None
+    limits = {
+        "time at risk": bottleneck.detection_bottleneck(run.metrics),
+        "repair": bottleneck.repair_bottleneck(run.metrics),
+        "load": load if load and load.share >= _SATURATED else None,
+    }
+    return {subject: limit.key for subject, limit in limits.items() if limit}
 
 
 def _speed(run: Run, subject: str) -> float:
@@ -201,7 +208,7 @@ def check_lengthening(trial: Trial) -> Iterator[Finding]:
 def find_diluted(result: RunResult, longer: RunResult) -> Iterator[Finding]:
     """Yield the rates and utilisations that differ between two runs whose loads have done the same."""
     before, after = result.metrics, longer.metrics
-    for metric in library(result.subsystems, result.load_kinds):
+    for metric in result.library:
         is_rate = metric.category == "rate" or re.search(r"_per_(s|minute|hour)$", metric.id)
         if (is_rate or ".busiest_" in metric.id) and not _BACKGROUND_RATES.fullmatch(metric.id):
             values = before.get(metric.id, 0.0), after.get(metric.id, 0.0)

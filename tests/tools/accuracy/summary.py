@@ -1,6 +1,6 @@
 """The oracle "summary against facts": the printed numbers of loads, recomputed from a plain list of requests.
 
-It reads the text of the Loads table and of the sentences, so it also covers their formatting. Only the time windows
+It reads the text of the table of loads and the timeline, so it also covers their formatting. Only the time windows
 come from the code under test. Where the facts leave a value open, as histograms do, it accepts the possible range.
 """
 
@@ -12,9 +12,10 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from feitian_sim.experiments.answer import text
 from feitian_sim.experiments.answer.answer import Answer, LoadResult
+from feitian_sim.kernel.incident import Effect
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.report.run_loads import Cells, format_phases, format_totals
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.tools.accuracy.plotted import collect_answer
@@ -56,18 +57,16 @@ class Selection(NamedTuple):
 def check_summary(loaded: Loaded, result: RunResult) -> Iterator[Finding]:
     """Yield (cause without numbers, detail) for each statement about a load that contradicts the run's facts."""
     answer = collect_answer(loaded, result)
-    if "warm-up" in text.load_window_sentence(answer) and not result.tables.warmup_s:
-        yield "the table names a warm-up that the run has not", ""
-    for load, row in zip(answer.loads, text.load_rows(answer), strict=True):
+    for load in answer.loads:
         requests = _list_requests(result, load.name)
         if requests and not load.has_requests:
             yield "a load with requests has no statistics", load.name
-        if len(row) == len(text.LOAD_COLUMNS):
-            yield from _check_row(result.tables, answer, dict(zip(text.LOAD_COLUMNS, row, strict=True)), requests)
+        if load.before or load.during:
+            check_cells = _check_phases if answer.phases else _check_totals
+            yield from check_cells(result.tables, answer, load, requests)
             yield from _check_accounts(result.tables, load.name, requests)
             yield from _check_timeline(answer, load.name, requests)
             yield from _check_hidden_stall(result.tables, answer, load, requests)
-            yield from _check_worst_phase(result.tables, answer, load, requests)
     spans = sorted(span for phase in answer.phases for span in phase.spans_s)
     if answer.incident_s is not None:
         ends = [(0.0, answer.incident_s[0]), *spans, (result.tables.duration_s, math.inf)]
@@ -189,28 +188,37 @@ def _check_rate(where: str, printed: str, tables: Tables, requests: list[Request
     yield from _compare(f"the rate {where}", _parse(printed), low, high)
 
 
-def _check_row(tables: Tables, answer: Answer, row: dict[str, str], requests: list[Requests]) -> Iterator[Finding]:
-    from_s, until_s = answer.incident_s or (tables.warmup_s, tables.duration_s)
-    during = {name: cell.split(" → ")[-1] for name, cell in row.items()}
-    if during["errors"] != "-":
-        selection = Selection(
-            certain=[request for request in requests if request.from_s >= from_s and request.last_start_s <= until_s],
-            possible=[request for request in requests if request.until_s >= from_s and request.first_start_s <= until_s],
-        )
-        yield from _check_values("in the table", during, selection)
-        if answer.outage_s is None:
-            yield from _check_rate("in the table", during["rate"], tables, requests, [(from_s, until_s)])
-        if _count(selection.possible) == 1 and during["p99"] != "-":
-            yield "a single request has percentiles", str(row)
-    before = {name: cell.split(" → ")[0] for name, cell in row.items()}
-    if answer.incident_s is not None and before["errors"] != "-":
-        for name in _SHARES:
-            # A shared unit is printed once.
-            if before[name][-1].isdigit():
-                before[name] += " " + during[name].split()[-1]
+def _read_column(cells: Cells, index: int) -> dict[str, str]:
+    """A table without a row of errors says that there were none."""
+    return {"errors": "0", "rate": ""} | {name: texts[index] for name, texts in cells._asdict().items() if texts}
+
+
+def _check_totals(tables: Tables, _answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
+    cells = _read_column(format_totals([load]), 0)
+    selection = Selection(
+        certain=[request for request in requests if request.from_s >= tables.warmup_s],
+        possible=[request for request in requests if request.until_s >= tables.warmup_s],
+    )
+    yield from _check_values("in the table", cells, selection)
+    if _count(selection.possible) > 1:
+        yield from _check_rate("in the table", cells["rate"], tables, requests, [(tables.warmup_s, tables.duration_s)])
+    elif "p99" in cells:
+        yield "a single request has percentiles", str(cells)
+
+
+def _check_phases(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
+    table = format_phases(answer, load)
+    if load.before is not None:
+        from_s = answer.timeline[0].start_s
         span = tables.warmup_s if tables.warmup_s < from_s else 0.0, from_s
-        yield from _check_values("before the incident", before, _select_ended(requests, *span))
-        yield from _check_rate("before the incident", before["rate"], tables, requests, [span])
+        cells = _read_column(table, 0)
+        yield from _check_values("before the incident", cells, _select_ended(requests, *span))
+        yield from _check_rate("before the incident", cells["rate"], tables, requests, [span])
+    for index, phase in enumerate(answer.phases):
+        if load.phases[index] is not None:
+            cells = _read_column(table, index + 1)
+            yield from _check_values("of a phase", cells, _select_started(tables, answer, requests, phase.spans_s))
+            yield from _check_rate("of a phase", cells["rate"], tables, requests, phase.spans_s)
 
 
 def _check_accounts(tables: Tables, load: str, requests: list[Requests]) -> Iterator[Finding]:
@@ -226,14 +234,14 @@ def _check_timeline(answer: Answer, load: str, requests: list[Requests]) -> Iter
     if answer.incident_s is None:
         return
     since = _select_ended(requests, answer.incident_s[0], math.inf).possible
-    if errors := [link.cause for link in answer.timeline if link.what == f"{load}: errors"]:
+    if errors := [link.event for link in answer.timeline if link.load == load and link.effect is Effect.ERRORS]:
         failed = _count([request for request in since if request.has_failed])
         yield from _compare("the timeline's error count", sum(map(_parse, errors)), 1, failed)
     for link in answer.timeline:
-        if link.what in (f"{load}: slow", f"{load}: blocked"):
-            limit_s = _parse(link.cause.partition(" took ")[2]) * (1 - _ROUNDING)
+        if link.load == load and link.effect is Effect.SLOW:
+            limit_s = _parse(link.event.partition(" take ")[2]) * (1 - _ROUNDING)
             slow = _count([request for request in since if request.latency_s > limit_s])
-            yield from _compare("the timeline's count of slow requests", _parse(link.cause), 1, slow)
+            yield from _compare("the timeline's count of slow requests", _parse(link.event), 1, slow)
 
 
 def _select_started(tables: Tables, answer: Answer, requests: list[Requests], spans: Spans) -> Selection:
@@ -254,23 +262,12 @@ def _check_hidden_stall(tables: Tables, answer: Answer, load: LoadResult, reques
     """No time between two milestones of the raw facts may have a far higher p99 than any that the summary states."""
     if not answer.timeline or load.during is None or load.during.p99_s is None:
         return
-    worst = None if load.worst_phase is None else load.phases[load.worst_phase]
-    if worst is not None and worst.errors:
+    if any(stats and stats.errors for stats in load.phases):
         return
-    shown_s = max(stats.p99_s or 0.0 for stats in (load.before, load.during, worst) if stats is not None)
+    shown_s = max((stats.p99_s or 0.0 for stats in (load.before, *load.phases) if stats is not None), default=0.0)
     kinds = ("faults.started", "pangu.server_dead")
     milestones_s = sorted({float(min(tables.column(kind, "time_s"), default=tables.duration_s)) for kind in kinds})
     for span in pairwise([*milestones_s, tables.duration_s]):
         selection = _select_started(tables, answer, requests, [span])
         if _count(selection.certain) >= 20 and (p99_s := _bound_percentile(selection, 0.99)[0]) > 3 * shown_s:
             yield "the summary hides a stall", f"{load.name}: p99 is {p99_s:g} s in {span}, but at most {shown_s:g} s"
-
-
-def _check_worst_phase(tables: Tables, answer: Answer, load: LoadResult, requests: list[Requests]) -> Iterator[Finding]:
-    if load.worst_phase is None:
-        return
-    spans = answer.phases[load.worst_phase].spans_s
-    sentence = text.format_worst_phase(answer, load)
-    cells = {"errors": "0", **dict(re.findall(r"(rate|errors|p99|max) (.+?)(?=, |$)", sentence.rpartition(": ")[2]))}
-    yield from _check_values("of the worst phase", cells, _select_started(tables, answer, requests, spans))
-    yield from _check_rate("of the worst phase", cells.get("rate", ""), tables, requests, spans)

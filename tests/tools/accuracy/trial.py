@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from scipy.stats import t as student
 
-from feitian_sim.experiments.answer.withheld import is_load_withheld, is_tail_withheld
+from feitian_sim.experiments.answer.withheld import is_tail_withheld
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.metric import AtLeast
@@ -27,6 +27,7 @@ from feitian_sim.scenario import build
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.load import Loaded, load_text
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.platform.requests import is_load_withheld
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.tools.accuracy.meter import Meter
 

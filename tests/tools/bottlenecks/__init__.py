@@ -1,6 +1,6 @@
-"""Tests the ``Limit`` line with planted bottlenecks: ``make bottlenecks``.
+"""Tests the report of utilisation with planted bottlenecks: ``make bottlenecks``.
 
 :mod:`.families` lists roomy scenarios and the settings that can be narrowed in each. :mod:`.planting` narrows one until
-the result is worse, :mod:`.verdict` checks that ``Limit`` names it and that its advice does no harm, and
+the result is worse, :mod:`.verdict` checks that the report shows its key, and
 :mod:`.campaign` is the command.
 """

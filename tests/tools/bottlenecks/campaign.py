@@ -1,13 +1,14 @@
-"""Plants random bottlenecks and checks the Limit line of each: ``make bottlenecks``.
+"""Plants random bottlenecks and checks that the report shows each: ``make bottlenecks``.
 
-Each miss is written as a scenario. The exit code is 1 if Limit names under 90 % of the planted keys, or if following it
-makes a result worse. Advice that gains nothing is listed, and does not fail the campaign.
+Every third case is a repair beside heavy traffic. Each miss is written as a scenario. The exit code is 1 if under 95 %
+of the planted keys are shown.
 """
 
 from __future__ import annotations
 
 import argparse
 from functools import partial
+from textwrap import indent
 
 from tests.tools.bottlenecks.families import FAMILIES, draw_planted
 from tests.tools.bottlenecks.verdict import evaluate
@@ -16,30 +17,21 @@ from tests.tools.fuzz.campaign import write_finding
 from tests.tools.fuzz.cases import Case
 from tests.tools.fuzz.oracles import Verdict
 
-_MIN_NAMED_RATIO = 0.9
+_MIN_SHOWN_RATIO = 0.95
 
 
 def _run_case(options: argparse.Namespace, number: int) -> Record:
     planted = draw_planted(options.seed, number, options.family)
     outcome = evaluate(planted)
-    gains = ", ".join("not applicable" if gain is None else f"x{gain:.2f}" for gain in outcome.gains.values())
     detail = (
-        f"{planted.family.name}: {planted.knob.key} from {planted.roomy} to {planted.narrow} is "
-        f"{planted.slowdown:.1f} times worse\n    Limit: {outcome.text}; following it: {gains or 'no advice'}"
+        f"{planted.family.name}: relaxing {planted.knob.key} from {planted.narrow} to {planted.roomy} gains a factor of "
+        f"{planted.slowdown:.1f}\n{indent(outcome.text, '    ')}"
     )
-    cause = ""
-    if outcome.is_worse or not outcome.is_named:
-        cause = "the advice does harm" if outcome.is_worse else "the planted key is not named"
+    cause = "" if outcome.is_shown else "the planted key is not shown"
+    if cause:
         file = options.output / f"seed-{options.seed}-{planted.family.name}-{number}.yaml"
         write_finding(file, Case(planted.scenario), Verdict("finding", cause, detail))
-    return {
-        "cause": cause,
-        "followed": sum(gain is not None for gain in outcome.gains.values()),
-        "useless": outcome.useless_keys,
-        "detail": detail,
-        "is_named": outcome.is_named,
-        "is_worse": outcome.is_worse,
-    }
+    return {"cause": cause, "detail": detail}
 
 
 def main(arguments: list[str] | None = None) -> int:
@@ -49,13 +41,6 @@ def main(arguments: list[str] | None = None) -> int:
     options = parser.parse_args(arguments)
     records = run_campaign(options, partial(_run_case, options), selection=options.family)
     print_cases(records, verbose=options.verbose)
-    for record in records:
-        if record.get("useless"):
-            print(f"{record['number']} gains nothing: {', '.join(record['useless'])}")
-    useless = sum(len(record.get("useless", ())) for record in records)
-    print(f"{useless} of {sum(record.get('followed', 0) for record in records)} remedies gain nothing")
-    named = sum(record.get("is_named", False) for record in records)
-    worse = sum(record.get("is_worse", False) for record in records)
-    minutes = sum_cpu_minutes(records)
-    print(f"Limit names {named} of {len(records)} planted keys; following it harms {worse}; {minutes:.1f} CPU minutes")
-    return int(named < _MIN_NAMED_RATIO * len(records) or worse > 0 or has_crash(records))
+    shown = sum(not record["cause"] for record in records)
+    print(f"The report shows {shown} of {len(records)} planted keys; {sum_cpu_minutes(records):.1f} CPU minutes")
+    return int(shown < _MIN_SHOWN_RATIO * len(records) or has_crash(records))

@@ -58,6 +58,20 @@ def _draw_repair(model: str, random: Random) -> Node:
     return scenario | {"faults": [{"kind": "machine-loss", "at": "5s", "target": _TARGET}]}
 
 
+def _draw_busy_repair(model: str, random: Random) -> Node:
+    """Draw a repair beside closed loads that saturate the disks or a part of the network. Slow hardware saves CPU."""
+    scenario = _draw_repair(model, random)
+    cluster = scenario["cluster"]
+    bandwidth = f"{random.choice((30, 60))}MB/s"
+    cluster["machine"]["disk"] |= {"capacity": "60GB", "read_bandwidth": bandwidth, "write_bandwidth": bandwidth}
+    cluster["machine"]["nic"] = f"{random.choice((400, 1000))}Mbit/s"
+    cluster["network"] |= {"uplink": f"{random.choice((600, 2000))}Mbit/s", "core": "10Gbit/s"}
+    cluster["clients"] = {"machines": 4, "nic": "10Gbit/s"}
+    scenario["pangu"]["repair"]["rate"] = "40MB/s"
+    load = {"kind": "read", "start": "10s", "read_size": "64MiB", "clients": random.choice((24, 48))}
+    return scenario | {"duration": "50s", "sample_every": "50s", "load": [load]}
+
+
 def _draw_throttles(random: Random) -> Node:
     return {"per_server": 8, "per_cluster": 32, "bandwidth": f"{random.choice((800, 1600))}MB/s"}
 
@@ -94,7 +108,7 @@ _RISK = (*_REPAIR, Remedy("lower", "pangu.heartbeat.timeout"), Remedy("lower", "
 
 FAMILIES = (
     *(
-        Family(f"{prefix}{subject}", partial(draw, model), knobs, metric, (subject,))
+        Family(f"{prefix}{subject}", partial(draw, model), knobs, metric, subject)
         for model, prefix in (("explicit", ""), ("batched", "batched-"))
         for subject, draw, knobs, metric in (
             ("repair", _draw_repair, _REPAIR, "pangu.restore_after_detection_s"),
@@ -102,5 +116,11 @@ FAMILIES = (
             ("balance", _draw_growth, _BALANCE, "pangu.balancing_s"),
         )
     ),
-    Family("batched-risk", partial(_draw_repair, "batched"), _RISK, "pangu.time_at_risk_s", ("time at risk", "repair")),
+    Family("batched-risk", partial(_draw_repair, "batched"), _RISK, "pangu.time_at_risk_s", "repair"),
+)
+BUSY_FAMILIES = tuple(
+    Family(
+        f"{prefix}busy-repair", partial(_draw_busy_repair, model), _COMMON, "pangu.repair_bytes_per_s", "repair", step=8
+    )
+    for model, prefix in (("explicit", ""), ("batched", "batched-"))
 )

@@ -16,8 +16,8 @@ from tests.tools.bottlenecks.settings import Node, find_values, load_data, scale
 
 #: A setting binds if the result is this many times worse. It then causes more of the result than all else together.
 MIN_SLOWDOWN = 2.5
-_STEP = 4
 _MAX_STEPS = 6
+_MAX_DRAWS = 5
 
 
 @dataclass(frozen=True)
@@ -25,14 +25,16 @@ class Family:
     """Roomy scenarios of one kind, which take about one CPU second each."""
 
     name: str
-    #: Draws a scenario. It must state the keys that have no plain default, if they are narrowed or advised.
+    #: Draws a scenario. It must state the keys that have no plain default, if they are narrowed.
     draw: Callable[[Random], Node]
     #: The full keys that can be narrowed, each with the direction that relieves it.
     knobs: tuple[Remedy, ...]
     #: The result. Higher is better if its name ends with ``_per_s`` or ``.count``, and otherwise lower.
     metric: str
-    #: The subjects of the ``Limit`` lines that explain the result; the first one that a run has counts.
-    subjects: tuple[str, ...] = ("load",)
+    #: The activity whose utilisation explains the result.
+    activity: str = "load"
+    #: The factor by which each attempt narrows a setting.
+    step: int = 4
 
     def measure_speed(self, scenario: Node) -> float:
         """Return the result as a number that is higher if it is better; 0 if the run has none."""
@@ -75,7 +77,7 @@ def narrow_knob(family: Family, scenario: Node, knob: Remedy) -> Planted | None:
         return None
     roomy_speed = family.measure_speed(scenario)
     for step in range(1, _MAX_STEPS + 1):
-        narrow = scale_value(roomy, _STEP ** (step if knob.direction == "lower" else -step))
+        narrow = scale_value(roomy, family.step ** (step if knob.direction == "lower" else -step))
         narrowed = set_value(scenario, knob.key, narrow)
         try:
             speed = family.measure_speed(narrowed)
@@ -94,7 +96,11 @@ def narrow_knob(family: Family, scenario: Node, knob: Remedy) -> Planted | None:
 
 def plant(family: Family, random: Random) -> Planted:
     """Draw a scenario and narrow a random setting that can bind in it. Raises ValueError if none can."""
-    scenario = {"name": family.name, "seed": random.randrange(1, 10**6)} | family.draw(random)
+    for _ in range(_MAX_DRAWS):
+        scenario = {"name": family.name, "seed": random.randrange(1, 10**6)} | family.draw(random)
+        # Beside heavy traffic, a short run can end before anything is repaired.
+        if family.measure_speed(scenario):
+            break
     for knob in random.sample(family.knobs, len(family.knobs)):
         if planted := narrow_knob(family, scenario, knob):
             return planted

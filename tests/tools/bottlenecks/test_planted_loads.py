@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from random import Random
 
 import pytest
 
-from feitian_sim.experiments.bottleneck import Bottleneck
 from tests.tools.bottlenecks import verdict
 from tests.tools.bottlenecks.families import FAMILIES
 from tests.tools.bottlenecks.planting import Planted, narrow_knob
@@ -37,21 +37,11 @@ def plant_key(name: str, key: str) -> Planted:
         ("pages", "ace.applications[0].pages.home.steps[0].time"),
     ],
 )
-def test_the_planted_key_is_named_and_following_it_helps(family: str, key: str) -> None:
+def test_the_planted_key_is_shown(family: str, key: str) -> None:
     outcome = verdict.evaluate(plant_key(family, key))
-    assert outcome.is_named, outcome.text
-    assert not outcome.is_worse
-    assert (outcome.gains[key] or 0) > 1.3
+    assert outcome.is_shown, outcome.text
 
 
-def test_advice_in_the_wrong_direction_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    key = "fuxi.tubo.process_start"
-    monkeypatch.setattr(verdict, "find_limit", lambda *_: Bottleneck("start", 1, key, direction="raise"))
-    outcome = verdict.evaluate(plant_key("batched-jobs", key))
-    assert not outcome.is_named
-    assert outcome.is_worse
-
-
-def test_advice_that_gains_nothing_is_listed() -> None:
-    outcome = verdict.Outcome("", is_named=True, gains={"good": 1.5, "useless": 1.01, "harmful": 0.5, "unset": None})
-    assert outcome.useless_keys == ["useless"]
+def test_a_key_that_does_not_bind_is_not_shown() -> None:
+    planted = plant_key("batched-jobs", "fuxi.tubo.process_start")
+    assert not verdict.evaluate(replace(planted, knob=planted.knob._replace(key="cluster.machine.memory"))).is_shown

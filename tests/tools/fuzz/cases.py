@@ -19,8 +19,9 @@ from hypothesis import strategies as st
 
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.problem import Problem
 from feitian_sim.pangu.placement import POLICIES
-from feitian_sim.runtime.lint import Problem, ScenarioProblems, dotted
+from feitian_sim.runtime.lint import ScenarioProblems, dotted
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.invariants import known_ids
 from feitian_sim.scenario.lint.batched_limits import list_simulated_faults

@@ -126,7 +126,7 @@ def allocate_copies(
         aborted=Lane.allocate(len(LANES)),
         by_limit=np.zeros(limit_count, dtype=np.int64),
         limit_ns=np.zeros(limit_count),
-        move_limit_ns=np.zeros((len(LANES), limit_count)),
+        waited_ns=np.zeros((len(LANES), limit_count), dtype=np.int64),
         planned_groups=np.empty((len(LANES), max_planned), dtype=np.int64),
         planned_pieces=np.empty((len(LANES), max_planned), dtype=np.int64),
         planned_targets=np.empty((len(LANES), max_planned), dtype=np.int64),

@@ -53,7 +53,6 @@ from feitian_sim.pangu.batched.copies.transfers import (
     estimate_latest_end_ns,
     estimate_next_event_ns,
     get_first_leg,
-    review_bottleneck,
     set_sources,
     start_transfer,
     start_write,
@@ -420,6 +419,8 @@ def _add_totals(lane: Lane, copy: Copy, pieces: int, size_bytes: int, queued_ns:
     lane.cross_zone_bytes += copy.cross_zone_bytes
     lane.longest_ns = max(lane.longest_ns, now_ns - queued_ns)
     lane.last_ns = now_ns
+    rounds = max(1.0, copy.earlier_rounds + copy.rounds) if copy.weight > 1 else 1.0
+    lane.held_s += pieces * ((now_ns - copy.started_ns) / 1e9) / rounds
     lane.waited_s += pieces * ((_compute_mean_end_ns(copy, now_ns) - queued_ns) / 1e9)
 
 
@@ -438,26 +439,6 @@ def _estimate_sampling_error(copies: Copies, copy: Copy, queued_ns: int) -> None
         lane.sampling_error_ns = max(0, lane.latest_end_ns - now_ns)
 
 
-def account_move(copies: Copies, copy: Copy, durations_ns: Floats, now_ns: int) -> None:
-    """Add the time of a move until ``now_ns`` to the limits that bind it, in ``durations_ns``, [lanes, limits]."""
-    span_ns = now_ns - copy.started_ns
-    if copy.lane == DRAIN and waits_for_starts(copies, DRAIN):
-        durations_ns[copy.lane, limits.STARTS] += span_ns
-        return
-    dispatch_ratio = copy.dispatch_parts / TIME_PARTS
-    durations_ns[copy.lane, limits.DISPATCH] += span_ns * dispatch_ratio
-    durations_ns[copy.lane, copy.limit] += span_ns * (1 - dispatch_ratio)
-    lane = copies.lanes[copy.lane]
-    is_full = lane.is_full or lane.rows_wait_for == limits.CLUSTER_SLOTS
-    slots = limits.CLUSTER_SLOTS if is_full else limits.SERVER_SLOTS
-    is_backfill = copy.step != NO_STEP
-    if is_backfill:
-        slots = find_awaited_slots(copies.slot_queues)
-    if slots != limits.NONE and not copy.is_saturated:
-        slot_ratio = limits.compute_slot_ratio(slots, copy.slowest_limit, dispatch_ratio, is_backfill)
-        durations_ns[copy.lane, slots] += span_ns * slot_ratio
-
-
 def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     """Complete a copy, and return its group to the scheduler if it still misses a piece."""
     progress = copies.progress
@@ -465,9 +446,6 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     # Damage may have split a chunk off the row since the start.
     pieces = row_weight(table, group)
     piece_bytes = piece_size(table, group, copy.piece)
-    if copy.lane != REPAIR:
-        review_bottleneck(copies, copy)
-        account_move(copies, copy, copies.move_limit_ns, progress.clock_ns)
     lane = copies.lanes[copy.lane]
     queued_ns = copies.ticket_ns[table.tickets[group]]
     if copy.weight > 1 and copy.step == NO_STEP:
@@ -530,18 +508,34 @@ def _account(copies: Copies) -> None:
     account(copies.progress, copies.by_limit, copies.limit_ns, copies.lanes[REPAIR].active)
 
 
-def _find_waited_limit(copies: Copies) -> int:
-    """Return the limit that blocks waiting repairs, once all repairs that can start have started."""
-    lane = copies.lanes[REPAIR]
-    if waits_for_starts(copies, REPAIR):
+@inlined
+def _find_waited_limit(copies: Copies, number: int) -> int:
+    """Return the limit that blocks the waiting copies of a lane, once all that can start have started."""
+    lane = copies.lanes[number]
+    if number <= DRAIN and waits_for_starts(copies, number):
         return limits.STARTS
     if not lane.active:
-        return copies.progress.idle_waits_for
+        return copies.progress.idle_waits_for if number == REPAIR else limits.NONE
     if find_awaited_slots(copies.slot_queues) != limits.NONE:
         return find_awaited_slots(copies.slot_queues)
     if lane.end == lane.next and not lane.wants_more and not copies.progress.returned_count:
         return lane.rows_wait_for
     return limits.CLUSTER_SLOTS if lane.active >= lane.max_active else limits.SERVER_SLOTS
+
+
+def _note_waits(copies: Copies) -> None:
+    """Add the time since the last call to what each lane has waited for, and note what it waits for now."""
+    now_ns = copies.progress.clock_ns
+    for number in range(len(copies.lanes)):
+        lane = copies.lanes[number]
+        if lane.is_in_progress:
+            lane.progress_ns += now_ns - lane.noted_ns
+            if lane.waits_for != limits.NONE:
+                copies.waited_ns[number, lane.waits_for] += now_ns - lane.noted_ns
+        lane.noted_ns = now_ns
+        lane.waits_for = _find_waited_limit(copies, number)
+        lane.is_in_progress = lane.active > 0 or lane.waits_for == limits.STARTS
+    copies.progress.waits_for = copies.lanes[REPAIR].waits_for
 
 
 def _fill_lanes(table: Table, copies: Copies) -> int:
@@ -562,7 +556,6 @@ def _fill_lanes(table: Table, copies: Copies) -> int:
             wants_more = lane.wants_more or (number == REPAIR and copies.progress.returned_count > 0)
             if wants_more and lane.end - lane.next < copies.settings.max_checks and lane.active < lane.max_active:
                 return number
-        lane.is_full = lane.active >= lane.max_active
     return -1
 
 
@@ -621,7 +614,7 @@ def advance(table: Table, copies: Copies, until_ns: int, task: int) -> int:
             update_transfers(table, copies, task == RUN)
         if task != RUN:
             return REACHED
-        progress.waits_for = _find_waited_limit(copies)
+        _note_waits(copies)
         needs_update = False
         has_freed_slots = _waits_for_interval(copies)
         due_ns = find_next_event_ns(copies)

@@ -121,9 +121,15 @@ class Lane(Record):
     source_slots: int
     target_slots: int
     sources_per_copy: int
-    #: Running copies, and whether they took all slots when the last ones started.
+    #: Running copies.
     active: int
-    is_full: bool
+    #: Since ``noted_ns``: whether copies run or wait for a later interval, and the limit for which others wait.
+    noted_ns: int
+    is_in_progress: bool
+    waits_for: int
+    #: The time in progress until then, and the summed durations of the finished real copies.
+    progress_ns: int
+    held_s: float
     #: The range of planned copies that have not started, and whether more wait for the next batch.
     next: int
     end: int
@@ -422,8 +428,8 @@ class Copies(NamedTuple):
     #: The ``TIME_PARTS`` of the running repairs by limit, and the time for which each limit was binding.
     by_limit: Ints
     limit_ns: Floats
-    #: The durations of finished moves by their limit, [lanes, limits].
-    move_limit_ns: Floats
+    #: The parts of ``Lane.progress_ns`` in which copies waited for each limit, [lanes, limits].
+    waited_ns: Ints
     #: The batch of each lane, [lanes, rows]: group, piece that moves (-1 for a repair), target in an idle cluster.
     planned_groups: Ints
     planned_pieces: Ints

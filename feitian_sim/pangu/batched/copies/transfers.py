@@ -592,16 +592,3 @@ def estimate_latest_end_ns(copies: Copies, copy: Copy, open_ns: int) -> int:
                 excess_rows *= (copy.weight - math.sqrt(copy.weight)) / (copy.weight - 1)
             end_ns = max(end_ns, leg.end_ns + max(row_ns, int(excess_rows * row_ns - (open_ns - busy_ns))))
     return end_ns
-
-
-def review_bottleneck(copies: Copies, copy: Copy) -> None:
-    """Name the bottleneck of a move that ends now again, if later copies have slowed it down."""
-    expected_ns = copy.shared_ns
-    first = get_first_leg(copies, copy)
-    for number in range(first, first + copy.leg_count):
-        leg_ns = _estimate_leg_ns(copies, copy, number)
-        if leg_ns > copy.shared_ns:
-            copy.busiest_limit = _name_contention(copies.links[copies.legs[number].link], copies.legs[number].limit)
-            copy.shared_ns = leg_ns
-    if copy.shared_ns > expected_ns and not copy.is_saturated:
-        _name_bottleneck(copies, copy)

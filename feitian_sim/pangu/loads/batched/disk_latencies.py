@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from functools import partial
 
 from feitian_sim.hardware import DataCenter, Machine
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.loads.batched.requests import Requests
 
@@ -50,10 +51,11 @@ class DiskLatencies:
         served[:] = 0
         latencies_ns[:] = 0
 
-    def list_warnings(self) -> Iterator[str]:
+    def list_warnings(self) -> Iterator[Diagnostic]:
         """At the end of the run, warn if its windows have left too few accesses for the metric."""
         if self._requests.has_skipped and self._access_count < _MIN_ACCESSES * self._reading_count:
-            yield (
+            yield create_warning(
+                "few-disk-accesses",
                 f"a sample of disk.latency_s is the mean of only {self._access_count / self._reading_count:.1f} "
-                "simulated accesses, so its alarms can be late or false: raise pangu.request_budget"
+                "simulated accesses, so its alarms can be late or false: raise pangu.request_budget",
             )

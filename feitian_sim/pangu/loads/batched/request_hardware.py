@@ -8,7 +8,7 @@ or the share of its class.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 import numpy as np
 
@@ -22,6 +22,7 @@ from feitian_sim.kuafu import KuafuConfig
 from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import BatchedCell
+from feitian_sim.pangu.batched.copies.state import HEAD
 from feitian_sim.pangu.batched.requests.copy_list import list_copies
 from feitian_sim.pangu.batched.requests.legs import review_legs
 from feitian_sim.pangu.batched.requests.links import count_flows
@@ -157,6 +158,8 @@ class RequestHardware:
         # The work of requests and copies that each link has served up to ``_served_until_ns``.
         self._served_ns = np.zeros(len(links.capacity))
         self._served_until_ns = 0
+        #: Called after each segment with the seconds that requests have taken of each link so far.
+        self.on_served: Callable[[Floats], object] = lambda _: None
         #: The mean busy seconds of each machine's RPC threads, by its index. The array is updated in place.
         self.proxy_busy_s = np.zeros(len(self.traffic.machines))
         # The work that was queued at those threads at the end of the last window.
@@ -386,6 +389,15 @@ class RequestHardware:
             work_ns += self._cell.jobs.streams.busy_ns
         self._served_ns = np.minimum(work_ns, self._served_ns + (now_ns - self._served_until_ns))
         self._served_until_ns = now_ns
+        self.on_served(self._measure_used_s())
+
+    def _measure_used_s(self) -> Floats:
+        """Return the seconds of each link's capacity that requests have used."""
+        used_s: Floats = self._busy_ns / SECOND
+        disk_links = self._cell.scheduler.copies.disk_links
+        ssds = np.flatnonzero(self._disk_costs.spare_ns)
+        used_s[disk_links[ssds, :HEAD]] -= self._disk_costs.spare_ns[ssds, np.newaxis] / SECOND
+        return used_s
 
     def count_client_bytes(self) -> int:
         """Return the bytes that have passed the clients' NICs so far."""

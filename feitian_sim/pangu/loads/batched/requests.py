@@ -26,6 +26,7 @@ from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel import LATE, MILLISECOND, SECOND, LoadComplete, Timer, Unfinished, portable_math
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.kuafu import KuafuConfig
@@ -163,7 +164,7 @@ class Requests:
             datacenter, self.hardware.busy_s, self.hardware.proxy_busy_s.item, self.hardware.measure_spare_s
         )
         #: Sentences about results outside the tested range; complete at the end of the run.
-        self.warnings: list[str] = []
+        self.warnings: list[Diagnostic] = []
         # A little more, so that chance does not leave a run short of its budget.
         self._budget = config.request_budget + 4 * math.sqrt(config.request_budget)
         self._is_windowed = False
@@ -660,14 +661,20 @@ class Requests:
         # Copies and jobs may rightly fill what clients leave of a resource.
         has_copies = self._cell.scheduler.copies.links["busy_ns"].any() or self._cell.jobs is not None
         if self._open and busiest.busy_ratio > (0.95 if has_copies else TESTED_BUSY + 0.01):
-            self._warn(f"{busiest.resource} ({busiest.resource_type}) is {busiest.busy_ratio:.0%} busy", TESTED_BUSY, "")
+            self._warn(
+                "untested-utilization",
+                f"{busiest.resource} ({busiest.resource_type}) is {busiest.busy_ratio:.0%} busy",
+                TESTED_BUSY,
+                "",
+            )
 
-    def _warn(self, found: str, tested: float, when: str) -> None:
+    def _warn(self, code: str, found: str, tested: float, when: str) -> None:
         if not self.warnings:
-            self.warnings.append(
+            message = (
                 f"{found}, but the batched model's latencies are tested only up to {tested:.0%}{when}: lower the "
                 "arrival rate, or confirm the result with pangu.model: explicit"
             )
+            self.warnings.append(create_warning(code, message))
 
     def _finish(self) -> None:
         sim = self._sim
@@ -678,7 +685,10 @@ class Requests:
             (self._max_offered_in_repair, TESTED_BUSY_IN_REPAIR, " during a repair"),
         ):
             if offered > tested + 0.01:
-                self._warn(f"{UNTESTED_LOAD} {offered:.0%} of the disks' time", tested, when)
+                share = f"{offered:.0%} of the disks' time"
+                self._warn(
+                    UNTESTED_LOAD, f"without the gain from deeper queues the loads would take {share}", tested, when
+                )
         self.utilization.emit()
         for number, load in enumerate(self._loads):
             rows = traffic.requests[traffic.requests["load"] == number]

@@ -1,0 +1,239 @@
+"""What was in use during Pangu's repair, drains and rebalancing, and what these waited for."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from feitian_sim.experiments.bottleneck import detection_bottleneck
+from feitian_sim.experiments.results.usage import Activity, Remark, Usage, select_most_used
+from feitian_sim.hardware.resources import RESOURCE_TYPES
+from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.metric import Tables, rows
+from feitian_sim.kernel.number_format import format_quantity, format_seconds
+from feitian_sim.pangu import repair_limits as limits
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.facts import BelowMinimum, Repair, RepairLimited
+from feitian_sim.pangu.metrics.bottleneck import has_too_few_servers, metric_id
+from feitian_sim.pangu.metrics.moves import MoveSummary, find_blocked_drains, measure_paused_s, summarize_moves
+from feitian_sim.pangu.move_facts import CopyUsage, ReplicaMoved, SlotsHeld
+from feitian_sim.pangu.placement.policy import DISKS_FULL
+from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.runtime.measured_run import MeasuredRun
+from feitian_sim.scenario.components import DEFAULT
+
+#: By activity: the sections of ``pangu`` from which it takes its limits, in order.
+_SECTIONS = {
+    "repair": ("repair",),
+    "drain": ("drain", "repair"),
+    "balance": ("rebalance", "rebalance_defaults", "repair"),
+}
+_CAPACITY = "cluster.machine.disk.capacity"
+#: What copies can wait for while none runs, and the keys.
+_WAITS = {
+    limits.DELAY: ("for its delay to pass", ("pangu.repair.delay",)),
+    limits.NO_TARGET: ("for a legal target, because the placement rule allowed no server", ()),
+    limits.SERVERS: ("for a legal target, because too few servers were left", ()),
+    limits.DISK_SPACE: ("for a target with free space", (_CAPACITY,)),
+    limits.RETRIES: ("for copies that failed and were retried", ("pangu.repair.retry_after",)),
+    limits.OTHER: ("for a readable source or the end of a write", ()),
+}
+#: A wait is mentioned from this share of an activity's time.
+_MIN_WAIT_RATIO = 0.2
+_MAX_HARDWARE_ROWS = 2
+_REPAIR_RATE = "pangu.repair_bytes_per_s"
+
+
+def measure_repair(run: MeasuredRun) -> Activity:
+    """Return the repair of a run with Pangu. It is empty if nothing was at risk."""
+    rate = run.values.get(_REPAIR_RATE)
+    remarks = tuple(_list_repair_waits(run))
+    if not rate:
+        return Activity(name="repair", label="repair", remarks=remarks)
+    return Activity(
+        name="repair",
+        label="repair",
+        summary=f"Repair ran at {format_quantity(rate, 'B/s')}.",
+        metrics=(_REPAIR_RATE,),
+        usages=_select_usages(
+            "repair",
+            run,
+            copies=run.tables.total(Repair.kind, "chunks"),
+            size_bytes=run.tables.total(Repair.kind, "size_bytes"),
+        ),
+        remarks=remarks,
+    )
+
+
+def measure_moves(reason: str, run: MeasuredRun) -> Activity | None:
+    """Return the moves for ``reason``, drain or balance; None if none were needed."""
+    tables = run.tables
+    if (moves := summarize_moves(reason, tables)) is None:
+        return None
+    label = "the drain" if reason == "drain" else "rebalancing"
+    moved = "no data"
+    if moves.bytes_per_s is not None:
+        moved = f"{format_quantity(moves.size_bytes, 'B')} at {format_quantity(moves.bytes_per_s, 'B/s')}"
+    verb = "took" if moves.is_finished else "was unfinished after"
+    summary = f"{label.capitalize()} {verb} {format_seconds(float(moves.duration_s))} and moved {moved}."
+    if reason == "balance" and tables.count("pangu.balance"):
+        low, high = (format_quantity(tables.last("pangu.balance", end), "ratio") for end in ("minimum", "maximum"))
+        summary += f" Servers ended {low.removesuffix(' %')} to {high} full."
+    return Activity(
+        name=reason,
+        label=label,
+        summary=summary,
+        metrics=("pangu.drain_s.max" if reason == "drain" else "pangu.balancing_s", f"pangu.{reason}_bytes_per_s"),
+        usages=_select_usages(reason, run, copies=moves.moves, size_bytes=moves.size_bytes),
+        remarks=tuple(_list_drain_waits(moves, tables) if reason == "drain" else _list_balance_waits(moves, tables)),
+    )
+
+
+def list_blocked_requests(tables: Tables) -> Iterator[Remark]:
+    """Yield the reasons for which Pangu could not serve requests at any speed."""
+    if len(blocked_s := tables.column(BelowMinimum.kind, "since_s")):
+        since = format_seconds(float(blocked_s.min()))
+        text = f"Requests were blocked by too few live replicas or pieces, first at {since}"
+        yield Remark("min_pieces", text, ("pangu.min_pieces",))
+    if len(full_s := tables.column("pangu.cluster_full", "time_s")):
+        yield Remark("disk_space", f"The disks were full after {format_seconds(full_s[0])}", (_CAPACITY,))
+
+
+def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes: float) -> tuple[Usage, ...]:
+    facts = rows(run.tables.columns(CopyUsage.kind), activity=activity)
+    if not facts:
+        return ()
+    means = dict(zip(facts["resource_type"].tolist(), facts["mean_ratio"].tolist(), strict=True))
+    busiest = dict(zip(facts["resource_type"].tolist(), facts["busiest_ratio"].tolist(), strict=True))
+    hardware = [
+        Usage(
+            name=resource.name,
+            label=resource.plural or resource.label,
+            mean_ratio=means[resource.name],
+            busiest_ratio=busiest[resource.name],
+            keys=resource.list_keys(run.scenario),
+        )
+        for resource in RESOURCE_TYPES
+        if resource.name in means
+    ]
+    # Other traffic can fill several kinds of hardware at once. One row is kept for the limits of the copies themselves.
+    usages = list(select_most_used(hardware)[:_MAX_HARDWARE_ROWS])
+    # Placement groups move under the limits of repair.
+    sections = _SECTIONS["repair" if _is_backfill(run.tables) else activity]
+    config = run.config(PanguConfig)
+    cluster_keys = _find_keys(config, sections, "per_cluster") or ("pangu.repair.disk_share",)
+    server_keys = _find_keys(config, sections, "per_server") or (f"pangu.{sections[0]}.per_server",)
+    has_own_planner = activity == "repair" and run.scenario.components.get("repair_planner", DEFAULT) != DEFAULT
+    for name, label, keys in (
+        ("cluster_slots", "cluster's copy slots", cluster_keys),
+        ("server_slots", "servers' copy slots", server_keys),
+        ("starts", "starts per heartbeat", ("pangu.repair.starts_per_server",)),
+    ):
+        # The user's class may ignore the keys.
+        set_by = ("components.repair_planner",) if has_own_planner else keys
+        usages.append(
+            Usage(name=name, label=label, mean_ratio=means.get(name, 0.0), measure="of the time all taken", keys=set_by)
+        )
+    costs = list(_list_copy_costs(activity, run, sections, copy_bytes=round(size_bytes / copies))) if copies else []
+    shown = select_most_used([*usages, *costs])
+    # What holds a slot for most of its time is shown with the slots, unless it has a row. Only finished copies tell.
+    holding_keys = tuple(key for cost in costs if cost.mean_ratio > 0.5 and cost not in shown for key in cost.keys)
+    if not costs:
+        holding_keys = _find_rate_keys(config, sections)
+        holding_keys += ("pangu.repair.dispatch_cost",) if config.repair.dispatch_cost else ()
+    return tuple(
+        replace(usage, keys=usage.keys + holding_keys) if usage.keys in (cluster_keys, server_keys) else usage
+        for usage in shown
+    )
+
+
+def _list_copy_costs(activity: str, run: MeasuredRun, sections: tuple[str, ...], *, copy_bytes: int) -> Iterator[Usage]:
+    """Yield how much of its rate limit the mean finished copy used, and the shares of its time for fixed costs."""
+    config = run.config(PanguConfig)
+    if not (held_s := _measure_held_s(activity, run.tables)):
+        return
+    reads = config.scheme.repair_read_count if activity == "repair" else 1
+    throttle = Throttle.for_cluster(config.limits_by_section[sections[0]], run.scenario.cluster, reads)
+    yield Usage(
+        name="rate",
+        label="rate limit of a copy",
+        mean_ratio=min(1.0, 8 * copy_bytes / throttle.mean_rate_bps / held_s),
+        measure="used",
+        keys=_find_rate_keys(config, sections),
+    )
+    dispatch_ns = config.repair.compute_dispatch_ns(copy_bytes, config.scheme.data_count)
+    decode_ns = config.coding.compute_cpu_ns(reads * copy_bytes) if reads > 1 else 0
+    for name, label, cost_ns, key in (
+        ("dispatch", "starting a copy", dispatch_ns, "pangu.repair.dispatch_cost"),
+        ("decoding", "decoding", decode_ns, "pangu.coding.core_rate"),
+    ):
+        ratio = min(1.0, cost_ns / SECOND / held_s)
+        yield Usage(name=name, label=label, mean_ratio=ratio, measure="of a copy's time", keys=(key,), is_capacity=False)
+
+
+def _measure_held_s(activity: str, tables: Tables) -> float:
+    """Return the mean time for which a finished copy has held its slots."""
+    if batched := tables.lookup(SlotsHeld.kind, "activity", "mean_s"):
+        return float(batched.get(activity, 0.0))
+    copies = (
+        tables.columns(Repair.kind) if activity == "repair" else rows(tables.columns(ReplicaMoved.kind), reason=activity)
+    )
+    return float((copies["time_s"] - copies["started_s"]).mean()) if copies else 0.0
+
+
+def _find_keys(config: PanguConfig, sections: tuple[str, ...], *names: str) -> tuple[str, ...]:
+    """Return the keys with these names in the first section that sets any of them."""
+    for section in sections:
+        options = getattr(config, section)
+        values = {} if options is None or isinstance(options, str) else dict(options)
+        if keys := tuple(f"pangu.{section}.{name}" for name in names if values.get(name)):
+            return keys
+    return ()
+
+
+def _find_rate_keys(config: PanguConfig, sections: tuple[str, ...]) -> tuple[str, ...]:
+    return _find_keys(config, sections, "rate", "bandwidth") or (f"pangu.{sections[0]}.rate",)
+
+
+def _is_backfill(tables: Tables) -> bool:
+    return tables.count("pangu.groups_remapped") > 0
+
+
+def _describe_wait(subject: str, limit: int, waited_s: float) -> Remark:
+    reason, keys = _WAITS[limit]
+    return Remark(limits.LIMITS[limit].name, f"{subject} waited {format_seconds(waited_s)} {reason}", keys)
+
+
+def _list_repair_waits(run: MeasuredRun) -> Iterator[Remark]:
+    if found := detection_bottleneck(run.values):
+        text = f"Of the time at risk, {100 * found.share:.0f} % was due to {found.resource}"
+        yield Remark("detection", text, (found.key, *found.other_keys))
+    durations_s = run.tables.lookup(RepairLimited.kind, "limit", "duration_s")
+    total_s = sum(durations_s.get(limit.name, 0.0) for limit in limits.LIMITS[limits.RATE :])
+    for limit in _WAITS:
+        ratio = run.values.get(metric_id(limits.LIMITS[limit]), 0.0)
+        if ratio >= _MIN_WAIT_RATIO:
+            yield _describe_wait("Repair", limit, ratio * total_s)
+
+
+def _list_drain_waits(moves: MoveSummary, tables: Tables) -> Iterator[Remark]:
+    if not (blocked := tables.columns("pangu.drain_blocked")):
+        return
+    limit = limits.SERVERS if has_too_few_servers(tables) else limits.NO_TARGET
+    if blocked["reason"][-1].startswith(DISKS_FULL):
+        limit = limits.DISK_SPACE
+    idle_s = float(moves.duration_s) - moves.active_s
+    if find_blocked_drains(tables):
+        yield _describe_wait("The drain", limit, tables.duration_s - blocked["time_s"][0])
+    elif idle_s > _MIN_WAIT_RATIO * moves.duration_s:
+        yield _describe_wait("The drain", limit, idle_s)
+
+
+def _list_balance_waits(moves: MoveSummary, tables: Tables) -> Iterator[Remark]:
+    idle_s = float(moves.duration_s) - moves.active_s
+    paused_s = min(idle_s, measure_paused_s(tables))
+    if paused_s > _MIN_WAIT_RATIO * moves.duration_s:
+        yield Remark("repair", f"Rebalancing waited {format_seconds(paused_s)} for repair to end")
+    if idle_s - paused_s > _MIN_WAIT_RATIO * moves.duration_s and not _is_backfill(tables):
+        text = f"Rebalancing waited {format_seconds(idle_s - paused_s)} for its next plan"
+        yield Remark("interval", text, ("pangu.rebalance.interval",))

@@ -1,0 +1,130 @@
+"""Collects what was in use during a run, with the effective value and the origin of each limit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from pydantic import BaseModel
+
+from feitian_sim.experiments.answer.withheld import MOVE_TIMES, REPAIR_TIMES
+from feitian_sim.experiments.copy_usage import list_blocked_requests, measure_moves, measure_repair
+from feitian_sim.experiments.load_usage import measure_load
+from feitian_sim.experiments.results.usage import Activity
+from feitian_sim.experiments.results.utilisation import KeyValue, RunUtilisation
+from feitian_sim.experiments.settings import DEFAULT, STATED, format_setting, list_settings
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.kernel.units import format_bandwidth
+from feitian_sim.runtime.lint import KeyPath, dotted
+from feitian_sim.runtime.measured_run import MeasuredRun
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.source.extends import PRESET_FILE
+from feitian_sim.scenario.source.overrides import index_overrides
+from feitian_sim.scenario.source.yaml_nodes import index_values
+from feitian_sim.workloads.custom import is_controller
+
+_CLIENT_NIC = "cluster.clients.nic"
+
+
+def measure_utilisation(
+    loaded: Loaded, values: Mapping[str, float], tables: Tables, shortfalls: Sequence[Shortfall] = ()
+) -> RunUtilisation:
+    """Return the utilisation of a run from its metrics and facts, without activities whose duration is withheld."""
+    run = MeasuredRun(scenario=loaded.scenario, values=values, tables=tables, create_policy=loaded.create_policy)
+    activities = tuple(
+        activity
+        for activity in _list_activities(run, shortfalls)
+        if activity.summary or activity.usages or activity.remarks
+    )
+    keys = [key for activity in activities for usage in activity.usages for key in usage.keys]
+    keys += (key for activity in activities for remark in activity.remarks for key in remark.keys)
+    if not keys:
+        return RunUtilisation(activities)
+    settings = _Settings(loaded)
+    return RunUtilisation(activities, {key: settings.find(key) for key in keys})
+
+
+def _list_activities(run: MeasuredRun, shortfalls: Sequence[Shortfall]) -> Iterator[Activity]:
+    if run.scenario.pangu is not None:
+        if find_shortfall(shortfalls, *REPAIR_TIMES) is None:
+            yield measure_repair(run)
+        for reason, metric in MOVE_TIMES.items():
+            if find_shortfall(shortfalls, metric) is None and (moves := measure_moves(reason, run)):
+                yield moves
+    has_load = not all(map(is_controller, run.scenario.load))
+    load = measure_load(run) if has_load else Activity(name="load", label="the load")
+    yield replace(load, remarks=tuple(list_blocked_requests(run.tables)) or load.remarks)
+
+
+class _Settings:
+    """Looks up the effective values of a scenario."""
+
+    def __init__(self, loaded: Loaded) -> None:
+        self._loaded = loaded
+        client_nic = format_bandwidth(loaded.scenario.cluster.client_nic_bps)
+        self._numbers = {_CLIENT_NIC: KeyValue(_CLIENT_NIC, client_nic, DEFAULT)}
+        for setting in list_settings(loaded, loaded.preset_keys):
+            origin = "" if setting.origin == STATED else setting.origin
+            self._numbers[setting.key] = KeyValue(setting.key, format_setting(setting.value), origin)
+
+    def find(self, key: str) -> tuple[KeyValue, ...]:
+        """Return the settings for which a key stands: one for each item of the lists on its path that has a value."""
+        if of_kinds := self._find_in_kinds(key):
+            return of_kinds
+        if key in self._numbers:
+            return (self._numbers[key],)
+        found = []
+        for path, value in _find_places(self._loaded.scenario, key.split("."), ()):
+            full_key = dotted(path)
+            if full_key in self._numbers:
+                found += [self._numbers[full_key]] if value else []
+            elif isinstance(value, bool | str):
+                text = value if isinstance(value, str) else str(value).lower()
+                found.append(KeyValue(full_key, text, self._find_origin(path)))
+        return tuple(found)
+
+    def _find_in_kinds(self, key: str) -> tuple[KeyValue, ...]:
+        """Return the distinct values of a key of ``cluster.machine``, if kinds of machines or of disks change it."""
+        if not key.startswith("cluster.machine."):
+            return ()
+        suffix = key.removeprefix("cluster.machine")
+        for prefix in ("cluster.machines[", "cluster.machine.disks["):
+            by_value: dict[str, KeyValue] = {}
+            for setting in self._numbers.values():
+                if setting.key.startswith(prefix) and setting.key.endswith(suffix):
+                    by_value.setdefault(setting.value, setting)
+            if by_value:
+                is_inherited = key in self._numbers and list(by_value) == [self._numbers[key].value]
+                return () if is_inherited else tuple(by_value.values())
+        return ()
+
+    def _find_origin(self, path: KeyPath) -> str:
+        if path not in index_values(dict(self._loaded.data)):
+            return DEFAULT
+        preset = self._loaded.preset_keys.get(dotted(path))
+        return "" if preset is None or path in index_overrides(self._loaded.overrides) else PRESET_FILE + preset
+
+
+def _find_places(node: object, names: Sequence[str], path: KeyPath) -> Iterator[tuple[KeyPath, object]]:
+    """Yield the paths and values of a key, which omits indexes and chosen names, and may name the kind of an item."""
+    if not names or isinstance(node, str):
+        # A text with further keys is the name of a preset.
+        yield (*path, *names), node
+    elif isinstance(node, tuple):
+        for index, item in enumerate(node):
+            yield from _find_places(item, names, (*path, index))
+    elif isinstance(node, Mapping):
+        if names[0] in node and (len(names) > 1 or not isinstance(node[names[0]], BaseModel)):
+            yield from _find_places(node[names[0]], names[1:], (*path, names[0]))
+        else:
+            for name, item in node.items():
+                yield from _find_places(item, names, (*path, name))
+    elif isinstance(node, BaseModel):
+        fields = dict(node)
+        if names[0] in fields:
+            # An item of a mix with the default weight is written without the mapping that holds the weight.
+            is_bare = len(fields) == 2 and fields.get("weight") == 1
+            yield from _find_places(fields[names[0]], names[1:], path if is_bare else (*path, names[0]))
+        elif fields.get("kind") == names[0]:
+            yield from _find_places(node, names[1:], path)

@@ -1,0 +1,245 @@
+"""The report of a comparison: its answer, a table with a column for each variant, and the differences in detail."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from feitian_sim.experiments.compare.compare import Compare
+from feitian_sim.experiments.results.summary import measured
+from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.kernel.number_format import counted, format_labelled, format_number, format_row
+from feitian_sim.report.kinds import sweep
+from feitian_sim.report.kinds.sweep import Part
+from feitian_sim.report.model import Priority, Report, Row, Section, Table, Text
+from feitian_sim.report.run_data import read_document
+from feitian_sim.report.utilisation import describe_shared_limit
+
+#: The main table has this many rows less two for each sentence of the answer, within the two limits below.
+_ANSWER_ROWS = 20
+_MIN_ROWS = 6
+_MAX_ROWS = 12
+_MAX_EXPECTATIONS = 3
+
+
+def build_report(folder: Path) -> Report:
+    """Return the report of a comparison. Raises EnvironmentFailure if it is unfinished or of an older version."""
+    if not (folder / Compare.document_file).is_file():
+        # A comparison without a finished run has only the summary of a sweep.
+        return sweep.build_report(folder)
+    document = read_document(folder / Compare.document_file)
+    if "goals" not in document:
+        raise EnvironmentFailure(f"{folder} was written by an older version: run the comparison again")
+    summary = sweep.read_finished(folder, "summary.json")
+    # Version 0.3.0 did not write these entries.
+    for key in ("further_differences", "method", "axes", "show", "selected"):
+        document.setdefault(key, [])
+    document.setdefault("names", {})
+    document.setdefault("is_same", False)
+    document.setdefault("run_counts", dict.fromkeys(document["variants"], summary["runs"]))
+    document["answer"] += sweep.describe_declared(summary["points"])
+    return replace(
+        describe_comparison(document, sweep.list_run_folders(folder)),
+        title=f"{summary['scenario']}: comparison",
+        draw=partial(sweep.draw_figures, "compare", folder),
+    )
+
+
+def describe_comparison(document: Part, run_folders: Sequence[Path]) -> Report:
+    """Return a report without figures, from the content of comparison.json and the runs of all variants."""
+    answer = list(document["answer"])
+    if document["is_same"] and (limit := describe_shared_limit(run_folders)):
+        answer.insert(1, limit)
+    by_name = {metric["name"]: metric for metric in document["metrics"]}
+    goals = [by_name[name] for name in document["selected"] or document["goals"] if name in by_name]
+    max_rows = min(_MAX_ROWS, max(_MIN_ROWS, _ANSWER_ROWS - 2 * len(answer)))
+    verdict_rows = [*_list_expectation_rows(document), *_list_loss_rows(document)]
+    main = _select_metrics(document, goals, max_rows - len(verdict_rows))
+    metric_rows = [row for metric in main for row in _list_metric_rows(document, metric)]
+    verdicts = {
+        _get_name(document, label): [
+            entry["variants"][label] for entry in document["expectations"] if label in entry["variants"]
+        ]
+        for label in document["variants"]
+    }
+    others = [metric for metric in document["metrics"] if metric not in goals]
+    sections: list[Section] = [
+        Text(sentences=answer, metrics=document["cited"], priority=Priority.ANSWER),
+        _tabulate_groups(document, {"": [*verdict_rows, *metric_rows]}, _write_legend(document, main)),
+        Text(sentences=document["further_differences"], metrics=document["cited"], priority=Priority.OPTIONAL),
+        Text(title="How it was simulated", sentences=document["method"], priority=Priority.OPTIONAL),
+        sweep.tabulate_expectations(verdicts),
+        _tabulate_losses(document),
+        _tabulate_differences(document, goals, "Intervals and differences", Priority.DETAIL),
+        _tabulate_differences(document, others, "All other metrics", Priority.APPENDIX),
+        Table(
+            title="Definitions",
+            columns=("metric", "name", "better", "definition"),
+            rows=[
+                Row([metric["label"], metric["name"], metric["better"] or "", metric["definition"]])
+                for metric in (*goals, *others)
+            ],
+            priority=Priority.APPENDIX,
+        ),
+    ]
+    return Report(title="comparison", question=document["question"], sections=sections)
+
+
+def _get_name(document: Part, label: str) -> str:
+    return str(document["names"].get(label, label))
+
+
+def _tabulate_groups(document: Part, groups: Mapping[str, Sequence[Row]], legend: str) -> Table:
+    """Return the main table, with each group of rows under its heading unless that is empty."""
+    rows: list[Row] = []
+    for heading, group in groups.items():
+        rows += [Row([heading]), *group] if heading and group else group
+    columns = [", ".join(document["axes"]), *document["variants"]]
+    return Table(columns=columns, rows=rows, numeric=range(1, len(columns)), legend=legend, priority=Priority.ANSWER)
+
+
+def _select_metrics(document: Part, goals: Sequence[Part], max_rows: int) -> list[Part]:
+    """Return all that the user asked for, and while there is room, what the answer cites and then what differs."""
+    cited = document["cited"]
+
+    def rank(metric: Part) -> tuple[int, bool]:
+        return cited.index(metric["name"]) if metric["name"] in cited else len(cited), not _differs(metric)
+
+    selected = []
+    row_count = 0
+    for metric in sorted(goals, key=rank):
+        if metric["name"] in document["show"] or (
+            row_count < max_rows and any(cell["value"] for cell in metric["variants"].values())
+        ):
+            selected.append(metric)
+            row_count += 2 if "reference" in metric else 1
+    return selected
+
+
+def _differs(metric: Part) -> bool:
+    """Whether a variant clearly differs from the baseline, or has a value that the baseline lacks."""
+    differences = [cell.get("difference") for cell in metric["variants"].values()]
+    return differences.count(None) > 1 or any(difference["significant"] for difference in differences if difference)
+
+
+def _list_metric_rows(document: Part, metric: Part) -> list[Row]:
+    """Return the row of a metric, and one of its published or closed-form values if there are any."""
+    labels = document["variants"]
+    values = [measured(metric["variants"][label]) if label in metric["variants"] else None for label in labels]
+    if reference := metric.get("reference"):
+        values += [reference["values"].get(label) for label in labels]
+    heading, *numbers = format_labelled(metric["label"], values, metric["unit"])
+    cells = [f"* {number}" if label in metric["best"] else number for label, number in zip(labels, numbers, strict=False)]
+    rows = [Row([heading, *cells], [metric["name"]])]
+    if reference:
+        rows.append(Row([f"  reference: {reference['quantity']}", *numbers[len(labels) :]]))
+    return rows
+
+
+def _list_expectation_rows(document: Part) -> list[Row]:
+    """Return a row for each expectation that a variant misses; the last may stand for several."""
+    missed = [entry for entry in document["expectations"] if not all(cell["ok"] for cell in entry["variants"].values())]
+    groups = [[entry] for entry in missed[: _MAX_EXPECTATIONS - 1]] + [missed[_MAX_EXPECTATIONS - 1 :]]
+    rows = []
+    for group in filter(None, groups):
+        cells = [
+            sweep.format_verdicts([entry["variants"][label] for entry in group if label in entry["variants"]])
+            for label in document["variants"]
+        ]
+        heading = group[0]["label"] if len(group) == 1 else counted(len(group), "more expectation")
+        rows.append(Row([heading, *cells], [cell["metric"] for entry in group for cell in entry["variants"].values()]))
+    return rows
+
+
+def _list_loss_rows(document: Part) -> list[Row]:
+    losses = [document["runs_with_loss"][label] for label in document["variants"]]
+    if not any(loss and loss["hits"] for loss in losses):
+        return []
+    cells = [f"{loss['hits']} of {loss['runs']}" if loss else "-" for loss in losses]
+    return [Row(["runs that lost data", *cells], ["pangu.chunks_lost"])]
+
+
+def _tabulate_losses(document: Part) -> Table:
+    losses = {label: loss for label, loss in document["runs_with_loss"].items() if loss}
+    rows = [
+        Row(
+            [
+                _get_name(document, label),
+                f"{loss['hits']} of {loss['runs']}",
+                " to ".join(format_row(loss["interval"], "ratio")),
+            ]
+        )
+        for label, loss in losses.items()
+    ]
+    return Table(
+        title="Runs that lost data",
+        columns=("", "runs", "95 % interval of their share"),
+        rows=rows if any(loss["hits"] for loss in losses.values()) else [],
+        numeric=(1, 2),
+        priority=Priority.DETAIL,
+    )
+
+
+def _write_legend(document: Part, metrics: Sequence[Part]) -> str:
+    counts = sorted(set(filter(None, document["run_counts"].values())))
+    sentences = ["One run of each variant." if counts == [1] else f"Means of {' or '.join(map(str, counts))} runs."]
+    if any(metric["best"] for metric in metrics):
+        sentences.append("* marks a value that is clearly better than all others in its row.")
+    if any(cell["at_least"] for metric in metrics for cell in metric["variants"].values()):
+        sentences.append(sweep.LOWER_BOUND_LEGEND)
+    if any(len(metric["variants"]) < len(document["variants"]) for metric in metrics):
+        sentences.append("A dash means no value.")
+    return " ".join(sentences)
+
+
+def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, priority: Priority) -> Table:
+    rows = []
+    for metric in metrics:
+        cells = metric["variants"]
+        rows.append(Row([metric["label"]]))
+        for label, estimate in zip(cells, sweep.format_estimates(list(cells.values()), metric["unit"]), strict=True):
+            change = ["", "", ""]
+            if difference := cells[label].get("difference"):
+                percentages = _format_difference(difference, cells[document["baseline"]]["value"])
+                change = [*percentages, "yes" if difference["significant"] else "no"]
+            rows.append(Row([_get_name(document, label), *estimate, *change], [metric["name"]]))
+    return Table(
+        title=title,
+        columns=("", "mean", "95 % interval", "change, %", "95 % interval", "clear"),
+        rows=rows,
+        numeric=range(1, 6),
+        legend=(
+            f"Changes are against {_get_name(document, document['baseline'])}, between runs with the same failures "
+            "and load. Their intervals hold for all variants at once. "
+            "A change is clear if it is beyond chance and large enough to matter."
+        ),
+        priority=priority,
+    )
+
+
+def _format_difference(difference: Part, baseline: float | None) -> tuple[str, str]:
+    """Return a difference and its interval in percent of the baseline."""
+    if difference["value"] is None or not baseline or difference["bound"] == "unknown":
+        return "-", "-"
+    change = difference["value"] / abs(baseline)
+    if difference["bound"]:
+        return f"{'>' if difference['bound'] == 'lower' else '<'} {_format_percent(change)}", "-"
+    if not difference["interval"] or None in difference["interval"]:
+        return _format_percent(change), "-"
+    low, high = (end / abs(baseline) for end in difference["interval"])
+    if difference["significant"] and low <= 0 <= high:
+        # The interval of skewed values can include zero although their ratios or ranges show the difference.
+        return _format_percent(change), "-"
+    if low < -1 <= change and baseline > 0:
+        # An amount cannot fall by more than all of it.
+        low = -1.0
+    return _format_percent(change), f"{_format_percent(low)} to {_format_percent(high)}"
+
+
+def _format_percent(share: float) -> str:
+    """Format a share in percent, with its sign, two significant digits and at most two decimals."""
+    size = abs(100 * share)
+    rounded = round(size, 0 if size >= 10 else 1 if size >= 1 else 2)
+    return f"{'-' if share < 0 else '+'}{format_number(rounded)}" if rounded else "0"

@@ -1,0 +1,303 @@
+"""The report of ``feitian durability``: which variant is the most durable and the cheapest, and how that is known."""
+
+from __future__ import annotations
+
+import math
+import shlex
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from feitian_sim.experiments.durability.methods import FEWEST_EFFECTIVE, NAMES
+from feitian_sim.experiments.durability.study import Durability
+from feitian_sim.experiments.results.statistics import lowest
+from feitian_sim.experiments.studies.study import Point
+from feitian_sim.kernel.number_format import choose_scale, counted, format_quantity, format_seconds
+from feitian_sim.report.build import check_finished
+from feitian_sim.report.intervals import format_interval
+from feitian_sim.report.model import Listing, Priority, Report, Row, Table, Text
+from feitian_sim.report.run_data import read_document
+
+if TYPE_CHECKING:
+    from feitian_sim.report.gallery import Gallery
+
+#: ``durability.json``, or an object in it.
+Part = Mapping[str, Any]
+_NINES = "durability.nines"
+_ANY_LOSS = "durability.any_loss_ratio"
+_LOST = "durability.lost_bytes"
+_USD = "durability.usd_per_tb_year"
+_FILL = "durability.fill_ratio"
+#: The screen leaves these to the full table.
+_DETAILS = ("durability.mttdl_s", "durability.cross_rack_bytes", _FILL)
+#: Of a lower bound of losses: the end of each interval that is certain, and its sign.
+_BOUNDS = {_NINES: (1, "<"), "durability.mttdl_s": (1, "<"), _ANY_LOSS: (0, ">"), _LOST: (0, ">")}
+
+
+def build_report(folder: Path) -> Report:
+    """Return the report of a durability study. Raises EnvironmentFailure if it is unfinished or damaged."""
+    check_finished(folder, Durability.document_file)
+    document = read_document(folder / Durability.document_file)
+    definitions = [Row((metric["label"], metric["name"], metric["definition"])) for metric in document["metrics"]]
+    return Report(
+        title=f"{document['scenario']}: durability",
+        question=document["question"] or "",
+        sections=[
+            Text(sentences=list(describe_answer(document)), priority=Priority.ANSWER, metrics=(_NINES, _USD)),
+            _tabulate_main(document),
+            _tabulate_limits(document),
+            tabulate_estimates(document),
+            _tabulate_methods(document),
+            Table(title="Definitions", columns=("", "", ""), rows=definitions, priority=Priority.APPENDIX),
+            Listing(title="The same study, from this folder", text=_format_command(document)),
+        ],
+        draw=partial(_draw, document),
+    )
+
+
+def _draw(document: Part, width_in: float | None) -> Gallery:
+    from feitian_sim.report.durability import FIGURES
+    from feitian_sim.report.gallery import draw_at_fixed_width
+
+    return draw_at_fixed_width(FIGURES, document, width_in)
+
+
+# The answer
+
+
+def describe_answer(document: Part) -> Iterator[str]:
+    """Yield sentences on which variants reach the target, which is the most durable, and which is the cheapest.
+
+    A variant is the only winner if its confidence interval excludes a tie. Rejected results and bounds never win.
+    """
+    variants = document["variants"]
+    if document["target"] is not None:
+        yield from _describe_target(document)
+    if len(variants) > 1:
+        yield from _compare_durability(variants)
+        yield _compare_cost(variants)
+    else:
+        (variant,) = variants
+        subject = _name(variant) if document["axes"] else "The cluster"
+        yield f"{subject} has {_describe_nines(variant)}."
+        yield f"With full disks, it costs {_describe_cost(variant)}."
+    if fills := [variant["figures"][_FILL]["value"] for variant in variants if _FILL in variant["figures"]]:
+        span = " to ".join(dict.fromkeys(_round(100 * fill) for fill in (min(fills), max(fills))))
+        yield f"Losses are for disks that are {span} % full, and only for the failures in the scenario."
+
+
+def _describe_target(document: Part) -> Iterator[str]:
+    variants = document["variants"]
+    target = f"The target of {document['target']['nines']:g} nines"
+    if not document["axes"]:
+        verbs = {"yes": "is reached", "no": "is missed", "uncertain": "cannot be confirmed"}
+        yield f"{target} {verbs[variants[0]['reaches_target']]}."
+        return
+    by_cost = sorted(variants, key=lambda variant: variant["figures"][_USD]["value"])
+    reached = [_name(variant) for variant in by_cost if variant["reaches_target"] == "yes"]
+    uncertain = [_name(variant) for variant in variants if variant["reaches_target"] == "uncertain"]
+    if reached:
+        order = ", in order of rising cost" if len(reached) > 1 else ""
+        yield f"{target} is reached by {' and by '.join(reached)}{order}."
+    else:
+        yield f"{target} is not {'shown to be ' if uncertain else ''}reached by any variant."
+    if uncertain:
+        yield f"It is uncertain for {' and for '.join(uncertain)}."
+
+
+def _compare_durability(variants: Sequence[Part]) -> Iterator[str]:
+    certain = [variant for variant in variants if variant["method"] and not variant["left_out"]]
+    is_identical = all(variant["figures"] == variants[0]["figures"] for variant in variants)
+    best = _find_best(certain, _NINES, is_higher_better=True) if certain else []
+    if is_identical:
+        yield f"The variants do not differ: each has {_describe_nines(variants[0])}."
+    elif len(best) == len(variants):
+        yield f"The variants do not differ in durability beyond chance. The best has {_describe_nines(best[0])}."
+    elif best:
+        scope = "" if len(certain) == len(variants) else " of those with a full estimate"
+        yield f"The most durable{scope} is {_name(best[0])}, with {_describe_nines(best[0])}.{_describe_ties(best)}"
+    else:
+        yield "The variants cannot be ranked by durability, because none has a full estimate."
+    limits = [variant.get("bottleneck") for variant in variants]
+    if (is_identical or len(best) == len(variants)) and all(limits):
+        first = variants[0]["bottleneck"]
+        if all(variant["bottleneck"]["key"] == first["key"] for variant in variants):
+            yield f"All reach the same limit of repair: {first['resource']} ({_format_keys(first)})."
+
+
+def _compare_cost(variants: Sequence[Part]) -> str:
+    best = _find_best(variants, _USD, is_higher_better=False)
+    if len(best) == len(variants):
+        return f"With full disks, each costs about {_describe_cost(best[0])}."
+    return f"The cheapest with full disks is {_name(best[0])}, at {_describe_cost(best[0])}.{_describe_ties(best)}"
+
+
+def _find_best(variants: Sequence[Part], name: str, *, is_higher_better: bool) -> list[Part]:
+    intervals = {}
+    for index, variant in enumerate(variants):
+        cell = variant["figures"][name]
+        value, low, high = (math.inf if end is None else end for end in (cell["value"], *cell["interval"]))
+        intervals[str(index)] = (-value, -high, -low) if is_higher_better else (value, low, high)
+    return [variants[int(index)] for index in lowest(intervals)]
+
+
+def _name(variant: Part) -> str:
+    return Point(tuple(variant["axes"].items())).name
+
+
+def _describe_ties(best: Sequence[Part]) -> str:
+    others = " and with ".join(map(_name, best[1:]))
+    return f" It is tied with {others}." if others else ""
+
+
+def _describe_nines(variant: Part) -> str:
+    cell = variant["figures"].get(_NINES)
+    if cell is None or (_is_bound(variant, cell) and cell["interval"][1] is None):
+        return "an unknown durability"
+    if _is_bound(variant, cell):
+        return f"at most {cell['interval'][1]:.2f} nines"
+    if cell["value"] is None:
+        return "no possible loss"
+    return f"{cell['value']:.2f} nines{format_interval(cell['interval'], '{:.2f}'.format)}"
+
+
+def _describe_cost(variant: Part) -> str:
+    return f"{_round(variant['figures'][_USD]['value'])} USD per usable TB and year"
+
+
+# Tables
+
+
+def _tabulate_main(document: Part) -> Table:
+    variants = document["variants"]
+    is_single = len(variants) == 1
+    rows = [
+        Row((metric["label"], *format_cells(metric, variants, has_intervals=is_single)), [metric["name"]])
+        for metric in _list_measured(document)
+        if metric["name"] not in _DETAILS
+    ]
+    return Table(
+        columns=[", ".join(document["axes"]), *(variant["label"] if document["axes"] else "" for variant in variants)],
+        rows=rows,
+        numeric=range(1, len(variants) + 1),
+        legend="At 9 nines, a billionth of the data is lost a year. Parentheses show 95 % confidence intervals.",
+    )
+
+
+def tabulate_estimates(document: Part) -> Table:
+    """Return every metric with its interval, and the method behind the losses, in a column for each variant."""
+    variants = document["variants"]
+    rows = [
+        Row((metric["label"], *format_cells(metric, variants)), [metric["name"]]) for metric in _list_measured(document)
+    ]
+    rows.append(Row(("method", *(NAMES.get(variant["method"], "none") for variant in variants))))
+    return Table(
+        title="All estimates, with 95 % intervals",
+        columns=["", *(variant["label"] for variant in variants)],
+        rows=rows,
+        numeric=range(1, len(variants) + 1),
+        legend="Every variant met the same failures. The intervals cover the sampling and the measured repair times. "
+        "The failure rates of the scenario are taken as given.",
+        priority=Priority.DETAIL,
+    )
+
+
+def _list_measured(document: Part) -> list[Part]:
+    names = {name for variant in document["variants"] for name in variant["figures"]}
+    return [metric for metric in document["metrics"] if metric["name"] in names]
+
+
+def _tabulate_limits(document: Part) -> Table:
+    rows = [
+        Row((variant["label"], limit["resource"], format_quantity(limit["share"], "ratio"), _format_keys(limit)))
+        for variant in document["variants"]
+        if (limit := variant.get("bottleneck"))
+    ]
+    columns = ("variant" if document["axes"] else "scenario", "tightest limit of repair", "share of the time", "set by")
+    return Table(columns=columns, rows=rows, numeric=(2,), priority=Priority.OPTIONAL)
+
+
+def _format_keys(limit: Part) -> str:
+    return ", ".join((limit["key"], *limit.get("other_keys", ())))
+
+
+def _tabulate_methods(document: Part) -> Table:
+    metrics = [metric for metric in document["metrics"] if metric["name"] in (_NINES, _ANY_LOSS, _LOST)]
+    rows = []
+    for variant in document["variants"]:
+        rows.append(Row([variant["label"]]))
+        columns = [format_cells(metric, list(variant["methods"].values())) for metric in metrics]
+        for index, (method, result) in enumerate(variant["methods"].items()):
+            use = "the answer" if method == variant["method"] else "agrees"
+            samples = "all counted"
+            if result["rejection_reason"]:
+                use = f"rejected: {result['rejection_reason']}"
+                samples = "-"
+            elif result["left_out"]:
+                use += f", but leaves out {result['left_out']}"
+            if result["effective_samples"] is not None:
+                samples = f"{result['effective_samples']:,.0f}"
+            rows.append(Row((NAMES[method], *(column[index] for column in columns), samples, use)))
+    runs = f"{counted(document['runs'], 'simulated run')} of {format_seconds(document['variants'][0]['horizon_s'])}"
+    return Table(
+        title="The three methods",
+        columns=("method", *(metric["label"] for metric in metrics), "effective samples", "result"),
+        rows=rows,
+        numeric=range(1, len(metrics) + 2),
+        legend=f"Plain simulation counts the losses of {runs}. Counting multiplies the rate of incidents by the "
+        "probability of a loss, counted over the table of the placement. Failure biasing follows single groups with "
+        "further failures made likely, and weighs each cycle by its likelihood ratio. A result is rejected if its "
+        f"effective sample is below {FEWEST_EFFECTIVE:g}, or if it differs by more than three standard errors from a "
+        "closed form or another method.",
+        priority=Priority.DETAIL,
+    )
+
+
+def format_cells(metric: Part, results: Sequence[Part], *, has_intervals: bool = True) -> list[str]:
+    """Format a metric of several variants or methods in one unit, such as ``1.2 GB (1.1 to 1.3)``."""
+    name = metric["name"]
+    cells = [result["figures"].get(name) for result in results]
+    factor, unit = choose_scale([cell["value"] for cell in cells if cell], metric["unit"])
+    if unit == "ratio":
+        factor = 0.01
+        unit = "%"
+    suffix = f" {unit}" if unit else ""
+
+    def format_value(value: float) -> str:
+        return f"{value:.2f}" if name == _NINES else _round(value / factor)
+
+    def format_cell(result: Part, cell: Part | None) -> str:
+        if cell is None:
+            return "-"
+        if _is_bound(result, cell):
+            end, sign = _BOUNDS.get(name, (0, ""))
+            bound = cell["interval"][end]
+            return f"{sign} {format_value(bound)}{suffix}" if sign and cell["value"] and bound else "unknown"
+        if cell["value"] is None:
+            return "no loss"
+        interval = format_interval(cell["interval"], format_value) if has_intervals else ""
+        return f"{format_value(cell['value'])}{suffix}{interval}"
+
+    return list(map(format_cell, results, cells))
+
+
+def _is_bound(result: Part, cell: Part) -> bool:
+    return bool(result["left_out"]) and cell["method"] in ("counting", "biasing")
+
+
+def _round(value: float) -> str:
+    """Format a number with three significant digits, or with two in scientific notation."""
+    if value and not 0.001 <= value < 100_000:
+        digits, power = f"{value:.1e}".split("e")
+        return f"{digits}e{int(power)}"
+    return f"{float(f'{value:.3g}'):,g}"
+
+
+def _format_command(document: Part) -> str:
+    words = ["feitian", "durability", "scenario.resolved.yaml", "--runs", str(document["runs"])]
+    for key, values in document["axes"].items():
+        words += ["--vary", f"{key}={','.join(values)}"]
+    if document["target"]:
+        words += ["--target", f"{document['target']['nines']:g}"]
+    return shlex.join(words)

@@ -1,0 +1,268 @@
+"""The report of ``feitian run``: the answer, a timeline, the loads by phase, and what was in use.
+
+Metrics and expectations cover all runs. Everything else is of run 0, and says so if there are several.
+"""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from itertools import islice
+from math import isclose
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from feitian_sim.experiments.answer.answer import Answer, is_old_answer
+from feitian_sim.experiments.answer.goals import get_label
+from feitian_sim.experiments.answer.shown_metrics import part_of
+from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
+from feitian_sim.experiments.answer.text import found_text, verdict_word
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.results.summary import Verdict
+from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded, create_warning
+from feitian_sim.kernel.incident import Effect
+from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.number_format import counted, format_seconds
+from feitian_sim.report.model import Link, Priority, Report, Row, Section, Table, Text
+from feitian_sim.report.run_data import Quantity, RunData
+from feitian_sim.report.run_details import INTERVAL_LEGEND, describe_details, format_estimate
+from feitian_sim.report.run_loads import describe_backlogs, describe_loads, summarize_load
+from feitian_sim.report.run_timeline import SAME_TIME, describe_other_decisions, describe_timeline
+from feitian_sim.report.utilisation import describe_utilisation
+
+if TYPE_CHECKING:
+    from feitian_sim.report.gallery import Gallery
+
+#: A run can have twenty figures, and each format draws a figure again.
+_PNG_COUNT = 3
+_MAX_LOAD_SENTENCES = 2
+_MAX_QUERY_ROWS = 10
+_AT_RISK = "pangu.time_at_risk_s"
+_LOST = "pangu.chunks_lost"
+
+
+def build_report(folder: Path) -> Report:
+    """Return the report of the results of a run. Raises EnvironmentFailure if the folder is damaged."""
+    results = Results(folder)
+    if results.interrupted and not (folder / "summary.json").is_file():
+        sentence = f"Interrupted after {counted(results.runs, 'finished run')}. Continue with `feitian resume`."
+        return Report(title=results.name, sections=[Text(sentences=[sentence], priority=Priority.ANSWER)])
+    data = RunData(folder)
+    scope = " in run 0" if results.runs > 1 else ""
+    opening = _state_answer(data, results, scope)
+    sections: list[Section] = [opening, _tabulate_requested(data, stated=opening.metrics)]
+    if results.run_folders:
+        sections += _describe_runs(data, results, scope, stated=opening.metrics)
+    return Report(
+        title=data.name,
+        question=data.answer.question,
+        sections=sections,
+        draw=partial(_draw, data),
+        png_count=_PNG_COUNT,
+        links=list(_list_links(data, results)),
+        diagnostics=list(_diagnose_old_answer(results.document.get("answer", {}))),
+    )
+
+
+def _diagnose_old_answer(answer: Mapping[str, Any]) -> Iterator[Diagnostic]:
+    if is_old_answer(answer):
+        for phrase in answer.get("degraded", ()):
+            yield create_degraded("unhealthy", f"at the end of run 0: {phrase}")
+        yield create_warning(
+            "old-results", "an earlier version wrote these results: run again for the timeline and the loads"
+        )
+
+
+def _describe_runs(data: RunData, results: Results, scope: str, stated: Collection[str]) -> Iterator[Section]:
+    answer = data.answer
+    run = results.tables(0)
+    queries = _list_query_files(results)
+    has_effects = any(not link.is_trigger and not link.load for link in answer.timeline)
+    yield describe_timeline(answer, run.duration_s, scope=scope, stated=stated)
+    yield from describe_loads(answer, scope)
+    if not (answer.has_show or has_effects or queries):
+        yield _tabulate_headlines(data, stated)
+    for index, path in enumerate(queries):
+        yield _tabulate_query(path, scope, Priority.OPTIONAL if index or answer.timeline else Priority.MAIN)
+    yield from describe_utilisation(results.run_folders[0], scope)
+    sentences = simulated_sentences([results.metrics])
+    if answer.shares_layout:
+        sentences.append(shared_layout_sentence())
+    yield Text(sentences=sentences)
+    yield describe_other_decisions(answer, scope)
+    yield from describe_details(data, run, results.runs, scope)
+
+
+# The answer
+
+
+def _state_answer(data: RunData, results: Results, scope: str) -> Text:
+    if results.violation:
+        sentences = [
+            f"An invariant was violated: {results.violation}.",
+            "The results end there, and no expectation was evaluated.",
+        ]
+        return Text(sentences=sentences, verdict="FAILED", priority=Priority.ANSWER)
+    answer = data.answer
+    verdicts = data.expectations
+    sentences = ["The experiment was interrupted: only the finished runs are here."] if results.interrupted else []
+    if verdicts:
+        sentences.append(_count_verdicts(verdicts, results.runs))
+    redundancy = _state_redundancy(answer, results.metrics, results.runs)
+    sentences += redundancy.sentences
+    sentences += islice(describe_backlogs(answer, scope), _MAX_LOAD_SENTENCES)
+    if not sentences:
+        busy = [load for load in answer.loads if load.during and load.during.count > 1]
+        sentences = [summarize_load(load, scope) for load in busy[:_MAX_LOAD_SENTENCES]]
+    return Text(
+        sentences=[" ".join(sentences) or "The simulation finished. The scenario has no expectations to check."],
+        verdict="" if not verdicts else "PASS" if all(verdict.held for verdict in verdicts) else "FAILED",
+        metrics=redundancy.metrics,
+        priority=Priority.ANSWER,
+    )
+
+
+def _count_verdicts(verdicts: Sequence[Verdict], run_count: int) -> str:
+    failed = sum(verdict.runs_failed > 0 for verdict in verdicts)
+    unknown = sum(not verdict.held for verdict in verdicts) - failed
+    if not failed and not unknown:
+        openings = {1: "The expectation holds", 2: "Both expectations hold"}
+        opening = openings.get(len(verdicts), f"All {len(verdicts)} expectations hold")
+        return f"{opening} in each of {run_count} runs." if run_count > 1 else f"{opening}."
+    subject = f"{failed or unknown} of {len(verdicts)} expectations" if verdicts[1:] else "The expectation"
+    if not failed:
+        return f"{subject} cannot be decided."
+    rest = f", and {unknown} cannot be decided" if unknown else ""
+    return f"{subject} {'does' if failed == 1 else 'do'} not hold{rest}."
+
+
+def _state_redundancy(answer: Answer, values: Mapping[str, float], run_count: int) -> Text:
+    """Say how a storage failure ended. If it ended badly, a diagnostic says so instead."""
+    risk = next((link for link in answer.timeline if link.effect is Effect.AT_RISK), None)
+    at_risk_s = values.get(_AT_RISK)
+    if risk is None or risk.end_s is None or not at_risk_s or isinstance(at_risk_s, AtLeast) or answer.has_loss:
+        return Text(sentences=[])
+    time = format_seconds(at_risk_s)
+    if run_count > 1:
+        # The table of results has the interval.
+        return Text(sentences=[f"No data was lost, and replicas were missing for {time} on average."], metrics=[_LOST])
+    is_one_period = isclose(risk.end_s - answer.timeline[0].start_s, at_risk_s, rel_tol=SAME_TIME)
+    is_misplaced = any(link.effect is Effect.MISPLACED for link in answer.timeline)
+    outcome = "redundancy was back after" if is_one_period and not is_misplaced else "replicas were missing for"
+    return Text(sentences=[f"No data was lost, and {outcome} {time}."], metrics=[_LOST, _AT_RISK])
+
+
+# Metrics
+
+
+def _tabulate_requested(data: RunData, stated: Collection[str]) -> Table:
+    """Return the values of ``expect`` and ``show`` but those that are ``stated``, with missed expectations first."""
+    quantities = {quantity.metric: quantity for quantity in data.quantities}
+    verdicts = [verdict for verdict in data.expectations if not verdict.held or verdict.metric not in stated]
+    rows = []
+    # A lower and an upper limit that both hold share a row.
+    held: dict[str, list[str]] = {}
+    for verdict in verdicts:
+        if verdict.held:
+            held.setdefault(verdict.metric, []).append(verdict.text)
+        else:
+            cells = _label(verdict.metric, quantities), found_text(verdict), f"{verdict_word(verdict)}: {verdict.text}"
+            rows.append(Row(cells, [verdict.metric]))
+    prefix = "PASS:" if rows else "expected"
+    for name, texts in held.items():
+        rows.append(_create_row(name, quantities, f"{prefix} {' and '.join(texts)}"))
+    if data.answer.has_show:
+        rows += _list_headline_rows(data, stated)
+    table = _tabulate_values(data, rows, Priority.ANSWER)
+    # The reason why a value is withheld must be wrapped.
+    return replace(table, numeric=()) if any(verdict.withheld for verdict in verdicts) else table
+
+
+def _tabulate_headlines(data: RunData, stated: Collection[str]) -> Table:
+    """Return the default headlines: of the subsystems that the expectations name, or else of all."""
+    focus = {part_of(verdict.metric) for verdict in data.expectations}
+    rows = [row for row in _list_headline_rows(data, stated) if not focus or part_of(row.metrics[0]) in focus]
+    return _tabulate_values(data, rows, Priority.OPTIONAL if focus else Priority.MAIN)
+
+
+def _list_headline_rows(data: RunData, stated: Collection[str]) -> list[Row]:
+    quantities = {quantity.metric: quantity for quantity in data.quantities}
+    seen = {_identify(name, quantities) for name in (*stated, *(verdict.metric for verdict in data.expectations))}
+    rows = []
+    for headline in data.answer.headlines:
+        name = headline.name
+        if _identify(name, quantities) not in seen:
+            seen.add(_identify(name, quantities))
+            rows.append(_create_row(name, quantities, remark=name))
+    return rows
+
+
+def _create_row(name: str, quantities: Mapping[str, Quantity], remark: str) -> Row:
+    value = format_estimate(quantities[name]) if name in quantities else "nothing to measure"
+    return Row((_label(name, quantities), value, remark), [name])
+
+
+def _tabulate_values(data: RunData, rows: Sequence[Row], priority: Priority) -> Table:
+    legend = INTERVAL_LEGEND if any(quantity.runs > 1 for quantity in data.quantities) else ""
+    return Table(columns=("", "", ""), rows=rows, numeric=[1], legend=legend, priority=priority)
+
+
+def _identify(name: str, quantities: Mapping[str, Quantity]) -> str:
+    """Return the name of a value, but without its statistic if that is of a single sample."""
+    metric, _, statistic = name.rpartition(".")
+    counts = [quantities.get(f"{metric}.{part}") for part in ("count", "open")]
+    sample_count = sum(count.value or 0 for count in counts if count)
+    return metric if sample_count == 1 and statistic not in ("count", "open") else name
+
+
+def _label(name: str, quantities: Mapping[str, Quantity]) -> str:
+    identity = _identify(name, quantities)
+    return quantities[identity].label if identity in quantities else get_label(identity)
+
+
+# Queries, links and figures
+
+
+def _list_query_files(results: Results) -> list[Path]:
+    return [path for folder in results.run_folders[:1] for path in sorted(folder.glob("answers/*.csv"))]
+
+
+def _tabulate_query(path: Path, scope: str, priority: Priority) -> Section:
+    """Return the first rows of a query's answer. That of a failed query has none: its error is in the timeline."""
+    with path.open(encoding="utf-8", newline="") as file:
+        lines = csv.reader(file)
+        try:
+            columns = next(lines, [])
+            rows = [Row(cells) for cells in islice(lines, _MAX_QUERY_ROWS) if len(cells) == len(columns)]
+            more = sum(1 for _ in lines)
+        except csv.Error:
+            return Text(sentences=[f"{path.name} has a value that is too long to show."], priority=priority)
+    if not rows:
+        return Text(sentences=[f'No rows came from "{path.stem}"{scope}.'], priority=priority)
+    legend = f"{path.name} has {counted(more, 'more row')}." if more else ""
+    return Table(title=f'Answer of "{path.stem}"{scope}:', columns=columns, rows=rows, legend=legend, priority=priority)
+
+
+def _list_links(data: RunData, results: Results) -> Iterator[Link]:
+    answer = data.answer
+    for path in _list_query_files(results)[:1]:
+        yield Link("Answers", f"{{directory}}/{path.parent.relative_to(results.directory.absolute()).as_posix()}")
+    has_failed = any(verdict.runs_failed for verdict in data.expectations)
+    has_errors = any(load.during and load.during.errors for load in answer.loads)
+    if answer.violated_run is not None:
+        run = f" --run {answer.violated_run}" if answer.violated_run else ""
+        yield Link("Explain", f"feitian why {{directory}}{run} --fact run.violated:0")
+    elif has_failed or (has_errors and not answer.timeline):
+        yield Link("Explain", "feitian why {directory}")
+    else:
+        yield Link("Explore", "feitian explore {directory}")
+
+
+def _draw(data: RunData, width_in: float | None) -> Gallery:
+    from feitian_sim.report.gallery import by_relevance, gallery
+    from feitian_sim.report.style import COLUMN_IN
+
+    drawn = gallery(data, width_in or COLUMN_IN)
+    return replace(drawn, drawings=tuple(by_relevance(drawn.drawings, data)))

@@ -1,0 +1,61 @@
+"""The diagnostics of a run that belong to no subsystem: those of its sample, and of the recovery of its loads."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from feitian_sim.kernel import FactTables
+from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded, create_warning
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import format_number
+from feitian_sim.kernel.request_bins import binned_kinds
+from feitian_sim.kernel.request_latency import has_requests, loads_of
+from feitian_sim.kernel.shortfall import Refined, format_remedy, read_shortfalls
+from feitian_sim.runtime.overload_metrics import recovery_of, trigger_times_s
+from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.platform.requests import is_load_withheld, requests_of
+from feitian_sim.workloads.custom import is_controller
+
+
+def diagnose_sample(tables: Tables) -> Iterator[Diagnostic]:
+    """Yield each refinement of a run's sample, and each shortfall that remained."""
+    columns = (tables.column(Refined.kind, name).tolist() for name in Refined.field_names)
+    for key, value, reason in zip(*columns, strict=True):
+        yield create_warning(
+            "sample-refined",
+            f"the run was simulated again with {key}: {value}, because {reason}; "
+            "set that value to save the first attempt",
+            subject=key,
+        )
+    for shortfall in read_shortfalls(tables):
+        withheld = shortfall.metrics.split()
+        if shortfall.load:
+            withheld.append(f"the statistics of the load {shortfall.load}")
+        yield Diagnostic(
+            code="shortfall",
+            severity=Severity.WITHHELD,
+            message=f"{shortfall.reason}: {format_remedy(shortfall)}. Withheld: {', '.join(withheld)}",
+            subject=shortfall.load or shortfall.metrics,
+            metrics=tuple(shortfall.metrics.split()),
+        )
+
+
+def diagnose_recovery(scenario: Scenario, facts: FactTables, tables: Tables) -> Iterator[Diagnostic]:
+    """Yield the loads whose rate of successful requests never recovered from the run's faults and surges."""
+    if not (cuts_s := trigger_times_s(tables)):
+        return
+    shortfalls = read_shortfalls(tables)
+    request_kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))]
+    for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
+        if is_controller(load) or is_load_withheld(shortfalls, name, getattr(load, "kind", "")):
+            continue
+        kinds = [kind for kind in request_kinds if (loads_of(tables.columns(kind)) == name).any()]
+        requests = requests_of(tables, name, kinds or binned_kinds(facts.kinds()), scenario.used, cuts_s)
+        recovery = None if requests is None else recovery_of(requests)
+        if recovery is not None and not recovery.has_recovered:
+            message = (
+                f"load {name} never recovered: {format_number(recovery.late_per_s)} requests a second succeed at the "
+                f"end, compared with {format_number(recovery.before_per_s)} before the incident"
+            )
+            yield create_degraded("load-not-recovered", message, subject=name)

@@ -1,0 +1,37 @@
+"""Finds the requests of a load in the facts of a finished run, whatever has served them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.request_bins import with_bins
+from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
+from feitian_sim.runtime.load_requests import LoadRequests
+from feitian_sim.runtime.subsystem import Subsystem, resolved
+from feitian_sim.workloads.facts import RequestEnded
+
+
+def requests_of(
+    tables: Tables, load: str, kinds: Sequence[str], subsystems: Sequence[Subsystem], cuts_s: Sequence[float] = ()
+) -> LoadRequests | None:
+    """Collect a load's requests in the whole run, which end with facts of ``kinds``; None if it recorded none.
+
+    If one service serves the load, its own collector is used, so that the summary agrees with its metrics. Histograms
+    are divided at the end of the warm-up and at ``cuts_s``.
+    """
+    # A load that reports its requests itself, such as the acquisitions of locks, may use several calls for each.
+    kinds = [RequestEnded.kind] if RequestEnded.kind in kinds else kinds
+    whole_run = Tables(with_bins(tables, cuts_s).columns, duration_s=tables.duration_s)
+    for system in subsystems if len(kinds) == 1 else ():
+        if system.requests and kinds[0].startswith(f"{system.name}."):
+            found: LoadRequests | None = resolved(system.requests)(whole_run)
+            if found is not None and load in found.load:
+                return found.of_load(load)
+    return LoadRequests.of_any_kind(whole_run, load, kinds)
+
+
+def is_load_withheld(shortfalls: Sequence[Shortfall], load: str, op: str) -> bool:
+    """Whether all statistics of a load with the operation ``op`` are withheld."""
+    is_named = any(shortfall.load == load for shortfall in shortfalls)
+    return is_named or find_shortfall(shortfalls, f"pangu.{op}_bytes_per_s") is not None

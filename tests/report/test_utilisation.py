@@ -1,0 +1,113 @@
+"""A report states what was in use, with the value and the origin of each limit."""
+
+from __future__ import annotations
+
+import pytest
+
+from feitian_sim.experiments.results.utilisation import write_utilisation
+from feitian_sim.kernel.metric import rows
+from feitian_sim.report.model import Priority
+from feitian_sim.report.utilisation import describe_shared_limit, describe_utilisation
+from feitian_sim.scenario import build, load, load_text
+from tests.support.paths import TEST_DATA
+from tests.support.utilisation import find_activity, format_utilisation, list_remarks, list_shown_keys, measure
+
+both_models = pytest.mark.parametrize("model", ["explicit", "batched"])
+#: One copy at a time: 1 s for the dispatch, and 4 s for 100 MB at 25 MB/s.
+LOSS = """
+name: loss
+duration: 5m
+sample_every: 100s
+cluster:
+  racks: 5
+  machines_per_rack: 1
+  machine: {disks: 1, disk: {read_bandwidth: 100MB/s, write_bandwidth: 100MB/s, seek: 1us}}
+pangu:
+  chunk_size: 100MB
+  heartbeat: {timeout: 20s}
+  dataset: {bytes: 3GB, file_size: 100MB}
+  repair: {per_cluster: 1, rate: 25MB/s, dispatch_cost: 1s}
+faults: [{kind: machine-loss, at: 5s, target: {machine: r4/m0}}]
+"""
+READS = "load=[{kind: read, read_size: 50MB, start: 10s, stop: 150s, arrival: {kind: constant, rate: 1/s}}]"
+
+
+def run(*settings, preset=""):
+    text = f"extends: {preset}{LOSS}" if preset else LOSS
+    return build(load_text(text, overrides=["pangu.model=batched", *settings])).run()
+
+
+def store(result, folder):
+    folder.mkdir()
+    write_utilisation(folder, measure(result))
+    return folder
+
+
+@both_models
+def test_slots_and_the_rate_limit_follow_the_closed_form(model):
+    result = run(f"pangu.model={model}")
+    slots, rate, _ = find_activity(result, "repair").usages
+    # Nothing waits during the last copy.
+    waiting_ratio = 1 - 1 / result.tables.total("pangu.repair", "chunks")
+    assert (slots.name, slots.mean_ratio) == ("cluster_slots", pytest.approx(waiting_ratio, abs=0.02))
+    assert (rate.name, rate.mean_ratio) == ("rate", pytest.approx(0.8, abs=0.03))
+    assert "of the time all taken: pangu.repair.per_cluster = 1\n" in format_utilisation(result)
+
+
+@pytest.mark.slow
+def test_weighted_rows_use_the_rate_limit_as_their_copies_do():
+    settings = "pangu.dataset.bytes=1500GB", "pangu.max_pieces=10000", "duration=1d", "sample_every=1d"
+    result = run(*settings)
+    assert result.tables.count("pangu.weighted")
+    ratios = {usage.name: usage.mean_ratio for usage in find_activity(result, "repair").usages}
+    assert (ratios["cluster_slots"], ratios["rate"]) == pytest.approx((1.0, 0.8), abs=0.02)
+
+
+@both_models
+@pytest.mark.parametrize(("settings", "client_bytes_per_s"), [((), 0), ((READS,), 50e6)])
+def test_disks_count_all_traffic_during_the_repair_and_no_other_time(model, settings, client_bytes_per_s):
+    result = run(f"pangu.model={model}", *settings)
+    disks = rows(result.tables.columns("pangu.copy_usage"), resource_type="disk")
+    bytes_per_s = 2 * result.metrics["pangu.repair_bytes_per_s"] + client_bytes_per_s
+    assert disks["mean_ratio"] == pytest.approx([bytes_per_s / (5 * 100e6)], rel=0.06)
+
+
+@both_models
+def test_a_delay_is_a_wait_and_does_not_dilute_the_utilisation(model):
+    result = run(f"pangu.model={model}", "pangu.repair.delay=100s")
+    assert "Repair waited 100 s for its delay to pass: pangu.repair.delay = 100s." in format_utilisation(result)
+    assert find_activity(result, "repair").usages[0].mean_ratio > 0.9
+
+
+def test_values_that_the_user_never_stated_are_marked():
+    assert "pangu.repair.rate = 44MB/s (default)" in format_utilisation(run("pangu.repair.rate=null"))
+    assert "(preset ceph)" in format_utilisation(run(preset="ceph"))
+    assert "pangu.repair.delay = 9m." in format_utilisation(run("pangu.repair.delay=9m", preset="ceph"))
+
+
+def test_the_load_is_optional_only_beside_a_repair(tmp_path):
+    beside = describe_utilisation(store(run(READS), tmp_path / "beside"))
+    alone = describe_utilisation(store(run(READS, "faults=[]"), tmp_path / "alone"))
+    assert [section.priority for section in beside] == [Priority.MAIN, Priority.OPTIONAL]
+    assert [section.priority for section in alone] == [Priority.MAIN]
+
+
+def test_a_shared_limit_is_one_that_all_runs_reached(tmp_path):
+    settings = "seed=1", "cluster.machine.nic=40Gbit/s", "pangu.repair.per_cluster=100"
+    folders = [store(run(setting), tmp_path / str(index)) for index, setting in enumerate(settings)]
+    assert describe_shared_limit(folders[:2]).endswith("copy slots: pangu.repair.per_cluster = 1.")
+    assert describe_shared_limit(folders) == describe_shared_limit([]) == describe_shared_limit([tmp_path]) == ""
+
+
+def test_copies_that_fail_are_not_blamed_on_a_dispatch_cost_of_zero():
+    result = build(load(TEST_DATA / "statements" / "limit-blames-zero-dispatch-cost.yaml")).run()
+    assert list_remarks(result, "repair") == ["retries"]
+    assert "pangu.repair.dispatch_cost" not in list_shown_keys(result, "repair")
+
+
+@pytest.mark.slow
+def test_slots_that_bind_beside_heavy_traffic_come_first():
+    case = TEST_DATA / "statements" / "limit-omits-binding-slots.yaml"
+    narrow, wide = (build(load(case, [f"pangu.repair.per_cluster={slots}"])).run() for slots in (10, 20))
+    assert list_shown_keys(narrow, "repair")[0] == "pangu.repair.per_cluster"
+    assert narrow.metrics["pangu.restore_after_detection_s"] > 1.5 * wide.metrics["pangu.restore_after_detection_s"]
