@@ -11,7 +11,7 @@ from pathlib import Path
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.experiments.studies.request import read_plan, read_plan_entry
-from feitian_sim.experiments.studies.study import Point
+from feitian_sim.experiments.studies.study import Point, create_points
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.kernel.units import parse_numbers
@@ -130,7 +130,7 @@ class Variants:
     @cached_property
     def points(self) -> list[Point]:
         """All variants, in order."""
-        return [Point(tuple(point["axes"].items())) for point in read_plan(self.folder)["points"]]
+        return create_points(point["axes"] for point in read_plan(self.folder)["points"])
 
     @property
     def shown(self) -> list[Point]:

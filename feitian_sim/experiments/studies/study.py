@@ -11,6 +11,7 @@ import os
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 from functools import cached_property
 from hashlib import blake2b
 from pathlib import Path
@@ -21,6 +22,7 @@ from feitian_sim.experiments.results.reader import BASE
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
 from feitian_sim.experiments.studies.basis import Basis
+from feitian_sim.experiments.studies.labels import Detail, choose_detail, describe_value, is_event_key
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning, diagnose_problem
 from feitian_sim.kernel.units import rounded_size
@@ -28,7 +30,6 @@ from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
-from feitian_sim.scenario.session_classes import PREFIX
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.scenario.source.overrides import index_overrides, key_path, split
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -38,6 +39,29 @@ Axes = dict[str, tuple[str, ...]]
 SOURCE = "scenario.source.yaml"
 #: Characters of a value in the name of a folder.
 _FOLDER_LENGTH_MAX = 80
+#: The axes whose values are names: of the scenario's ``variants`` and ``conditions``, and of standard incidents.
+VARIANT = "variant"
+CONDITION = "condition"
+INCIDENT = "incident"
+
+
+class Incident(StrEnum):
+    """A standard incident: the loss of the largest unit of a kind, or one more rack."""
+
+    DISK = "disk"
+    MACHINE = "machine"
+    RACK = "rack"
+    GROWTH = "growth"
+
+    @property
+    def description(self) -> str:
+        """The incident as a clause."""
+        return "one rack is added" if self is Incident.GROWTH else f"one {self.value} is lost"
+
+
+def is_condition_axis(key: str) -> bool:
+    """Return whether an axis varies what happens to the cluster, which the user cannot choose."""
+    return key in (CONDITION, INCIDENT) or is_event_key(key)
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,11 +69,13 @@ class Point:
     """One parameter combination of a sweep: a value for each swept key, in the syntax of ``--set``."""
 
     values: tuple[tuple[str, str], ...]
+    #: By key, the detail that keeps the labels of a study distinct; see :func:`create_points`.
+    details: Mapping[str, Detail] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def overrides(self) -> tuple[str, ...]:
-        """The values in the form ``key=value``."""
-        return tuple(f"{key}={value}" for key, value in self.values)
+        """The values in the form ``key=value``, without the standard incident."""
+        return tuple(f"{key}={value}" for key, value in self.values if key != INCIDENT)
 
     @property
     def folder(self) -> str:
@@ -57,11 +83,15 @@ class Point:
         return "/".join(f"{key}={_safe(value)}" for key, value in self.values) or "unchanged"
 
     @property
+    def texts(self) -> dict[str, str]:
+        """The display text of each value, by key."""
+        return {key: describe_value(key, value, self.details.get(key, Detail.BRIEF)) for key, value in self.values}
+
+    @property
     def label(self) -> str:
-        """The point's display name: its values, with the key's name added to ``true`` and ``false``."""
+        """The point's display name, unique in its study: its values, with the key added to ``true`` and ``false``."""
         return ", ".join(
-            f"{key.rpartition('.')[2]}: {value}" if value in ("true", "false") else value.replace(PREFIX, "")
-            for key, value in self.values
+            f"{key.rpartition('.')[2]}: {text}" if text in ("true", "false") else text for key, text in self.texts.items()
         )
 
     @property
@@ -72,7 +102,29 @@ class Point:
         keys = [key.rpartition(".")[2] for key, _ in self.values]
         if len(set(keys)) < len(keys):
             keys = [key for key, _ in self.values]
-        return " ".join(f"{key}={value.replace(PREFIX, '')}" for key, (_, value) in zip(keys, self.values, strict=True))
+        return " ".join(f"{key}={text}" for key, text in zip(keys, self.texts.values(), strict=True))
+
+    @property
+    def choice(self) -> Point:
+        """The point without its conditions."""
+        return replace(self, values=tuple(pair for pair in self.values if not is_condition_axis(pair[0])))
+
+    @property
+    def variant(self) -> str:
+        """The display name of the choice, the same under every condition; "" if all axes are conditions."""
+        return self.choice.label
+
+    @property
+    def condition(self) -> str:
+        """The display name of the condition, the same for every variant; "" without conditions."""
+        stated = tuple((key, value) for key, value in self.values if is_condition_axis(key) and key != INCIDENT)
+        incident = self.incident.description if self.incident else ""
+        return ", ".join(filter(None, (incident, replace(self, values=stated).name)))
+
+    @property
+    def incident(self) -> Incident | None:
+        """The standard incident, if the point has one."""
+        return next((Incident(value) for key, value in self.values if key == INCIDENT), None)
 
 
 @dataclass(frozen=True)
@@ -83,7 +135,8 @@ class Study:
     base: Loaded
     axes: Axes
     variants: Mapping[Point, Loaded]
-    #: The listed points that give no valid scenario and are not run, each with the reason.
+    #: The points that are not run, each with the reason: listed ones that give no valid scenario, and those that a
+    #: comparison has refused.
     rejected: Mapping[Point, str] = field(default_factory=dict)
     #: Whether the points were listed, rather than all combinations of the axes.
     is_listed: bool = False
@@ -209,7 +262,7 @@ def study_of(
     is_varied = own_sweep == "required" or (own_sweep == "optional" and bool(axes or base.scenario.sweep))
     axes = axes_of(base, axes) if is_varied and not listed else {}
     variants, rejected = {}, {}
-    for point in dict.fromkeys(listed) or points_of(axes):
+    for point in create_points(dict(point.values) for point in dict.fromkeys(listed)) or points_of(axes):
         try:
             variants[point] = load_at(point, lint) if point.values else base
         except ScenarioError as error:
@@ -247,13 +300,20 @@ def axes_of(loaded: Loaded, given: Axes) -> Axes:
 def points_of(axes: Mapping[str, Sequence[str]]) -> list[Point]:
     """Return all combinations of the axis values, with the last axis varying fastest."""
     named = [[(key, value) for value in values] for key, values in axes.items()]
-    return [Point(combination) for combination in itertools.product(*named)]
+    return create_points(map(dict, itertools.product(*named)))
+
+
+def create_points(settings: Iterable[Mapping[str, str]]) -> list[Point]:
+    """Return all points of a study, with distinct labels, from the value of each key at each point."""
+    points = [Point(tuple(values.items())) for values in settings]
+    details = {key: choose_detail(key, values) for key, values in _axes_over(points).items()}
+    return [replace(point, details=details) for point in points]
 
 
 def stored_points(document: Mapping[str, Any]) -> list[Point]:
     """Return the points of a study from its manifest."""
     if "listed_points" in document:
-        return [Point(tuple(values.items())) for values in document["listed_points"]]
+        return create_points(document["listed_points"])
     return points_of(document["axes"])
 
 
