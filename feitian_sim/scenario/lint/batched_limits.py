@@ -83,7 +83,9 @@ def _dataset_bytes(scenario: Scenario, tables: int | None, is_assessed: bool = F
     groups = scheme.groups_for(chunk_count(scenario.pangu))
     if tables is None:
         return groups * scheme.width * _EXPLICIT_PIECE_BYTES
-    groups //= choose_weight(scenario.pangu, scenario.cluster, is_assessed=is_assessed)
+    # A survey places every chunk.
+    if scenario.pangu.survey is None or is_assessed:
+        groups //= choose_weight(scenario.pangu, scenario.cluster, is_assessed=is_assessed)
     # A record with ticket, state and padding, lengths and disks; and the index.
     return round(tables * groups * (6 + 4 * scheme.data_count + scheme.width * ((2 if disks < 1 << 16 else 4) + 4.25)))
 
@@ -270,6 +272,5 @@ def _ignored_keys(scenario: Scenario, pangu: PanguConfig, *, has_loads: bool, ha
             for key in found
             if key != "cluster.sharing" and not f"{key}.".startswith(tuple(f"{k}." for k in LOAD_KEYS))
         ]
-    found += ["pangu.max_pieces (a survey needs every chunk)"] * bool(pangu.max_pieces and pangu.survey)
     balances_disks = isinstance(pangu.rebalance, dict) and pangu.rebalance.get("disks") is not None
     return found + ["pangu.rebalance.disks"] * balances_disks

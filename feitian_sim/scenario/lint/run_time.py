@@ -95,7 +95,7 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
 def fewer_rows_would_rebalance_faster(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Warn if the batched model needs over five minutes to plan the moves that fill added machines."""
     scenario, pangu = partial_scenario.scenario, partial_scenario.scenario.pangu
-    if pangu is None or not scenario.is_batched or pangu.max_pieces or pangu.survey or not scenario.operations:
+    if pangu is None or not scenario.is_batched or pangu.max_pieces or not scenario.operations:
         return
     rebalancer = partial_scenario.create_policy("pangu.rebalance")
     servers = scenario.cluster.server_count

@@ -197,6 +197,12 @@ class BatchedRuns:
             def placed(streams: Simulation) -> tuple[Layout, tuple[Fact, ...]]:
                 _kept.clear()
                 weight = choose_weight(config, scenario.cluster, is_assessed=is_assessed)
+                if is_observed and config.survey is not None and weight > 1:
+                    own = Simulation(streams.seed, streams.run_number)
+                    facts = surveyed(
+                        own, laid_out(own, self.datacenter, deepcopy(policy), config), scenario.cluster, config
+                    )
+                    return laid_out(streams, self.datacenter, policy, config, weight), facts
                 layout = laid_out(streams, self.datacenter, policy, config, weight)
                 return layout, surveyed(streams, layout, scenario.cluster, config) if is_observed else ()
 

@@ -42,12 +42,12 @@ def count_repair_rows(config: PanguConfig, cluster: ClusterConfig) -> int:
 
 
 def choose_weight(config: PanguConfig, cluster: ClusterConfig, *, is_assessed: bool = False) -> int:
-    """Return the real groups for which a row stands, by ``pangu.max_pieces`` or its default; 1 for a survey.
+    """Return the real groups for which a row stands, by ``pangu.max_pieces`` or its default.
 
-    ``is_assessed``: whether the table is for ``feitian durability``, which has no survey and refines the rows itself.
+    ``is_assessed``: whether the table is for ``feitian durability``, which refines the rows itself.
     """
     pieces = config.scheme.groups_for(chunk_count(config)) * config.scheme.width
-    if pieces <= (config.max_pieces or _SMALL) or (config.survey is not None and not is_assessed):
+    if pieces <= (config.max_pieces or _SMALL):
         return 1
     wanted = _OF_ASSESSMENT if is_assessed else max(_SMALL, count_repair_rows(config, cluster) * cluster.disk_count)
     limit = config.max_pieces or max(min(wanted, _OF_RUN), ROWS_PER_DISK * cluster.disk_count)
