@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.kernel import Fact, fact
 
 
@@ -138,6 +141,22 @@ class OperationRejected(Fact):
     server: str
     action: str
     reason: str
+
+
+@fact("pangu.fullest_disk", canonical=False)
+class FullestDisk(Fact):
+    """At the end of the run: the fullest working disk of the servers of ``pangu.balance``, and its used share."""
+
+    disk: str
+    used: float
+
+    @classmethod
+    def of(cls, disks: Iterable[Disk]) -> FullestDisk:
+        """Find the fullest of ``disks``. Its name is empty if none works."""
+        used, name = max(
+            ((disk.used_bytes / disk.capacity_bytes, disk.name) for disk in disks if not disk.failed), default=(0.0, "")
+        )
+        return cls(name, used)
 
 
 @fact("pangu.balance", canonical=False)

@@ -162,7 +162,7 @@ class PanguCell:
         self._progress_meter = ProgressMeter(sim)
         if sampled := datacenter.config.sample_machines:
             sim.probes.append(ShortChunkSampling(sim, self.truth, self.local_replicas.values(), sampled).sample)
-        sim.final_probes += [self.risk.evaluate, self.truth.account, self.open_work.publish]
+        sim.final_probes += [self.risk.evaluate, self.truth.account, self.truth.emit_fullest_disk, self.open_work.publish]
         self._placements = PlacementWitness(sim, self.local_replicas, self.masters)
         #: None without ``pangu.page_cache``.
         self.page_caches: PageCaches | None = None

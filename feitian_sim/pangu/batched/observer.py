@@ -26,7 +26,7 @@ from feitian_sim.pangu.facts import (
     Shortage,
     Survival,
 )
-from feitian_sim.pangu.move_facts import Balance, ReplicaMoved
+from feitian_sim.pangu.move_facts import Balance, FullestDisk, ReplicaMoved
 from feitian_sim.pangu.observer.open_work import with_open_traffic
 from feitian_sim.pangu.repair_limits import emit_limits
 
@@ -124,6 +124,8 @@ class Observer:
         self._sim.emit(Survival(chunks, table.counts.lost_chunks, table.under_replicated_chunks()))
         emit_limits(self._sim, self._config, cell.scheduler.limit_durations_s())
         cell.set_disk_use(np.arange(len(cell.disks)))
+        is_member = (cell.view.alive & cell.scheduler.accepting).tolist()
+        self._sim.emit(FullestDisk.of(disk for disk in cell.disks if is_member[disk.machine.index]))
 
     def _emit_unfinished(self) -> None:
         is_undetected = bool(self._cell.silent or self._cell.unreported) and self._cell.table.is_at_risk

@@ -45,7 +45,7 @@ REPAIR_METRICS = (
 JOB_METRICS = "fuxi.job_completion_s.*"
 DRAIN_METRICS = "pangu.drain_s.* pangu.drain_bytes_per_s pangu.move_s.*"
 BALANCE_METRICS = "pangu.balancing_s pangu.balance_bytes_per_s"
-FILL_METRICS = "pangu.used_max_ratio pangu.used_min_ratio pangu.used_spread_ratio"
+FILL_METRICS = "pangu.used_max_ratio pangu.used_max_disk_ratio pangu.used_min_ratio pangu.used_spread_ratio"
 
 
 def find_row_shortfalls(lanes: Sequence[Lane]) -> Iterator[Shortfall]:

@@ -388,6 +388,16 @@ METRICS: tuple[Metric, ...] = (
         )
     ),
     Metric(
+        "pangu.used_max_disk_ratio",
+        "ratio",
+        "Bytes on the fullest working disk of the live chunk servers in service over its capacity, at the end of the run "
+        "(pangu.fullest_disk).",
+        partial(Tables.last, kind="pangu.fullest_disk", column="used"),
+        label="fullest disk at the end",
+        category="share",
+        better="lower",
+    ),
+    Metric(
         "pangu.used_spread_ratio",
         "ratio",
         "pangu.used_max_ratio less pangu.used_min_ratio: the difference between the fullest and the emptiest server at "

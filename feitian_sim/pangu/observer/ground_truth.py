@@ -38,7 +38,7 @@ from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.trace import tree_fact
 from feitian_sim.pangu.messages.stripes import NONE
-from feitian_sim.pangu.move_facts import Balance
+from feitian_sim.pangu.move_facts import Balance, FullestDisk
 from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.intact_count import ServerShare
 from feitian_sim.pangu.observer.masters import Masters
@@ -162,6 +162,14 @@ class GroundTruth:
         if last is None or not (np.array_equal(capacity, last[0]) and np.array_equal(used, last[1])):
             self._balance = last = capacity, used, Balance.of(used, capacity)
         self._sim.emit(last[2])
+
+    def emit_fullest_disk(self) -> None:
+        """Publish the fullest disk of the servers that the last master had in service."""
+        if self._context is None or not self._sim.facts.wants(FullestDisk):
+            return
+        is_member = self._context.view.alive & self._context.view.accepting
+        machines = (replicas.machine for server, replicas in self._local_replicas.items() if is_member[server])
+        self._sim.emit(FullestDisk.of(disk for machine in machines for disk in machine.disks))
 
     def _sample_redundancy(self, state: MasterState) -> None:
         shortfall = self._risk.count.shortfall(state)
