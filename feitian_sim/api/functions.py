@@ -37,7 +37,7 @@ from feitian_sim.api.results import (
     WhyResults,
 )
 from feitian_sim.experiments import kinds
-from feitian_sim.experiments.compare.compare import Compare
+from feitian_sim.experiments.compare.compare import Compare, parse_incidents
 from feitian_sim.experiments.durability.study import Durability
 from feitian_sim.experiments.place.place import Place
 from feitian_sim.experiments.planning.find import Find
@@ -60,6 +60,8 @@ from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.session_classes import SessionClasses
+from feitian_sim.scenario.source.fragments import VARIANT
+from feitian_sim.scenario.source.overrides import format_replacement
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.trust import Trust, announcing, trust_level, trusting
 
@@ -206,7 +208,9 @@ def sweep(
         listed, own = done.study.points, done.study.base.scenario.sweep
         keys = list(done.study.axes)
         # An override can fix an axis to a value that is not among its own.
-        rows = [{key: next((v for v in own[key] if str(v) == text), text) for key, text in p.values} for p in listed]
+        rows = [
+            {key: next((v for v in own.get(key, ()) if str(v) == text), text) for key, text in p.values} for p in listed
+        ]
     cells = pd.DataFrame([{key: call.cell(value, key) for key, value in row.items()} for row in rows], columns=keys)
     table = cells.rename_axis("point").reset_index().merge(_outcomes(done, listed), on="point")
     table.attrs = {"directory": str(done.directory), "digest": done.digest, "warnings": list(done.warnings)}
@@ -241,6 +245,9 @@ def compare(
     scenario: ScenarioLike,
     vary: Vary | None = None,
     *,
+    variants: Mapping[str, Mapping[str, Any]] | None = None,
+    conditions: Mapping[str, Mapping[str, Any]] | None = None,
+    incidents: str | Sequence[str] = (),
     overrides: Overrides = None,
     seed: Integer | None = None,
     runs: Integer | None = None,
@@ -263,9 +270,18 @@ def compare(
     runs cause a RuntimeWarning. Raises ScenarioError for mistakes in any variant, and if every run fails.
 
     A variant with a drawback is chosen only if the expectations select it, or it is best in the metric ``objective``.
+
+    ``variants`` and ``conditions`` map names to fragments of a scenario, and replace its sections of these names.
+    ``incidents`` are any of ``disk``, ``machine``, ``rack`` and ``growth``; they replace its faults and operations.
     """
     call, label = Call(scenario, overrides), None if baseline is None else str(baseline)
+    for section, fragments in (("variants", variants), ("conditions", conditions)):
+        if fragments is not None:
+            call.overrides += (format_replacement(section, call.plain(fragments, section)),)
+    if variants:
+        vary = {VARIANT: list(variants), **call.axes(vary)}
     params = {
+        "incidents": parse_incidents(incidents),
         "baseline": label,
         "objective": objective,
         "precision": precision,

@@ -18,6 +18,7 @@ from feitian_sim.cli.untrusted_input import print_message, reading_results
 @click.command("compare", short_help="Compare variants of a scenario under the same random draws.")
 @click.argument("paths", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="FILE | DIR DIR...")
 @options.vary
+@click.option("--incidents", metavar="LIST", help="Replace the faults by any of disk,machine,rack,growth.")
 @click.option("--baseline", metavar="VARIANT", help="Variant that the others are compared with. Default: the first.")
 @click.option("--objective", metavar="METRIC", help="Choose the variant that is best in this metric.")
 @click.option("--metric", "metrics", multiple=True, metavar="METRIC", help="Show only this metric. Repeatable.")
@@ -41,7 +42,7 @@ def compare_command(
     intervals and the differences to the baseline. `feitian explain METRIC` explains a number.
     Each variant has 5 runs by default, and up to 20 while a large difference may be chance.
     """
-    from feitian_sim.experiments.compare.compare import Compare, check_metrics
+    from feitian_sim.experiments.compare.compare import Compare, check_metrics, parse_incidents
 
     check_metrics(given["metrics"])
     if precision is None:
@@ -55,7 +56,13 @@ def compare_command(
         return ExitCode.DONE
     share = None if precision is None else _share(precision)
     kind = Compare(
-        baseline=baseline, objective=objective, metrics=given["metrics"], precision=share, of=of, max_runs=max_runs
+        baseline=baseline,
+        objective=objective,
+        metrics=given["metrics"],
+        precision=share,
+        of=of,
+        max_runs=max_runs,
+        incidents=parse_incidents(given["incidents"] or ()),
     )
     return start(kind, paths[0], given)
 

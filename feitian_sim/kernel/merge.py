@@ -30,6 +30,11 @@ class MergeSchema:
         """Return whether ``key``, which is ``kind`` or ``preset``, decides what the other keys of the mapping mean."""
         return True
 
+    @property
+    def is_layer(self) -> bool:
+        """Whether the value is itself a layer, to be applied later. It is kept as written, and replaces the one below."""
+        return False
+
     def expand(self, value: Any) -> dict[str, Any]:
         """Return the mapping for which a scalar is short; an empty one if there is none."""
         return {}
@@ -48,6 +53,8 @@ _UNTYPED = MergeSchema()
 
 def merge(base: Any, layer: Any, schema: MergeSchema = _UNTYPED) -> Any:
     """Return the plain data ``base`` with ``layer`` applied. Neither is modified; the result may share their parts."""
+    if schema.is_layer:
+        return layer
     if not isinstance(layer, dict):
         if not isinstance(base, dict):
             return layer

@@ -21,7 +21,7 @@ from feitian_sim.scenario.plugin_results import guard_results
 from feitian_sim.scenario.plugins import OwnClass, blaming, instance_of, is_reference, load_class
 
 #: The sections whose values are set over the scenario to make its variants.
-_VARIANTS = (("sweep",), ("check", "knobs"), ("validation",))
+_VARIANTS = (("sweep",), ("variants",), ("conditions",), ("check", "knobs"), ("validation",))
 
 
 @dataclass(frozen=True, slots=True)

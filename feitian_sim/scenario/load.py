@@ -44,6 +44,7 @@ from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scena
 from feitian_sim.scenario.plugin_checks import list_likely_mistakes
 from feitian_sim.scenario.plugins import blaming, reload_classes
 from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
+from feitian_sim.scenario.source.fragments import expand_fragments
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
 from feitian_sim.scenario.source.overrides import apply, key_path, order_settings, put
 from feitian_sim.scenario.source.parse import parse
@@ -209,7 +210,8 @@ def load(
     source, problems = read_extended(origin, str(path))
     if stored:
         upgrade(source.data, model)
-    overrides, own = tuple(overrides), _own(source)
+    overrides = expand_fragments(source, tuple(overrides), model)
+    own = _own(source)
     problems = _with_options(source, model, problems, overrides, seed, runs)
     loaded = _checked(source, model, problems, file, origin.parent, data, lint)
     return replace(loaded, overrides=overrides, own=own, in_memory=in_memory)

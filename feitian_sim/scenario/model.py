@@ -63,6 +63,8 @@ else:
     RdsConfig = placeholder(lambda: RDS.config)
     ShennongConfig = placeholder(lambda: SHENNONG.config)
 
+_FragmentName = Annotated[str, Field(pattern=r"^\w(.*\S)?$")]
+
 
 class ExpectedFailure(StrictModel):
     """Variants of a sweep that are meant to fail the expectations on one metric."""
@@ -168,6 +170,18 @@ class Scenario(StrictModel):
         default={},
         description="Axes: dotted key to a list of values; all combinations are run.",
         examples=[{"pangu.placement": ["rack-spread", "random"]}],
+    )
+    variants: dict[_FragmentName, dict[str, Any]] = Field(
+        default={},
+        description="Choices to compare, by name. Each is a fragment of a scenario, with nested or dotted keys. They "
+        "form the axis variant, and --set variant=NAME selects one.",
+        examples=[{"as today": {}, "two copies": {"pangu": {"replicas": 2, "placement": "random"}}}],
+    )
+    conditions: dict[_FragmentName, dict[str, Any]] = Field(
+        default={},
+        description="Circumstances that you cannot choose, by name; fragments like variants. A comparison ranks the "
+        "variants within each. They form the axis condition, and --set condition=NAME selects one.",
+        examples=[{"as today": {}, "no faults": {"faults": []}}],
     )
     variant_names: dict[str, str] = Field(
         default={},

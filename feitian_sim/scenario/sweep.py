@@ -15,23 +15,29 @@ from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
-from feitian_sim.scenario.source.overrides import key_path, put
+from feitian_sim.scenario.source.fragments import SECTIONS
+from feitian_sim.scenario.source.overrides import key_path, order_settings, put
 from feitian_sim.scenario.source.yaml_nodes import Source
 
 #: Maximum number of values of an axis that are checked: each takes a full validation.
 _VALUES_TRIED = 64
+#: The keys that are the same at all points of a study.
+_FIXED_KEYS = frozenset({"sweep", "extends", "name", "seed", "runs", *SECTIONS.values()})
 
 
 def axes_are_valid(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Check ``sweep``, ``expected_failures`` and ``check.knobs`` once the rest of the scenario is valid."""
+    """Check ``sweep``, the fragments, ``expected_failures`` and ``check.knobs`` once the rest is valid."""
     for key, values in partial_scenario.scenario.sweep.items():
         path = key_path(key)
-        if path is None or path[0] in {"sweep", "extends", "name", "seed", "runs"}:
-            names = sorted(set(type(partial_scenario.scenario).model_fields) - {"sweep", "name", "seed", "runs"})
+        if path is None or path[0] in _FIXED_KEYS:
+            names = sorted(set(type(partial_scenario.scenario).model_fields) - _FIXED_KEYS)
             message = f"{key!r} is not a key that can be swept{suggestion(key, names)}"
             yield partial_scenario.problem(("sweep", key), message, at_key=True)
             continue
         yield from _axis(partial_scenario, ("sweep",), key, values)
+    for section in SECTIONS.values():
+        for name, fragment in getattr(partial_scenario.scenario, section).items():
+            yield from _check_fragment(partial_scenario, (section, name), fragment)
     yield from _expected_failures(partial_scenario)
     for key, values in (
         (partial_scenario.scenario.check.knobs or {}).items() if partial_scenario.scenario.check is not None else ()
@@ -42,6 +48,28 @@ def axes_are_valid(partial_scenario: PartialScenario) -> Iterator[Problem]:
             )
         else:
             yield from _axis(partial_scenario, ("check", "knobs"), key, values)
+
+
+def _check_fragment(partial_scenario: PartialScenario, at: KeyPath, fragment: Mapping[str, Any]) -> Iterator[Problem]:
+    settings = []
+    for key, value in fragment.items():
+        path = key_path(key)
+        if path is None or path[0] in _FIXED_KEYS:
+            message = f"{key!r} is not a key that can vary: write one such as pangu.placement or faults"
+            yield partial_scenario.problem((*at, key), message, at_key=True)
+        else:
+            settings.append((path, copy.deepcopy(value)))
+    model = type(partial_scenario.scenario)
+    source = partial_scenario.source
+    trial = Source(copy.deepcopy(source.data), dict(source.keys), dict(source.values))
+    try:
+        for path, value in order_settings(settings):
+            put(trial, path, value, model)
+        problems = list(partial_scenario_of(trial, model)[1])
+    except ScenarioProblems as error:
+        problems = list(error.problems)
+    for problem in problems:
+        yield partial_scenario.problem(at, problem.message)
 
 
 def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mapping[str, Any]) -> dict[str, Any]:
@@ -86,17 +114,19 @@ def _expected_failures(partial_scenario: PartialScenario) -> Iterator[Problem]:
     """Each entry of ``expected_failures`` must name variants that exist, and a metric under ``expect``."""
     scenario = partial_scenario.scenario
     metrics = [parse_expectation(text, library(scenario.subsystems)).metric for text in scenario.expect]
+    axes = {key: names for key, section in SECTIONS.items() if (names := tuple(getattr(scenario, section)))}
+    axes |= scenario.sweep
     for index, failure in enumerate(scenario.expected_failures):
         path = ("expected_failures", index)
         if failure.metric not in metrics:
             message = f"no line under expect is about {failure.metric!r}{suggestion(failure.metric, metrics)}"
             yield partial_scenario.problem((*path, "metric"), message)
         for key, value in failure.variant.items():
-            if key not in scenario.sweep:
-                message = f"{key!r} is not an axis under sweep{suggestion(key, scenario.sweep)}"
+            if key not in axes:
+                message = f"{key!r} is not an axis under sweep{suggestion(key, axes)}"
                 yield partial_scenario.problem((*path, "variant", key), message, at_key=True)
-            elif value not in scenario.sweep[key]:
-                values = ", ".join(map(str, scenario.sweep[key]))
+            elif value not in axes[key]:
+                values = ", ".join(map(str, axes[key]))
                 yield partial_scenario.problem(
                     (*path, "variant", key), f"{value} is not a value of the axis {key} ({values})"
                 )

@@ -320,7 +320,7 @@ class TrialGenerator:
     def document(self, trial: Trial, name: str, question: str) -> dict[str, Any]:
         """Return the contents of a scenario file that reproduces the trial."""
         data = _plain(settings_written(self.loaded, self.knobs.applied(trial.knobs)[0]))
-        for key in ("sweep", "expect", "runs", "question", "description"):
+        for key in ("sweep", "variants", "conditions", "expect", "runs", "question", "description"):
             data.pop(key, None)
         check = data.get("check") or {}
         for key in ("knobs", "load_probability", "keep_faults", "seeds"):

@@ -18,6 +18,8 @@ from pydantic import Field
 from feitian_sim.experiments.answer.goals import goal_of, value_names
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.compare.comparison_answer import needs_more_runs
+from feitian_sim.experiments.compare.incident_runs import Probe, probe_incidents, run_to_end, warn_of_incidents
+from feitian_sim.experiments.compare.incident_scenarios import prepare_incidents
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord
@@ -26,8 +28,8 @@ from feitian_sim.experiments.results.stored_scenario import load_stored
 from feitian_sim.experiments.runs.run_folder import read_record
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Context, Steps, StudyResult
-from feitian_sim.experiments.studies.study import Study, format_value
-from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep, run_points, write_results
+from feitian_sim.experiments.studies.study import Incident, Point, Study, format_value
+from feitian_sim.experiments.sweep.sweep import Outcomes, Sweep, write_results
 from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.diagnostic import create_warning
 from feitian_sim.scenario import Loaded
@@ -71,11 +73,13 @@ class Compare(Sweep):
     #: None for the first compared metric that varies between runs.
     of: str | None = None
     max_runs: Annotated[int, Field(ge=2)] = 200
+    #: The standard incidents that replace the scenario's faults and operations.
+    incidents: tuple[Incident, ...] = ()
 
     def prepare(self, request: StudyRequest) -> Study:
         """See :class:`..studies.request.StudyKind`."""
-        study = super().prepare(request)
-        if len(study.points) < 2:
+        study = prepare_incidents(request, self.incidents) if self.incidents else super().prepare(request)
+        if len(study.points) + len(study.rejected) < 2:
             raise ScenarioError(
                 f"{study.base.path}: a comparison needs at least two variants: give them, as in --vary key=a,b"
             )
@@ -94,8 +98,11 @@ class Compare(Sweep):
 
     def steps(self, study: Study, context: Context) -> Steps[StudyResult[Any]]:
         """See :class:`..studies.request.StudyKind`."""
+        probes: dict[Point, Probe] = {}
+        if self.incidents:
+            study, probes = yield from probe_incidents(study, context)
         while True:
-            outcomes = yield from run_points(study, context)
+            study, outcomes = yield from run_to_end(study, probes, context)
             comparison = replace(_compare(study, outcomes, self.baseline), objective=resolve_objective(self.objective))
             samples = self._samples(comparison)
             needed = max((runs_needed(sample, self.precision or 0) for sample in samples), default=0)
@@ -116,7 +123,7 @@ class Compare(Sweep):
         if outcomes.records:
             summaries.write_json(context.folder / self.document_file, document)
             comparison.write_csv(context.folder / "comparison.csv")
-        diagnostics = (*result.diagnostics, *comparison.answer.diagnostics)
+        diagnostics = (*result.diagnostics, *warn_of_incidents(study, probes), *comparison.answer.diagnostics)
         if self.precision and needed > study.run_count:
             reached = max(relative_half_width(sample) for sample in samples)
             message = (
@@ -143,6 +150,15 @@ class Compare(Sweep):
 def extend_default_runs(comparison: Comparison, runs: int) -> int:
     """Return the number of runs that a comparison should have after these ``runs``, if the user has stated none."""
     return min(2 * runs, _MAX_DEFAULT_RUNS) if needs_more_runs(comparison) else runs
+
+
+def parse_incidents(names: str | Sequence[str]) -> tuple[Incident, ...]:
+    """Return the standard incidents with these names, which may be one text with commas. Raises ScenarioError."""
+    listed = [name.strip() for name in names.split(",")] if isinstance(names, str) else list(names)
+    for name in listed:
+        if name not in list(Incident):
+            raise ScenarioError(f"incidents: there is no standard incident {name!r}: choose from {', '.join(Incident)}")
+    return tuple(incident for incident in Incident if incident in listed)
 
 
 def check_metrics(names: Sequence[str]) -> None:

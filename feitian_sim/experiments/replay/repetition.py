@@ -49,7 +49,13 @@ def made(results: Results) -> list[FinishedRun]:
     settings = settings_of(results)
     finished = ((point, number) for point in settings for number in sorted(numbers_in.get(point.folder, ())))
     return [
-        FinishedRun(settings[point], number, digest, run_folder(confined(runs, point.folder), number), point.overrides)
+        FinishedRun(
+            settings[point],
+            number,
+            digest,
+            run_folder(confined(runs, point.folder), number),
+            tuple(map("=".join, point.values)),
+        )
         for (point, number), digest in zip(finished, results.digests, strict=False)
     ]
 

@@ -39,7 +39,7 @@ from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.source.overrides import format_replacement
+from feitian_sim.scenario.source.fragments import WITHOUT_AXES
 
 Settings = Mapping[Point, Mapping[str, Setting]]
 
@@ -262,8 +262,7 @@ class _Simulator:
         # A change need not be valid for the other values of the file's axes.
         overrides = (
             *variant.overrides,
-            format_replacement("sweep", {}),
-            "expected_failures=[]",
+            *WITHOUT_AXES,
             *list_overrides(changes),
         )
         return load(

@@ -341,7 +341,8 @@ class _Runner:
             about["resolved_overrides"] = [
                 resolved_overrides(resolved, each.scenario) for each in study.variants.values()
             ]
-            about |= {"listed_points": [dict(point.values) for point in study.points]} if study.is_listed else {}
+            if study.is_listed or study.rejected:
+                about["listed_points"] = [dict(point.values) for point in study.points]
         manifest = document(status=status, started=self._started, records=result.records, **about)
         digest = result.digest or manifest["digest"]
         # A file that was added during the study must not be recorded as its own.

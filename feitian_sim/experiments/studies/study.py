@@ -30,6 +30,7 @@ from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.scenario.source.fragments import CONDITION, VARIANT
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.scenario.source.overrides import index_overrides, key_path, split
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -39,9 +40,7 @@ Axes = dict[str, tuple[str, ...]]
 SOURCE = "scenario.source.yaml"
 #: Characters of a value in the name of a folder.
 _FOLDER_LENGTH_MAX = 80
-#: The axes whose values are names: of the scenario's ``variants`` and ``conditions``, and of standard incidents.
-VARIANT = "variant"
-CONDITION = "condition"
+#: The axis of the standard incidents.
 INCIDENT = "incident"
 
 
@@ -97,7 +96,7 @@ class Point:
     @property
     def name(self) -> str:
         """The point in a sentence, where bare numbers and commas would be ambiguous: ``timeout=2s replicas=3``."""
-        if len(self.values) == 1 and not self.label[:1].isdigit():
+        if len(self.values) == 1 and (self.values[0][0] in (VARIANT, CONDITION) or not self.label[:1].isdigit()):
             return self.label
         keys = [key.rpartition(".")[2] for key, _ in self.values]
         if len(set(keys)) < len(keys):
@@ -205,7 +204,7 @@ class Study:
         for point, variant in self.variants.items():
             pangu = variant.scenario.pangu
             if pangu and pangu.dataset and "bytes" not in (variant.data["pangu"].get("dataset") or {}):
-                sizes[point.name] = rounded_size(pangu.dataset.bytes)
+                sizes[point.choice.name] = rounded_size(pangu.dataset.bytes)
                 schemes.add(pangu.scheme.name)
         if len(schemes) < 2 or len(set(sizes.values())) < 2:
             return ()
@@ -243,6 +242,7 @@ def study_of(
     listed: Sequence[Point] = (),
     own_sweep: Literal["required", "optional", "ignored"] = "required",
     lint: bool = True,
+    lints_base: bool = True,
     stored: bool = False,
     subsystems: Iterable[Subsystem] = SUBSYSTEMS,
 ) -> Study:
@@ -250,7 +250,8 @@ def study_of(
 
     Raises ScenarioError for mistakes at any point. ``listed`` points take the place of the axes. Those with mistakes
     become ``Study.rejected``, and raise only if no other point is left. Without ``lint``, the variants cannot be run.
-    A ``stored`` scenario may have the key names of an earlier version.
+    A ``stored`` scenario may have the key names of an earlier version. Named conditions apply only to kinds whose
+    ``own_sweep`` is required. ``lints_base``: whether the scenario must also pass lint without the values of the axes.
     """
 
     def load_at(point: Point, lint: bool) -> Loaded:
@@ -258,9 +259,11 @@ def study_of(
         # The results describe the input files as they are now, even if they change during the study.
         return replace(loaded, inputs_then=loaded.inputs)
 
-    base = load_at(Point(()), True)
-    is_varied = own_sweep == "required" or (own_sweep == "optional" and bool(axes or base.scenario.sweep))
-    axes = axes_of(base, axes) if is_varied and not listed else {}
+    base = load_at(Point(()), lints_base)
+    has_axes = bool(axes or base.scenario.sweep or base.scenario.variants)
+    is_varied = own_sweep == "required" or (own_sweep == "optional" and has_axes)
+    adds_conditions = own_sweep == "required" and INCIDENT not in axes
+    axes = axes_of(base, axes, adds_conditions=adds_conditions) if is_varied and not listed else {}
     variants, rejected = {}, {}
     for point in create_points(dict(point.values) for point in dict.fromkeys(listed)) or points_of(axes):
         try:
@@ -276,10 +279,11 @@ def study_of(
     return Study(kind, base, axes, variants, rejected, bool(listed))
 
 
-def axes_of(loaded: Loaded, given: Axes) -> Axes:
-    """Return the ``given`` axes, or else the scenario's own sweep. Raises ScenarioError if both are empty.
+def axes_of(loaded: Loaded, given: Axes, *, adds_conditions: bool = True) -> Axes:
+    """Return the ``given`` axes, or else the scenario's own variants and sweep; then its named conditions.
 
-    If ``--set`` fixes a key of the scenario's own sweep, that axis keeps only the fixed value.
+    If ``--set`` fixes a key of the scenario's own sweep, that axis keeps only the fixed value. Raises ScenarioError if
+    there is no axis.
     """
     fixed: dict[KeyPath | None, tuple[str, ...]] = {
         path: (format_value(value),) for path, value in index_overrides(loaded.overrides).items()
@@ -288,7 +292,11 @@ def axes_of(loaded: Loaded, given: Axes) -> Axes:
         key: fixed.get(key_path(key)) or tuple(format_value(value) for value in values)
         for key, values in loaded.scenario.sweep.items()
     }
-    axes = given or own
+    if loaded.scenario.variants:
+        own = {VARIANT: tuple(loaded.scenario.variants), **own}
+    axes = dict(given or own)
+    if adds_conditions and loaded.scenario.conditions:
+        axes.setdefault(CONDITION, tuple(loaded.scenario.conditions))
     if not axes:
         raise ScenarioError(
             f"{loaded.path}: nothing to vary: give an axis, as in --set pangu.placement=random,copyset, or write one "

@@ -140,7 +140,10 @@ def write_results(study: Study, outcomes: Outcomes, folder: Path) -> StudyResult
         ],
         "expectations": [{"axes": point["axes"], **row} for point in summary["points"] for row in point["expectations"]],
     }
-    failures = (f"{' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}" for failed in outcomes.failed)
+    failures = (
+        f"{' '.join(map('='.join, failed.point.texts.items()))} run {failed.run}: {failed.reason}"
+        for failed in outcomes.failed
+    )
     return StudyResult(
         study,
         document,

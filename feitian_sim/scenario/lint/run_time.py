@@ -47,7 +47,9 @@ def runs_end_soon(partial_scenario: PartialScenario) -> Iterator[Problem]:
     except OverflowError:
         yield partial_scenario.problem(("duration",), "a duration or size is too large to estimate the run time")
         return
-    runs = scenario.runs * math.prod(map(len, scenario.sweep.values()))
+    runs = scenario.runs * math.prod(
+        map(len, filter(None, (*scenario.sweep.values(), scenario.variants, scenario.conditions)))
+    )
     total_s = runs * plain_sum(parts_s.values())
     if total_s <= _SLOW_S:
         return

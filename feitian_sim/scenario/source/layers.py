@@ -40,6 +40,11 @@ class KeySchema(MergeSchema):
             return any(branch.model and PRESET in branch.model.model_fields for branch in allowed)
         return self._is_policy or len({branch.tag for branch in allowed if branch.tag}) > 1
 
+    @property
+    def is_layer(self) -> bool:
+        """Whether the value is a named variant or condition."""
+        return self.path[:-1] in (("variants",), ("conditions",))
+
     def expand(self, value: Any) -> dict[str, Any]:
         """Return the mapping for which a number, or the name of a preset, kind or policy, is short."""
         if isinstance(value, int) and self.path in _NUMBER_KEYS:

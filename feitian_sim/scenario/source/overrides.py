@@ -131,6 +131,8 @@ def _build_layer(base: Any, path: KeyPath, value: Any, schema: KeySchema) -> Any
         base = {}
     _check_fits(base, part, path, depth)
     layer = {part: _build_layer(base.get(part), path, value, inner)}
+    if schema.is_layer:
+        return base | {part: merge(base.get(part), layer[part])}
     if part == KIND and any(isinstance(outer, int) for outer in schema.path):
         # `faults[0].kind` edits an item, whose time and target no layer below could supply.
         return base | layer

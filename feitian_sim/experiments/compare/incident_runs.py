@@ -1,0 +1,150 @@
+"""Runs each point of a comparison until its repair or rebalancing ends; see :mod:`..studies.incidents`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.compare.incident_scenarios import SAMPLES, refuse, reload
+from feitian_sim.experiments.results.confinement import confined, remove
+from feitian_sim.experiments.runs.progress import ProgressReporter
+from feitian_sim.experiments.runs.run_folder import run_folder
+from feitian_sim.experiments.runs.single_run import run_once
+from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
+from feitian_sim.experiments.studies.incidents import (
+    AT_RISK,
+    BALANCING,
+    ENDLESS_WINDOW_S,
+    MAX_DOUBLINGS,
+    PROBE_S,
+    START_S,
+    choose_window_s,
+    is_unfinished,
+    list_time_settings,
+)
+from feitian_sim.experiments.studies.result import Context, Steps
+from feitian_sim.experiments.studies.study import Incident, Point, Study
+from feitian_sim.experiments.sweep.sweep import Outcomes, run_points
+from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.scenario import Loaded
+
+_PROBE_SETTINGS = (
+    "load=[]",
+    "expect=[]",
+    "show=[]",
+    "pangu.scrub=null",
+    "pangu.survey=null",
+    *list_time_settings(PROBE_S, samples=2),
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Probe:
+    """An incident without load: the seconds until its last copy, and whether work is left that can never be done."""
+
+    copying_s: float
+    is_endless: bool
+
+    @property
+    def window_s(self) -> float:
+        """The seconds to simulate after the incident, at first."""
+        return max(choose_window_s(self.copying_s), ENDLESS_WINDOW_S if self.is_endless else 0)
+
+
+def probe_incidents(study: Study, context: Context) -> Steps[tuple[Study, dict[Point, Probe]]]:
+    """Return the study with runs that suit their incidents, and the probes. A point that cannot be simulated is refused.
+
+    Raises ScenarioError if no point is left.
+    """
+    tasks = [
+        DocumentTask(
+            spec=ScenarioSpec.of(reload(variant, *_PROBE_SETTINGS, lint=False), 1),
+            folder=confined(context.folder, "runs", "probes", point.folder),
+            variant=point.label,
+            file_name="probe.json",
+            compute=_run_probe,
+        )
+        for point, variant in study.variants.items()
+    ]
+    documents: dict[Point, Any] = {}
+    # Even with --fail-fast, a refusal must not stop the other probes.
+    while len(documents) < len(tasks):
+        open_tasks = {point: task for point, task in zip(study.points, tasks, strict=True) if point not in documents}
+        outcomes = yield list(open_tasks.values())
+        documents |= {point: outcome for point, outcome in zip(open_tasks, outcomes, strict=True) if outcome is not None}
+    study = refuse(study, {point: reason for point, reason in documents.items() if isinstance(reason, str)})
+    probes = {point: Probe(**documents[point]) for point in study.points}
+    return _with_windows(study, {point: probe.window_s for point, probe in probes.items()}), probes
+
+
+def _run_probe(loaded: Loaded, _folder: Path, _notify: Callable[[str], None]) -> dict[str, Any]:
+    done = run_once(loaded, 0, ProgressReporter(None, 1, PROBE_S), may_refine=False)
+    is_growth = bool(loaded.scenario.operations)
+    # The facts give the time even if a small sample withholds the metric.
+    copied_s = done.tables.column("pangu.move_batch" if is_growth else "pangu.repair", "time_s")
+    probe = Probe(
+        copying_s=float(copied_s.max(initial=START_S)) - START_S,
+        is_endless=is_unfinished(done.record.metrics, BALANCING if is_growth else AT_RISK),
+    )
+    return asdict(probe)
+
+
+def run_to_end(study: Study, probes: Mapping[Point, Probe], context: Context) -> Steps[tuple[Study, Outcomes]]:
+    """Run all points. If a run ends before an incident that its probe has finished, repeat its point with longer runs."""
+    while True:
+        outcomes = yield from run_points(study, context)
+        windows_s = {}
+        for point, records in outcomes.by_point.items():
+            if point not in probes or probes[point].is_endless:
+                continue
+            window_s = study.variants[point].scenario.duration / SECOND - START_S
+            folders = [run_folder(study.folder_of(context.folder, point), record.run) for record in records]
+            metric = BALANCING if point.incident is Incident.GROWTH else AT_RISK
+            is_short = any(is_unfinished(record.metrics, metric) for record in records)
+            # A resumed study may find the longer runs already.
+            is_short |= any(_read_window_s(folder) > window_s for folder in folders)
+            if not is_short or window_s >= probes[point].window_s * 2**MAX_DOUBLINGS:
+                continue
+            windows_s[point] = 2 * window_s
+            for folder in folders:
+                if _read_window_s(folder) <= window_s:
+                    remove(context.folder, folder.relative_to(context.folder).as_posix())
+                    del context.outcomes[folder]
+        if not windows_s:
+            return study, outcomes
+        study = _with_windows(study, windows_s)
+
+
+def _read_window_s(folder: Path) -> float:
+    return float(json.loads((folder / "summary.json").read_bytes())["duration_s"]) - START_S
+
+
+def _with_windows(study: Study, windows_s: Mapping[Point, float]) -> Study:
+    changed = {
+        point: reload(study.variants[point], *list_time_settings(window_s, samples=SAMPLES), lint=False)
+        for point, window_s in windows_s.items()
+    }
+    return replace(study, variants={**study.variants, **changed})
+
+
+def warn_of_incidents(study: Study, probes: Mapping[Point, Probe]) -> Iterator[Diagnostic]:
+    """Yield why variants were refused, and which incidents never end."""
+    simulated = {point.variant for point in study.points}
+    reasons: dict[str, str] = {}
+    for point, reason in study.rejected.items():
+        scope = f" when {point.condition}" if point.variant in simulated else ""
+        reasons.setdefault(f"{point.variant} is refused{scope}", reason)
+    for refusal, reason in reasons.items():
+        yield create_warning("variant-refused", f"{refusal}: {reason}", subject=refusal)
+    endless: dict[str, list[Point]] = {}
+    for point, probe in probes.items():
+        if probe.is_endless:
+            endless.setdefault(point.condition, []).append(point)
+    for condition, points in endless.items():
+        result = "rebalancing never ends" if points[0].incident is Incident.GROWTH else "full redundancy never returns"
+        names = ", ".join(point.variant or "this scenario" for point in points)
+        yield create_warning("not-restored", f"when {condition}, {result} with {names}", subject=condition)

@@ -1,0 +1,191 @@
+"""Derives the scenario of each variant under each standard incident from any scenario with a dataset."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from feitian_sim.experiments.studies.incidents import (
+    ENDLESS_WINDOW_S,
+    START_S,
+    count_overwritten_files,
+    create_loss,
+    list_time_settings,
+)
+from feitian_sim.experiments.studies.labels import is_event_key
+from feitian_sim.experiments.studies.request import StudyRequest
+from feitian_sim.experiments.studies.study import INCIDENT, Axes, Incident, Point, Study, axes_of, points_of
+from feitian_sim.hardware.config import AddedMachines
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.pangu.loads.config import WriteLoad
+from feitian_sim.pangu.rebalance.none import NoRebalance
+from feitian_sim.pangu.throttle import ThrottleConfig
+from feitian_sim.scenario import Loaded, ScenarioProblems, load
+from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.source.fragments import CONDITION, WITHOUT_AXES
+from feitian_sim.scenario.source.overrides import format_replacement
+
+#: The samples of a run: enough for the curve of its recovery.
+SAMPLES = 60
+#: What fills the new rack under a policy that would leave it empty.
+_GROWTH_REBALANCER = {"kind": "threshold", "threshold": "2%"}
+#: The keys of a load that refer to the scenario's own timeline.
+_SCHEDULE_KEYS = ("start", "stop", "limit", "ramp", "stages", "crowds")
+
+
+def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> Study:
+    """Return the study of every variant under every incident. The length of its runs is preliminary.
+
+    A point that lint rejects is refused. Raises ScenarioError for other mistakes, and if no point is left.
+    """
+    written = load(
+        request.scenario,
+        request.overrides,
+        data=request.data,
+        subsystems=request.subsystems,
+        lint=False,
+        stored=request.provenance is not None,
+    )
+    axes = _list_axes(written, request.axes) | {INCIDENT: tuple(incident.value for incident in incidents)}
+    study = request.model_copy(update={"axes": axes}).study(lint=False, lints_base=False)
+    variants = {}
+    reasons = {}
+    for point, variant in study.variants.items():
+        assert point.incident is not None
+        try:
+            variants[point] = _derive(variant, point.incident)
+        except ScenarioProblems as error:
+            reasons[point] = error.problems[0].message
+    warnings = [warning for variant in study.variants.values() for warning in _warn_of_changes(variant)]
+    base = reload(study.base, *_list_metric_settings(study.base.scenario), lint=False)
+    return refuse(replace(study, base=base, variants=variants), reasons).with_warnings(*warnings)
+
+
+def refuse(study: Study, reasons: Mapping[Point, str]) -> Study:
+    """Return the study without the points of ``reasons``. Raises ScenarioError if none is left."""
+    rejected = {**study.rejected, **reasons}
+    variants = {point: variant for point, variant in study.variants.items() if point not in rejected}
+    if not variants:
+        lines = dict.fromkeys(f"{point.variant or point.condition}: {reason}" for point, reason in rejected.items())
+        raise ScenarioError("\n  ".join([f"{study.base.path}: no variant can be simulated:", *lines]))
+    ordered = {point: rejected[point] for point in points_of(study.axes) if point in rejected}
+    return replace(study, variants=variants, rejected=ordered)
+
+
+def reload(loaded: Loaded, *settings: str, lint: bool = True) -> Loaded:
+    """Load a scenario again with further overrides. Raises ScenarioProblems."""
+    scenario = loaded.scenario
+    overrides = (*loaded.overrides, *settings)
+    changed = load(
+        loaded.origin, overrides, scenario.seed, scenario.runs, loaded.data_dirs, scenario.subsystems, lint=lint
+    )
+    return replace(changed, own=loaded.own, data_dirs=loaded.data_dirs, inputs_then=changed.inputs)
+
+
+def _list_axes(written: Loaded, given: Axes) -> Axes:
+    """Return the axes without the faults and operations, which the incidents replace."""
+    if key := next(filter(is_event_key, given), None):
+        raise ScenarioError(f"the standard incidents replace all faults and operations: leave out the axis {key}")
+    axes = {key: values for key, values in axes_of(written, given).items() if not is_event_key(key) and key != INCIDENT}
+    fragments = written.scenario.conditions
+    names = tuple(name for name in axes.pop(CONDITION, ()) if not any(map(is_event_key, fragments.get(name, ()))))
+    return axes | {CONDITION: names} if names else axes
+
+
+def _derive(variant: Loaded, incident: Incident) -> Loaded:
+    scenario = variant.scenario
+    if scenario.pangu is None or scenario.pangu.dataset is None:
+        raise ScenarioError(f"{variant.path}: the standard incidents need stored data: {scenario.dataset_remedy}")
+    settings = [
+        *WITHOUT_AXES,
+        *(f"{section}=null" for section in ("check", "validation", *_list_other_systems(scenario))),
+        *_list_metric_settings(scenario),
+        *list_time_settings(ENDLESS_WINDOW_S, samples=SAMPLES),
+        "warmup_rule=given",
+        "baseline=false",
+        "pangu.model=batched",
+        "pangu.survey={}",
+        "faults=[]",
+        "operations=[]",
+        format_replacement("load", _list_steady_loads(variant, scenario.pangu.dataset.bytes)),
+    ]
+    if incident is Incident.GROWTH:
+        settings += [*_list_growth_settings(variant), *_list_rebalance_settings(variant)]
+    else:
+        settings.append(format_replacement("faults", [create_loss(scenario.cluster, incident)]))
+    return reload(variant, *settings)
+
+
+def _list_other_systems(scenario: Scenario) -> list[str]:
+    return [
+        subsystem.name
+        for subsystem in scenario.subsystems
+        if subsystem.name != "pangu" and not subsystem.automatic and getattr(scenario, subsystem.name) is not None
+    ]
+
+
+def _list_metric_settings(scenario: Scenario) -> list[str]:
+    """Return the overrides that drop the metrics of the systems that do not run."""
+    prefixes = tuple(f"{name}." for name in ("nuwa", *_list_other_systems(scenario)))
+    return [
+        format_replacement(key, [line for line in lines if not line.startswith(prefixes)])
+        for key, lines in (("show", scenario.show), ("expect", scenario.expect))
+    ] + ["expected_failures=[]"] * any(failure.metric.startswith(prefixes) for failure in scenario.expected_failures)
+
+
+def _index_written_loads(variant: Loaded) -> dict[str, dict[str, Any]]:
+    return dict(zip(load_names(variant.scenario.load), variant.data.get("load") or (), strict=True))
+
+
+def _list_steady_loads(variant: Loaded, data_bytes: int) -> list[dict[str, Any]]:
+    """Return the reads and writes as plain data, so that they last for a run of any length."""
+    written = _index_written_loads(variant)
+    loads = []
+    for name, config in simulated_loads(variant.scenario).items():
+        steady = {key: value for key, value in written[name].items() if key not in _SCHEDULE_KEYS}
+        if isinstance(config, WriteLoad) and config.lifetime is None and config.overwrite_after is None:
+            steady["overwrite_after"] = count_overwritten_files(variant.scenario, config, data_bytes)
+        loads.append(steady | {"name": name})
+    return loads
+
+
+def _list_growth_settings(variant: Loaded) -> list[str]:
+    """Return the overrides by which a rack of the largest machines joins, or of those that ``cluster.added`` adds."""
+    cluster = variant.scenario.cluster
+    added = cluster.added or AddedMachines()
+    settings = [f"cluster.added.racks={added.racks + 1}"]
+    largest = max((kind for _, kind in cluster.inventory.named()), key=lambda kind: kind.machine.capacity_bytes)
+    if largest.name and not (added.kind or added.racks or added.machines):
+        settings.append(format_replacement("cluster.added.kind", largest.name))
+    grown = reload(variant, *settings, lint=False).scenario.cluster
+    (rack,) = set(grown.rack_names) - set(cluster.rack_names)
+    operation = {"kind": "machine-add", "at": f"{START_S}s", "target": {"rack": rack}}
+    return [*settings, format_replacement("operations", [operation])]
+
+
+def _list_rebalance_settings(variant: Loaded) -> list[str]:
+    """Return the overrides with which every policy fills a new rack, within the limits of rebalancing."""
+    assert variant.scenario.pangu is not None
+    placement = variant.create_policy("pangu.placement")
+    rebalancer = variant.create_policy("pangu.rebalance")
+    if placement is not None and placement.backfills:
+        # Backfills have the limits of repair, of which there is none in this incident.
+        limits = variant.scenario.pangu.compute_rebalance_limits(rebalancer or ThrottleConfig())
+        return [format_replacement(f"pangu.repair.{key}", value) for key, value in limits.model_dump(mode="json").items()]
+    return [format_replacement("pangu.rebalance", _GROWTH_REBALANCER)] if isinstance(rebalancer, NoRebalance) else []
+
+
+def _warn_of_changes(variant: Loaded) -> list[Diagnostic]:
+    simulated = simulated_loads(variant.scenario)
+    omitted = _list_other_systems(variant.scenario)
+    for name, written in _index_written_loads(variant).items():
+        if name not in simulated:
+            omitted.append(f"the load {name}")
+        else:
+            omitted += [f"{key} of the load {name}" for key in _SCHEDULE_KEYS if key in written]
+    message = f"the standard incidents run only Pangu, with steady reads and writes; left out: {', '.join(omitted)}"
+    return [create_warning("incident-left-out", message)] if omitted else []

@@ -1,0 +1,79 @@
+"""The standard incidents of comparisons and plans: what they hit, and how long their runs last.
+
+A run without load, the probe, finds how long the repair or the rebalancing takes. The runs under load are longer,
+so that their samples and their requests are spent on the incident. If that is too short, their length is doubled.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Mapping
+from typing import Any
+
+from feitian_sim.experiments.studies.study import Incident
+from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.kernel import SECOND, YEAR
+from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.pangu.loads.config import WriteLoad
+from feitian_sim.scenario.model import Scenario
+
+#: When a standard incident happens.
+START_S = 60
+#: How long a probe waits for the end.
+PROBE_S = 10 * YEAR // SECOND
+MAX_DOUBLINGS = 4
+#: The time under load if the probe never ends.
+ENDLESS_WINDOW_S = 86_400
+AT_RISK = "pangu.time_at_risk_s"
+BALANCING = "pangu.balancing_s"
+#: The run under load is this much longer than the probe's repair, and has at least this length.
+_SLACK = 1.75
+_MIN_WINDOW_S = 600
+#: The share of the data that a write load overwrites in turn. It comes on top of the dataset, so it is small.
+_OVERWRITTEN = 0.01
+#: The most files of such a load if no other reads them. They are all stored again between two windows of a run.
+_MAX_UNREAD_FILES = 256
+
+
+def create_loss(cluster: ClusterConfig, incident: Incident) -> dict[str, Any]:
+    """Return, as plain data, the fault that destroys the first disk, machine or rack with the most raw capacity.
+
+    Nothing replaces it.
+    """
+    capacities: Counter[str] = Counter()
+    for name, kind in cluster.inventory.named():
+        if incident is Incident.DISK:
+            for index, disk in enumerate(kind.machine.disk_configs):
+                capacities[f"{name}/d{index}"] = disk.capacity
+        else:
+            capacities[rack_of(name) if incident is Incident.RACK else name] += kind.machine.capacity_bytes
+    largest = max(capacities, key=capacities.__getitem__)
+    if incident is Incident.DISK:
+        return {"kind": "disk-fail", "at": f"{START_S}s", "target": {"disk": largest}, "replace_after": None}
+    target = {"rack": largest, "mode": "all"} if incident is Incident.RACK else {"machine": largest}
+    return {"kind": "machine-loss", "at": f"{START_S}s", "target": target}
+
+
+def choose_window_s(probed_s: float) -> float:
+    """Return the seconds to simulate under load after an incident whose copies take ``probed_s`` without load."""
+    return max(_MIN_WINDOW_S, _SLACK * probed_s)
+
+
+def list_time_settings(window_s: float, *, samples: int, start_s: int = START_S) -> tuple[str, ...]:
+    """Return the overrides for a run that measures the ``window_s`` seconds from ``start_s``."""
+    end_s = start_s + math.ceil(window_s)
+    return f"warmup={start_s}s", f"duration={end_s}s", f"sample_every={end_s // samples}s"
+
+
+def is_unfinished(metrics: Mapping[str, float], duration_metric: str = AT_RISK) -> bool:
+    """Return whether a run ended before the work that ``duration_metric`` times."""
+    return isinstance(metrics.get(duration_metric), AtLeast)
+
+
+def count_overwritten_files(scenario: Scenario, writer: WriteLoad, data_bytes: int) -> int:
+    """Return the ``overwrite_after`` with which a write load does not fill the disks, however long the run is."""
+    files = math.ceil(_OVERWRITTEN * data_bytes / writer.file_size.expected())
+    is_unread = all(getattr(other, "over", "dataset") == "dataset" for other in scenario.load)
+    return min(files, _MAX_UNREAD_FILES) if is_unread else files

@@ -1,0 +1,43 @@
+"""Named fragments of a scenario. The override ``variant=NAME`` or ``condition=NAME`` applies one."""
+
+from __future__ import annotations
+
+import copy
+import json
+from collections.abc import Sequence
+
+from pydantic import BaseModel
+
+from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems
+from feitian_sim.scenario.source.overrides import apply, format_replacement
+from feitian_sim.scenario.source.yaml_nodes import Source
+
+VARIANT = "variant"
+CONDITION = "condition"
+#: The section that holds the fragments, by the key that selects one.
+SECTIONS = {VARIANT: "variants", CONDITION: "conditions"}
+#: The overrides for a scenario that is derived from one point of a study, and to which the other points may not apply.
+WITHOUT_AXES = (*(format_replacement(key, {}) for key in ("sweep", *SECTIONS.values())), "expected_failures=[]")
+
+
+def expand_fragments(source: Source, overrides: Sequence[str], model: type[BaseModel]) -> tuple[str, ...]:
+    """Return the overrides with each selection replaced by the settings of its fragment. Raises ScenarioProblems."""
+    expanded: list[str] = []
+    for override in overrides:
+        key, _, name = map(str.strip, override.partition("="))
+        if key not in SECTIONS:
+            expanded.append(override)
+            continue
+        # An earlier override may define the fragment.
+        current = Source(copy.deepcopy(source.data))
+        apply(current, expanded, model)
+        section = SECTIONS[key]
+        fragments = current.data.get(section)
+        names = list(fragments) if isinstance(fragments, dict) else []
+        if name not in names or not isinstance(fragments[name], dict):
+            known = f"the {section} are {', '.join(map(str, names))}" if names else f"define it under {section}"
+            raise ScenarioProblems([Problem(Position(f"--set {key}"), f"there is no {key} {name!r}: {known}", key)])
+        expanded += [f"{setting}={json.dumps(value, ensure_ascii=False)}" for setting, value in fragments[name].items()]
+        # The result is this one point, so a study of it has no other.
+        expanded += [format_replacement(section, {name: {}}), "expected_failures=[]"]
+    return tuple(expanded)
