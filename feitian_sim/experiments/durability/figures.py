@@ -126,7 +126,9 @@ def run_figures(assessment: Assessment) -> dict[str, Estimate]:
     layout, cluster, outcomes = assessment.runs.layout, assessment.scenario.cluster, assessment.outcomes
     per_year = YEAR_S / assessment.horizon_s
     sim, stored = Simulation(assessment.scenario.seed), int(layout.used_bytes.sum()) / layout.data_bytes
-    full = full_capacity(sim, layout.view, layout.policy, layout.scheme.width, layout.lengths, stored)
+    full = full_capacity(
+        sim, layout.view, layout.policy, layout.scheme.width, layout.lengths, stored, assessment.runs.rebalancer
+    )
     usable = _capped(Estimate.exact(full.usable_ratio).widened(full.margin_ratio), 1 / stored)
     usd = falling(usable, lambda ratio: usd_per_year(cluster) / usable_tb(cluster, ratio))
     found = {}

@@ -43,6 +43,7 @@ from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.spread import with_spread
+from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.redundancy import Replication
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.pangu.survey.layout import Layout
@@ -66,6 +67,7 @@ _LAYOUT_KEYS = (
     "seed", "cluster.racks", "cluster.machines_per_rack", "cluster.machine", "cluster.machines", "cluster.machine_list",
     "cluster.power", "cluster.zones", "pangu.spread", "pangu.masters", "nuwa.servers", "cluster.costs",
     "cluster.added", "plan.fill_limit", "pangu.first_leader", "nuwa.first_leader", "pangu.min_pieces",
+    "pangu.rebalance",
 )  # fmt: skip
 
 
@@ -86,6 +88,7 @@ class PlacedDataset:
     policy: PlacementPolicy
     config: PanguConfig
     service: Service
+    rebalancer: Rebalancer
 
 
 class Place(StudyKind):
@@ -216,6 +219,7 @@ def survey_of(loaded: Loaded) -> Survey:
             cluster=loaded.scenario.cluster,
             config=placed.config,
             requested=placed.config.survey or SurveyConfig(fill_limit=loaded.scenario.fill_limit),
+            rebalancer=placed.rebalancer,
             service=placed.service,
         )
 
@@ -251,7 +255,8 @@ def place_dataset(loaded: Loaded, run: int = 0) -> Iterator[PlacedDataset]:
             of_replicas = with_spread(of_replicas, config, view, Replication(config.replicas))
             of_replicas.prepare(view, config.replicas, sim.stream("pangu.placement", "", "replicas"))
             service = Service(of_replicas, config.min_replicas, quorums, custom)
-        yield PlacedDataset(sim=sim, layout=layout, policy=policy, config=config, service=service)
+        rebalancer = loaded.create_policy("pangu.rebalance")
+        yield PlacedDataset(sim=sim, layout=layout, policy=policy, config=config, service=service, rebalancer=rebalancer)
     except Exception as error:
         classes = tuple(part.own for part in loaded.policies)
         theirs = blamed(error, classes) or blame_result(error, classes)
@@ -273,6 +278,14 @@ def diagnose_layout(found: Survey) -> Iterator[Diagnostic]:
             yield create_warning(
                 "domain-loss-destroys-data",
                 f"the loss of one {name} destroys {level.one_lost.expected_chunks:,.1f} chunks on average",
+                subject=name,
+            )
+        elif level.rebuild == "no room":
+            yield create_warning("rebuild-overfills", f"the other disks have no room to rebuild one {name}", subject=name)
+        elif level.rebuild == "breaks the rule":
+            yield create_warning(
+                "rebuild-overfills",
+                f"rebuilding one {name} would fill all legal places, and then break the placement rule",
                 subject=name,
             )
         elif level.rebuild != "yes" and level.rebuilt_fill_ratio:

@@ -17,6 +17,7 @@ Value = TypeVar("Value", bound=Hashable)
 #: The levels at which a loss is tolerated, each with the number of its domains.
 _Tolerance = tuple[tuple[str, int], ...]
 _QUORUMS = {NUWA_ROLE: "Nuwa", MASTER_ROLE: "masters"}
+_REBALANCED = "the capacities count the rebalancer, but the fills and risks of loss are those before it moves anything."
 _STATED = "the capacities assume that each disk keeps the share of the data that the machine list states."
 
 
@@ -35,6 +36,8 @@ def describe_layouts(variants: Sequence[Placed]) -> list[str]:
         sentences = [*_describe_ranking(variants), *survival]
     if stated := [label for label, survey in surveys.items() if survey.follows_stated_fill]:
         sentences.append(qualify(_STATED, stated))
+    if rebalanced := [label for label, survey in surveys.items() if survey.counts_rebalancer]:
+        sentences.append(qualify(_REBALANCED, rebalanced))
     return sentences
 
 

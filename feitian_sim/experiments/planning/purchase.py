@@ -199,13 +199,13 @@ def capacity(
     settings += ("load=[]", "expect=[]")
     try:
         sampled = _reloaded(loaded, settings)
-        first = _measure_layout(sampled, 0)
+        first = _measure_layout(sampled, 0, needed)
         usable: float = first.usable_bytes
         margin = first.margin_ratio
         if layouts > 1:
             from scipy.special import stdtrit
 
-            values = [usable, *(_measure_layout(sampled, run).usable_bytes for run in range(1, layouts))]
+            values = [usable, *(_measure_layout(sampled, run, needed).usable_bytes for run in range(1, layouts))]
             usable = fmean(values)
             # The real cluster is one more layout, so this is its one-sided 95 % prediction interval.
             margin = float(stdtrit(layouts - 1, 0.95)) * math.sqrt(1 + 1 / layouts) * stdev(values) / usable
@@ -235,8 +235,8 @@ def capacity(
     )
 
 
-def _measure_layout(sampled: Loaded, run: int) -> Capacity:
-    """Return the capacity with the layout of one run, without the demand."""
+def _measure_layout(sampled: Loaded, run: int, needed_bytes: int) -> Capacity:
+    """Return the capacity with the layout of one run. Its levels say whether ``needed_bytes`` can be rebuilt."""
     with place_dataset(sampled, run) as placed:
         full, levels = survey_levels(
             sim=placed.sim,
@@ -246,6 +246,8 @@ def _measure_layout(sampled: Loaded, run: int) -> Capacity:
             config=placed.config,
             fill_limit=sampled.scenario.fill_limit,
             service=placed.service,
+            rebalancer=placed.rebalancer,
+            data_bytes=needed_bytes,
         )
     usable_bytes = 1e12 * min((level.usable_tb for level in levels.values() if level.usable_tb), default=0.0)
     return Capacity(

@@ -9,7 +9,6 @@ from feitian_sim.experiments.planning.alternatives import format_spread, tighten
 from feitian_sim.experiments.planning.document import Risk, Risks
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.number_format import format_quantity
-from feitian_sim.pangu.survey.levels import classify_rebuild
 from feitian_sim.scenario import Loaded, load
 
 #: Chunks or stripes of the sample layout. One in 7,000 with too many pieces in a domain is seen with a chance of 95 %.
@@ -22,14 +21,12 @@ def assess_risks(today: Loaded) -> Risks:
     fill_limit = today.scenario.fill_limit
     levels = []
     for name, level in reversed(room.levels.items()):
-        fill_ratio = fill_limit * room.needed_bytes / (level.usable_tb * 1e12) if level.usable_tb else None
-        is_legal = level.rebuild != "no legal place"
         risk = Risk(
             level=name,
             lost_ratio=min(1.0, level.one_lost.expected_chunks / room.sample_chunks),
             stops=purchase.list_stopped(level),
-            rebuild=classify_rebuild(level.tolerated, fill_ratio if is_legal else None, fill_limit),
-            rebuilt_fill_ratio=fill_ratio,
+            rebuild=level.rebuild,
+            rebuilt_fill_ratio=level.rebuilt_fill_ratio,
         )
         levels.append(risk)
     assert today.scenario.pangu is not None
@@ -66,7 +63,9 @@ def _describe_risk(risk: Risk, fill_limit: float) -> str:
         return f"{effect}. For some, the placement rule leaves nowhere to rebuild until they are replaced"
     fill = f"{100 * risk.rebuilt_fill_ratio:.0f} %"
     if risk.rebuild == "no room":
-        return f"{effect}. There is NO ROOM to rebuild it evenly: a disk would be {fill} full"
+        return f"{effect}. There is NO ROOM to rebuild it"
+    if risk.rebuild == "breaks the rule":
+        return f"{effect}. There is NO ROOM to rebuild it within the placement rule"
     above = f", above the limit of {100 * fill_limit:.0f} %" if risk.rebuild != "yes" else ""
     return f"{effect}. Rebuilding it fills a disk up to {fill}{above}"
 

@@ -9,7 +9,8 @@ A server fills its disks evenly, unless pieces of one stripe need distinct disks
 groups of disks need no trial: each disk fills by its number of groups. Where the machine list states the fill of each
 disk, all grow in proportion to it.
 
-The result does not depend on the size of the dataset. Rebalancers and reserved space are not considered.
+The result does not depend on the size of the dataset. A rebalancer counts as :mod:`.balance` says. Reserved space does
+not.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from __future__ import annotations
 import math
 from copy import deepcopy
 from dataclasses import dataclass
+from typing import NamedTuple
 
 import numpy as np
 import numpy.typing as npt
@@ -27,6 +29,8 @@ from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, PlacementPolicy, Servers, chosen_many
+from feitian_sim.pangu.rebalance import Rebalancer
+from feitian_sim.pangu.survey.balance import FillCurve, estimate_curve
 
 Floats = npt.NDArray[np.float64]
 
@@ -49,11 +53,21 @@ class Capacity:
 
     ``max_fill_ratio``: all stored bytes. ``usable_ratio``: user data. ``margin_ratio``: the relative uncertainty of both
     (about two standard deviations), from the trial placement and from the seed. ``pace``: how fast each disk of
-    ``view.disk_list`` fills, relative to the cluster, without the sampling noise.
+    ``view.disk_list`` fills, relative to the cluster, without the sampling noise and before any rebalancing.
+    ``curve`` gives the capacity at other limits than a full disk.
     """
 
     max_fill_ratio: float
     usable_ratio: float
+    margin_ratio: float
+    pace: Floats
+    curve: FillCurve
+
+
+class _Imbalance(NamedTuple):
+    """As in :class:`Capacity`, by placement alone. ``peak``: the highest pace, with the sampling noise."""
+
+    peak: float
     margin_ratio: float
     pace: Floats
 
@@ -65,25 +79,39 @@ def full_capacity(
     width: int,
     lengths: npt.NDArray[np.integer],
     stored_per_data_byte: float,
+    rebalancer: Rebalancer,
 ) -> Capacity:
-    """Estimate how full ``policy`` can fill the servers of ``view``, from empty, before one disk is full.
+    """Estimate how full ``policy`` and ``rebalancer`` fill the servers of ``view``, from empty, before one disk is full.
 
     The policy must be prepared, and is not modified. ``width``: replicas per chunk, or fragments per stripe. ``lengths``:
     bytes of the dataset's chunks; only their distribution matters. Raises ScenarioError for an invalid answer of the
     policy.
     """
-    servers = np.flatnonzero(view.alive & (view.capacity_bytes > 0))
-    capacity = view.capacity_bytes[servers]
     sample = lengths.ravel()[: 1 << 20].astype(np.float64)
     # Equal pieces of this size cause as much variance as the real ones.
     real_bytes = float((sample * sample).sum() / sample.sum())
+    room = view.disk_list.capacity_bytes * view.alive[view.disk_list.server]
+    peak, margin, pace = _estimate_imbalance(sim, view, policy, width, room, real_bytes)
+    curve = estimate_curve(view, policy, rebalancer, width=width, room_bytes=room, pace=pace, peak=peak)
+    max_fill = curve.compute_max_fill(1.0)
+    if 1 / curve.placed < max_fill < 1 / curve.best:
+        # The band decides, to within one piece, whatever the placement was.
+        margin = min(margin, real_bytes / float(room[room > 0].min()))
+    return Capacity(max_fill, max_fill / stored_per_data_byte, margin, pace, curve)
+
+
+def _estimate_imbalance(
+    sim: Simulation, view: ClusterView, policy: PlacementPolicy, width: int, room: Ints, real_bytes: float
+) -> _Imbalance:
+    """Estimate how unevenly pieces of ``real_bytes`` fill the disks. ``room``: bytes of each, 0 if it is not used."""
+    servers = np.flatnonzero(view.alive & (view.capacity_bytes > 0))
+    capacity = view.capacity_bytes[servers]
     listed = view.disk_list
-    room = listed.capacity_bytes * np.isin(listed.server, servers)
     if listed.initial_bytes is not None and (stated := listed.initial_bytes * (room > 0)).any():
         pace = _relative(stated, room)
-        return Capacity(1 / float(pace.max()), 1 / float(pace.max()) / stored_per_data_byte, 0.0, pace)
+        return _Imbalance(float(pace.max()), 0.0, pace)
     if (disks := policy.disk_groups(view)) is not None and disks.min() >= 0:
-        return _capacity_of_groups(disks, room, real_bytes, stored_per_data_byte)
+        return _estimate_group_imbalance(disks, room, real_bytes)
     is_slow = type(policy).place_many is PlacementPolicy.place_many
     total, min_each, max_each = _SLOW_TRIAL if is_slow else _TRIAL
     each = min(max(total // len(servers), min_each), max_each)
@@ -92,7 +120,7 @@ def full_capacity(
     used, pace = used[servers], np.ones(view.count)
     if not used.any():
         # No trial piece fits: the disks hold only a few chunks, and the dataset was placed on them.
-        return Capacity(1.0, 1 / stored_per_data_byte, 1.0, pace[listed.server])
+        return _Imbalance(1.0, 1.0, pace[listed.server])
     within, fullest = _pace_within_servers(view, together), np.ones(view.count)
     np.maximum.at(fullest, listed.server, within)
     relative = _relative(used, capacity) * fullest[servers]
@@ -104,8 +132,7 @@ def full_capacity(
         pace[servers[group]] = relative[group] if is_systematic(relative[group], pieces) else relative[group].mean()
         peaks.append(_peak(relative[group], pieces, noise_scale, is_whole_cluster=len(groups) == 1))
     peak, margin = max(peaks)
-    max_fill = min(1.0, 1 / peak)
-    return Capacity(max_fill, max_fill / stored_per_data_byte, margin / peak, (pace / fullest)[listed.server] * within)
+    return _Imbalance(max(1.0, peak), margin / peak, (pace / fullest)[listed.server] * within)
 
 
 def _relative(used: Floats | Ints, capacity: Floats | Ints) -> Floats:
@@ -114,8 +141,8 @@ def _relative(used: Floats | Ints, capacity: Floats | Ints) -> Floats:
     return relative
 
 
-def _capacity_of_groups(disks: Servers, room: Ints, piece_bytes: float, stored_per_data_byte: float) -> Capacity:
-    """The capacity if chunks go at random to the groups ``disks``. ``room``: bytes of each disk, 0 if it is not used."""
+def _estimate_group_imbalance(disks: Servers, room: Ints, piece_bytes: float) -> _Imbalance:
+    """The imbalance if chunks go at random to the groups ``disks``. ``room``: bytes of each disk, 0 if it is not used."""
     from scipy.special import ndtr
 
     groups = np.bincount(disks.ravel(), minlength=len(room))
@@ -130,7 +157,7 @@ def _capacity_of_groups(disks: Servers, room: Ints, piece_bytes: float, stored_p
     # Another seed gives other groups. More scatter than that of hashing comes from the rule, and stays.
     scatter = min(float(pace[room > 0].std()), 1 / math.sqrt(groups[room > 0].mean()))
     margin = 2 * _SD_OF_MAXIMUM * math.hypot(scatter, float(noise.mean()))
-    return Capacity(1 / peak, 1 / peak / stored_per_data_byte, margin / peak, pace)
+    return _Imbalance(peak, margin / peak, pace)
 
 
 def _pace_within_servers(view: ClusterView, together: Floats) -> Floats:

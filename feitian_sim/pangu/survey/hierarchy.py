@@ -8,12 +8,16 @@ legal group can then stay where they are. The same sum, in bytes, gives the most
 from __future__ import annotations
 
 from collections.abc import Mapping
+from copy import deepcopy
 from typing import NamedTuple
 
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.pangu.placement.policy import Ints
+from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.placement import rule
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.policy import Ints, PlacementPolicy
 
 Floats = npt.NDArray[np.float64]
 #: The most pieces in one domain, by level. A level that is missing has no limit.
@@ -64,6 +68,20 @@ class Hierarchy:
     def _by_node(self, of_disks: Floats) -> Floats:
         return np.bincount(self._nodes[0], of_disks).astype(np.float64)
 
+    def sum_legal_bytes(self, limits: Limits, allowed_bytes: Floats, piece_bytes: float) -> float:
+        """Return how much of the disks' ``allowed_bytes`` is legal, if one piece of every group takes ``piece_bytes``."""
+        return float(self._taken(limits, self._by_node(allowed_bytes), piece_bytes)[-1].sum())
+
+    def share_evenly(self, limits: Limits, width: int, capacity_bytes: Ints) -> Floats:
+        """Return each disk's share of the stored bytes: by capacity, except that no domain exceeds its limit."""
+        capacity = capacity_bytes.astype(np.float64)
+        piece_bytes = self._max_stored_bytes(limits, width, capacity) / width
+        taken = self._taken(limits, self._by_node(capacity), piece_bytes or float(capacity.sum()))
+        shares = np.ones(1)
+        for of_nodes, parents in zip(reversed(taken), reversed(self._parents), strict=True):
+            shares = shares[parents] * of_nodes / np.bincount(parents, of_nodes)[parents]
+        return shares[self._nodes[0]]
+
     def _max_stored_bytes(self, limits: Limits, width: int, capacity: Floats) -> float:
         """The most stored bytes in legal groups of ``width`` pieces, to one part in a million of the capacity."""
         capacity = self._by_node(capacity)
@@ -109,6 +127,43 @@ class Hierarchy:
                 merged[parent] = _combined(merged[parent], child, most)
             worst = [[(min(pieces, limits.get(name, width)), lost) for pieces, lost in node] for node in merged]
         return [(len(lost), np.isin(self._nodes[self._depth], lost)) for pieces, lost in worst[0][1:] if pieces < width]
+
+
+def number_domains(view: ClusterView, server: Ints) -> dict[str, Ints]:
+    """Return the ``domains`` of a :class:`Hierarchy`, the largest first, given the ``server`` of each disk."""
+    domains = {level: np.unique(rule.domains(view, level)[server], return_inverse=True)[1] for level in rule.LEVELS}
+    return {**domains, "disk": np.arange(len(server))}
+
+
+def limits_of(policy: PlacementPolicy, view: ClusterView, width: int) -> dict[str, int]:
+    """Return the most pieces of a group in one domain, by level, that the prepared ``policy`` accepts.
+
+    A policy without a spread rule, which may be the user's, is asked to place a group on too few racks.
+    """
+    if policy.rule is not None:
+        return {
+            name: most for name in ("zone", "power_domain", "rack", "machine") if (most := getattr(policy.rule, name))
+        }
+    sizes = np.bincount(view.rack, view.alive & (view.capacity_bytes > 0))
+    for racks, most in ((width - 1, 1), (1, width - 1)):
+        largest = np.argsort(-sizes, kind="stable")[:racks]
+        if sizes[largest].sum() >= width and not can_place(policy, view, view.disks * np.isin(view.rack, largest), width):
+            return {"rack": most, "machine": 1}
+    return {"machine": 1}
+
+
+def can_place(policy: PlacementPolicy, view: ClusterView, disks: Ints, width: int) -> bool:
+    """Whether ``policy`` places a new group when each server has only this many ``disks`` left."""
+    left = view.copy()
+    left.alive &= disks > 0
+    left.used_bytes[:] = 0
+    if policy.rule is not None and policy.rule.machine > 1:
+        left.disks[:] = disks
+    try:
+        servers = deepcopy(policy).place(left, width, Simulation(seed=1).stream("pangu.survey"))
+    except Exception:  # A user's policy may fail in any way when servers run out.
+        return False
+    return bool(left.alive[list(servers)].all())
 
 
 def _combined(one: _Worst, other: _Worst, most: int) -> _Worst:

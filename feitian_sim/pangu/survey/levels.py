@@ -6,24 +6,23 @@ Every count is for the worst choice of domains, lost at the same time and before
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from copy import deepcopy
 from dataclasses import dataclass, field
-from typing import Literal
+from typing import Literal, NamedTuple, get_args
 
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Servers
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
 from feitian_sim.pangu.survey.domain_losses import DomainRisk, domain_losses
-from feitian_sim.pangu.survey.hierarchy import Hierarchy, Limits
+from feitian_sim.pangu.survey.hierarchy import Hierarchy, Limits, can_place, limits_of, number_domains
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.rebuild import Rebuilder
 from feitian_sim.paxos import Quorums
 
-Rebuild = Literal["yes", "above the fill limit", "no room", "no legal place", "data is lost"]
+#: From the best to the worst.
+Rebuild = Literal["yes", "above the fill limit", "breaks the rule", "no room", "no legal place", "data is lost"]
 #: Where more domains of a level differ, those that leave the least legal capacity are rebuilt.
 _MAX_REBUILDS = 12
 
@@ -36,8 +35,9 @@ class Level:
     can be read, a new chunk can be placed, and every log keeps its quorums; ``limited_by`` names what ends with one
     more: ``reads``, ``writes`` or a role such as ``nuwa.server``.
 
-    ``rebuild``: whether the others can restore the pieces of any one domain under the spread rule. After the worst
-    loss whose pieces have legal places, ``rebuilt_fill_ratio`` is the estimated fill of the fullest disk, and
+    ``rebuild``: whether the others can restore the pieces of any one domain under the spread rule; it ``breaks the
+    rule`` if the legal servers fill up, but others have room. After the worst loss, and any rebalancing, of a domain
+    whose pieces have legal places, ``rebuilt_fill_ratio`` is the estimated fill of the fullest disk, and
     ``usable_tb`` the user data for which that fill is the fill limit. Both are None if there is no such loss.
     """
 
@@ -78,6 +78,13 @@ class Service:
     custom_quorums: Mapping[str, Quorums] = field(default_factory=dict)
 
 
+class _Rebuilt(NamedTuple):
+    outcome: Rebuild
+    fullest_ratio: float
+    #: The fill of the cluster at which the fullest disk reaches the fill limit.
+    max_fill_ratio: float
+
+
 def levels_of(
     layout: Layout,
     disks: Disks,
@@ -85,11 +92,11 @@ def levels_of(
     service: Service,
     rebuilder: Rebuilder,
     *,
-    full_tb: float,
+    data_bytes: int,
     fill_limit: float,
     active_pieces: int,
 ) -> dict[str, Level]:
-    """Return the levels that the cluster has, the largest first. ``full_tb``: user data when the first disk is full.
+    """Return the levels that the cluster has, the largest first. Rebuilds are for ``data_bytes`` of user data.
 
     ``active_pieces``: the live pieces without which a group blocks its requests; 0 if groups never do.
     Zones are left out if there is only one, and power domains if each is a rack.
@@ -103,13 +110,13 @@ def levels_of(
         "rack": view.rack,
         "machine": np.arange(view.count),
     }
-    domains = {name: np.unique(of[server], return_inverse=True)[1] for name, of in of_servers.items()}
-    domains["disk"] = np.arange(len(present))
+    domains = number_domains(view, server)
     limits, write_limits = limits_of(policy, view, layout.replicas), limits_of(service.policy, view, service.replicas)
-    data_tb = int(layout.lengths.sum(dtype=np.int64)) / 1e12
+    full_tb = layout.raw_bytes / layout.bytes_per_data_byte / 1e12
+    fill = data_bytes / 1e12 / full_tb
     levels = {}
     counted = {}
-    growths: dict[bytes, list[float]] = {}
+    rebuilds: dict[bytes, list[_Rebuilt]] = {}
     for name, domain in domains.items():
         count = int(domain.max()) + 1
         if (name == "zone" and count == 1) or (name == "power_domain" and count == domains["rack"].max() + 1):
@@ -132,46 +139,40 @@ def levels_of(
         available = min(bounds.values())
         losses = tree.list_losses(limits, layout.replicas, disks.capacity_bytes[present]) if tolerated else []
         legal = [np.unique(domain[loss.disks]) for loss in losses if loss.legal_bytes]
-        if key not in growths:
-            growths[key] = [rebuilder.estimate_growth(of_rows, alike) for alike in legal[:_MAX_REBUILDS]]
-        left_tb = full_tb / max(growths[key], default=np.inf)
-        fill = data_tb / left_tb if left_tb else None
+        if key not in rebuilds:
+            rebuilds[key] = [
+                _rebuild(layout, disks, rebuilder, of_rows, alike, fill=fill, fill_limit=fill_limit)
+                for alike in legal[:_MAX_REBUILDS]
+            ]
+        outcomes: list[Rebuild] = [rebuilt.outcome for rebuilt in rebuilds[key]]
+        if len(legal) < len(losses):
+            outcomes.append("no legal place")
         levels[name] = Level(
             domains=count,
             tolerated=tolerated,
             tolerated_available=available,
             limited_by=tuple(what for what, bound in bounds.items() if bound == available),
-            rebuild=classify_rebuild(tolerated, fill if len(legal) == len(losses) else None, fill_limit),
-            rebuilt_fill_ratio=fill,
-            usable_tb=left_tb * fill_limit or None,
+            rebuild=max(outcomes, key=get_args(Rebuild).index) if tolerated else "data is lost",
+            rebuilt_fill_ratio=max((rebuilt.fullest_ratio for rebuilt in rebuilds[key]), default=None),
+            usable_tb=min((full_tb * rebuilt.max_fill_ratio for rebuilt in rebuilds[key]), default=None),
             one_lost=one,
             two_lost=two,
         )
     return levels
 
 
-def classify_rebuild(tolerated: int, fill: float | None, fill_limit: float) -> Rebuild:
-    """Return whether a domain can be rebuilt. ``fill``: of the fullest disk afterwards; None without legal places."""
-    if fill is None:
-        return "no legal place" if tolerated else "data is lost"
-    return "yes" if fill <= fill_limit else "above the fill limit" if fill <= 1 else "no room"
-
-
-def limits_of(policy: PlacementPolicy, view: ClusterView, width: int) -> dict[str, int]:
-    """Return the most pieces of a group in one domain, by level, that the prepared ``policy`` accepts.
-
-    A policy without a spread rule, which may be the user's, is asked to place a group on too few racks.
-    """
-    if policy.rule is not None:
-        return {
-            name: most for name in ("zone", "power_domain", "rack", "machine") if (most := getattr(policy.rule, name))
-        }
-    sizes = np.bincount(view.rack, view.alive & (view.capacity_bytes > 0))
-    for racks, most in ((width - 1, 1), (1, width - 1)):
-        largest = np.argsort(-sizes, kind="stable")[:racks]
-        if sizes[largest].sum() >= width and not _places(policy, view, view.disks * np.isin(view.rack, largest), width):
-            return {"rack": most, "machine": 1}
-    return {"machine": 1}
+def _rebuild(
+    layout: Layout, disks: Disks, rebuilder: Rebuilder, domain_of: Ints, alike: Ints, *, fill: float, fill_limit: float
+) -> _Rebuilt:
+    """Estimate the worst loss of one of the domains ``alike``, in a cluster that is ``fill`` full."""
+    curves = rebuilder.intact, rebuilder.estimate_curve(domain_of, alike)
+    fullest = max(curve.compute_fullest(fill) for curve in curves)
+    outcome: Rebuild = "yes" if fullest <= fill_limit else "above the fill limit"
+    if fullest > 1:
+        held_bytes = np.bincount(domain_of, layout.bytes_on(disks.rows, len(domain_of)))
+        is_lost = domain_of == alike[held_bytes[alike].argmax()]
+        outcome = rebuilder.try_repair(layout, disks.rows, is_lost, fill * layout.raw_bytes)
+    return _Rebuilt(outcome, min(1.0, fullest), min(curve.compute_max_fill(fill_limit) for curve in curves))
 
 
 def _writable(tree: Hierarchy, view: ClusterView, server: Ints, service: Service, limits: Limits, most: int) -> int:
@@ -181,23 +182,9 @@ def _writable(tree: Hierarchy, view: ClusterView, server: Ints, service: Service
     """
 
     def places(lost: Mask) -> bool:
-        return _places(service.policy, view, np.bincount(server[~lost], minlength=view.count), service.replicas)
+        return can_place(service.policy, view, np.bincount(server[~lost], minlength=view.count), service.replicas)
 
     for first in range(len(limits)):
         losses = tree.blocking_losses(dict(list(limits.items())[first:]), service.replicas, most)
         most = next((count - 1 for count, lost in losses if not places(lost)), most)
     return most
-
-
-def _places(policy: PlacementPolicy, view: ClusterView, disks: Ints, width: int) -> bool:
-    """Whether ``policy`` places a new group when each server has only this many ``disks`` left."""
-    left = view.copy()
-    left.alive &= disks > 0
-    left.used_bytes[:] = 0
-    if policy.rule is not None and policy.rule.machine > 1:
-        left.disks[:] = disks
-    try:
-        servers = deepcopy(policy).place(left, width, Simulation(seed=1).stream("pangu.survey"))
-    except Exception:  # A user's policy may fail in any way when servers run out.
-        return False
-    return bool(left.alive[list(servers)].all())

@@ -4,8 +4,8 @@
 
 *Movement*: the share of the data that moves when racks or servers are added or removed, and the minimum possible. For a
 policy that computes locations (CRUSH, rendezvous hashing), the same chunks are placed with the same random numbers before
-and after the change, and the results are compared. A policy whose placements are stored moves nothing when servers are
-added; a rebalancer would then move at least the minimum. Data on a removed server must move in any case.
+and after the change, and the results are compared. Where placements are stored, growth counts what a rebalancer must move
+until the servers are as even as the rule allows. Data on a removed server must move in any case.
 
 *Costs*: the annual cost of a usable terabyte, from the configured prices.
 """

@@ -17,7 +17,8 @@ _COUNTED = "Counted from the layout of the dataset before anything happens (pang
 _AT_THIS_FILL = " It depends on the size of the dataset (pangu.dataset.bytes), and does not hold for fuller disks."
 _FOR_FULL_DISKS = (
     " Estimated for full disks, whatever the size of the dataset: the policy fills the cluster with large pieces, and "
-    "their sampling noise is scaled to real chunks. `feitian place` shows the uncertainty. Needs pangu.survey."
+    "their sampling noise is scaled to real chunks. It counts what pangu.rebalance can even out. "
+    "`feitian place` shows the uncertainty. Needs pangu.survey."
 )
 _OF_THE_FIRST_BURST = " The burst is the first of pangu.survey.bursts, by default 1 % of all servers."
 
@@ -279,10 +280,12 @@ METRICS: tuple[Metric, ...] = (
     _surveyed(
         "pangu.growth_moved_ratio",
         "ratio",
-        _COUNTED + "share of all replicas that the placement's own rule moves when pangu.survey.racks_added racks are "
-        "added, each like the first, or of pangu.survey.kind_added; 0 for a policy that remembers where chunks are.",
+        _COUNTED + "share of all replicas that move to reach balance when pangu.survey.racks_added racks are "
+        "added, each like the first, or of pangu.survey.kind_added. A policy that computes locations moves what its "
+        "rule remaps, and at least the share of the new servers. For others it is what makes all servers as even as the "
+        "spread rule allows, with or without pangu.rebalance. pangu.balance_moved_bytes is what a run has moved.",
         _of_layout("grown"),
-        label="data moved on growth",
+        label="data to move on growth",
         category="share",
         better="lower",
         headline=True,

@@ -1,7 +1,8 @@
 """Room to rebuild: how full the fullest disk gets when the pieces of a lost failure domain are placed on the survivors.
 
-The surviving pieces stay where they are, and the lost ones go where repair would put them. Rebalancers are not
-considered. As in :mod:`.capacity`, fills are relative to that of the whole cluster, so the dataset's size is irrelevant.
+The surviving pieces stay where they are, and the lost ones go where repair would put them. A rebalancer then evens
+them out (:mod:`.balance`). As in :mod:`.capacity`, fills are relative to that of the whole cluster, so the dataset's size
+is irrelevant until servers become full (:mod:`.room`).
 """
 
 from __future__ import annotations
@@ -15,8 +16,12 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.group_map import GroupMap
-from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, chosen_many, obeying
+from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Servers, chosen_many, obeying
+from feitian_sim.pangu.rebalance import Rebalancer
+from feitian_sim.pangu.survey.balance import FillCurve, estimate_curve
 from feitian_sim.pangu.survey.capacity import Capacity, Floats, group_alike, is_systematic
+from feitian_sim.pangu.survey.layout import Layout
+from feitian_sim.pangu.survey.room import Room, try_repair
 from feitian_sim.pangu.throttle import Throttle
 
 #: The pieces for each server in the sample layout and in the sample of a repair, and the least rows of either.
@@ -33,9 +38,19 @@ class Rebuilder:
     """Estimates rebuilds in the cluster of ``view``, which the prepared ``policy`` fills as ``full`` says."""
 
     def __init__(
-        self, view: ClusterView, policy: PlacementPolicy, config: RepairConfig, width: int, full: Capacity, stream: Stream
+        self,
+        view: ClusterView,
+        policy: PlacementPolicy,
+        rebalancer: Rebalancer,
+        config: RepairConfig,
+        width: int,
+        full: Capacity,
+        stream: Stream,
     ) -> None:
+        #: The curve before any loss.
+        self.intact = full.curve
         self._view = view
+        self._rebalancer = rebalancer
         self._config = config
         self._width = width
         self._stream = stream
@@ -46,8 +61,20 @@ class Rebuilder:
         self._pace = full.pace * (self._room_bytes > 0)
         self._held_bytes = self._pace * self._room_bytes
 
-    def estimate_growth(self, domain_of: Ints, alike: Ints) -> float:
-        """Return the factor, at least 1, by which the worst loss of one of the domains ``alike`` raises the highest fill.
+    def try_repair(self, layout: Layout, disk_rows: Servers, is_lost: Mask, stored_bytes: float) -> Room:
+        """Return how a repair ends in which servers become full; see :func:`.room.try_repair`."""
+        return try_repair(
+            layout,
+            disk_rows,
+            is_lost,
+            stored_bytes=stored_bytes,
+            policy=self._policy,
+            config=self._config,
+            stream=self._stream.child("room"),
+        )
+
+    def estimate_curve(self, domain_of: Ints, alike: Ints) -> FillCurve:
+        """Return the fill of the fullest disk after the worst loss of one of the domains ``alike``.
 
         ``domain_of``: the domain of each disk of ``view.disk_list``. The lost pieces must have legal places.
         """
@@ -56,19 +83,31 @@ class Rebuilder:
         held_bytes[domain_of[self._pace.argmax()]] = -1
         is_lost = (domain_of == alike[held_bytes[alike].argmax()]) & (self._room_bytes > 0)
         if self._group_map is None:
-            peak = self._rebuild_chunks(is_lost)
+            pace = self._rebuild_chunks(is_lost)
+            peak = float(pace.max())
         else:
-            peak = self._rebuild_groups(self._group_map, is_lost, len(alike))
-        return max(1.0, peak / float(self._pace.max()))
+            pace, peak = self._rebuild_groups(self._group_map, is_lost, len(alike))
+        return estimate_curve(
+            self._view,
+            self._policy,
+            self._rebalancer,
+            width=self._width,
+            room_bytes=self._room_bytes * ~is_lost,
+            pace=pace,
+            peak=self.intact.placed * max(1.0, peak / float(self._pace.max())),
+        )
 
-    def _rebuild_groups(self, group_map: GroupMap, is_lost: Mask, losses: int) -> float:
-        """Return the median of the highest fill in so many ``losses``. Each disk gets a binomial number of groups."""
+    def _rebuild_groups(self, group_map: GroupMap, is_lost: Mask, losses: int) -> tuple[Floats, float]:
+        """Return the fill of each disk after this loss, and the median of the highest fill in so many ``losses``.
+
+        Each disk gets a binomial number of groups.
+        """
         from scipy.special import betainc
 
         means, squares = group_map.estimate_gains((self._room_bytes > 0) & ~is_lost)
         gains = means > 0
         if not gains.any():
-            return 0.0
+            return self._pace, 0.0
         chances = np.minimum(squares[gains] / means[gains], 1 - 1e-9)
         trials = means[gains] / chances
         before = self._pace[gains]
@@ -84,10 +123,12 @@ class Rebuilder:
                 low = middle
             else:
                 high = middle
-        return high
+        moved = group_map.disks[(group_map.disks != group_map.start_disks) & (group_map.disks >= 0)]
+        gained_bytes = np.bincount(moved, minlength=len(is_lost)) * self._held_bytes[is_lost].sum() / len(moved)
+        return self._pace + gained_bytes / np.maximum(self._room_bytes, 1), high
 
-    def _rebuild_chunks(self, is_lost: Mask) -> float:
-        """Return the highest fill, without the noise of the sample."""
+    def _rebuild_chunks(self, is_lost: Mask) -> Floats:
+        """Return the fill of each disk, without the noise of the sample."""
         room_bytes = self._room_bytes * ~is_lost
         scale = _SAMPLE_FILL / self._pace.max()
         survivors = self._view.copy()
@@ -103,7 +144,7 @@ class Rebuilder:
             if not is_systematic(counts, max(1.0, counts.mean())):
                 received[servers[group]] = counts.mean()
         gained = lost_bytes * received / max(1.0, received.sum()) / np.maximum(survivors.capacity_bytes, 1)
-        return float((self._pace + gained[self._server_of])[room_bytes > 0].max())
+        return np.where(room_bytes > 0, self._pace + gained[self._server_of], 0.0)
 
     def _sum_by_server(self, by_disk: Floats | Ints | Mask) -> Floats:
         return np.bincount(self._server_of, by_disk, minlength=self._view.count).astype(np.float64)

@@ -20,10 +20,13 @@ from feitian_sim.pangu.inactive_groups import find_active_pieces
 from feitian_sim.pangu.placement.cluster_view import ClusterView, DiskList
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, Servers
 from feitian_sim.pangu.placement.rule import SpreadRule
+from feitian_sim.pangu.rebalance import Rebalancer
+from feitian_sim.pangu.survey.balance import find_move_limits
 from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
 from feitian_sim.pangu.survey.capacity import Capacity, full_capacity
+from feitian_sim.pangu.survey.hierarchy import Floats, Hierarchy, limits_of, number_domains
 from feitian_sim.pangu.survey.layout import Layout
-from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of, limits_of
+from feitian_sim.pangu.survey.levels import Disks, Level, Service, levels_of
 from feitian_sim.pangu.survey.measures import (
     Movement,
     Spread,
@@ -55,7 +58,8 @@ class Survey:
     any level, if its loss destroys no data and its pieces have legal places; ``reserve_level`` is the level that needs
     the most room. Both are None without such a domain.
     ``first_full_disk`` is the disk that fills first as the dataset grows. ``follows_stated_fill``: whether the
-    capacities follow from the fill that the machine list states for each disk.
+    capacities follow from the fill that the machine list states for each disk. ``counts_rebalancer``: whether they are
+    higher than without ``pangu.rebalance``.
 
     The other capacities and the price are for full disks (:class:`.capacity.Capacity`). All else is for the dataset, at
     ``fill_ratio`` of ``raw_tb``.
@@ -89,6 +93,7 @@ class Survey:
     usable_tb: float
     usd_per_usable_tb_year: float
     moved_tb_usd: float
+    counts_rebalancer: bool = False
 
     def burst_of(self, failures: int) -> BurstRisk | None:
         """Return the data-loss risk when ``failures`` servers fail at once; None if that was not computed."""
@@ -138,6 +143,7 @@ def survey(
     cluster: ClusterConfig,
     config: PanguConfig,
     requested: SurveyConfig,
+    rebalancer: Rebalancer,
     service: Service | None = None,
     disk_rows: Servers | None = None,
 ) -> Survey:
@@ -149,11 +155,11 @@ def survey(
     """
     disks = assign_disks(layout, policy, disk_rows)
     limit = requested.fill_limit
-    full, levels = survey_levels(sim, layout, disks, policy, config, limit, service)
+    full, levels = survey_levels(sim, layout, disks, policy, config, limit, service, rebalancer)
     holds_tb = usable_tb(cluster, full.usable_ratio)
     widths = layout.scatter_widths
     raw_tb = layout.raw_bytes / 1e12
-    full_tb = raw_tb * full.usable_ratio
+    counts_rebalancer = full.max_fill_ratio > 1 / full.curve.placed
     rebuilt = {name: level.usable_tb for name, level in levels.items() if level.usable_tb}
     with_reserve_tb = min(rebuilt.values(), default=0.0)
     fills = layout.bytes_on(disks.rows, len(disks.server)) / disks.capacity_bytes
@@ -166,12 +172,13 @@ def survey(
         levels=levels,
         raw_tb=raw_tb,
         fill_limit_ratio=limit,
-        usable_at_limit_tb=full_tb * limit,
+        usable_at_limit_tb=raw_tb * full.curve.compute_max_fill(limit) / layout.bytes_per_data_byte,
         reserve_level=next((name for name, tb in rebuilt.items() if tb <= with_reserve_tb * (1 + 1e-4)), None),
         usable_with_reserve_tb=with_reserve_tb or None,
         first_full_disk=disks.name(layout.view, first_full),
         first_full_disk_fill_ratio=float(fills[first_full]),
-        follows_stated_fill=is_stated,
+        follows_stated_fill=is_stated and not counts_rebalancer,
+        counts_rebalancer=counts_rebalancer,
         chunks=layout.chunks,
         fill_ratio=fill_ratio(layout),
         disks=spread_of(fills[is_present]),
@@ -189,7 +196,7 @@ def survey(
         ),
         rack_apart_ratio=apart_ratio(layout, layout.view.rack),
         spare_racks=spare_domains(layout, layout.view.rack, rack_limit),
-        grown=_grown(layout, policy, requested, cluster, config),
+        grown=_grown(layout, full.pace, policy, requested, cluster, config),
         shrunk=_shrunk(layout, policy, config),
         usable_tb=holds_tb,
         usd_per_usable_tb_year=usd_per_year(cluster) / holds_tb,
@@ -205,17 +212,24 @@ def survey_levels(
     config: PanguConfig,
     fill_limit: float,
     service: Service | None,
+    rebalancer: Rebalancer,
+    data_bytes: int | None = None,
 ) -> tuple[Capacity, dict[str, Level]]:
-    """Return the part of a :func:`survey` that a plan needs: the capacity, and what each level survives."""
-    full = full_capacity(sim, layout.view, policy, layout.replicas, layout.lengths, layout.bytes_per_data_byte)
+    """Return the part of a :func:`survey` that a plan needs: the capacity, and what each level survives.
+
+    ``data_bytes``: the user data to rebuild, if the layout is only a sample of it.
+    """
+    full = full_capacity(
+        sim, layout.view, policy, layout.replicas, layout.lengths, layout.bytes_per_data_byte, rebalancer
+    )
     stream = sim.stream("pangu.survey", "rebuild")
     levels = levels_of(
         layout=layout,
         disks=disks,
         policy=policy,
         service=service or Service(policy, config.min_pieces or layout.replicas, {}),
-        rebuilder=Rebuilder(layout.view, policy, config.repair, layout.replicas, full, stream),
-        full_tb=layout.raw_bytes / 1e12 * full.usable_ratio,
+        rebuilder=Rebuilder(layout.view, policy, rebalancer, config.repair, layout.replicas, full, stream),
+        data_bytes=data_bytes or int(layout.lengths.sum(dtype=np.int64)),
         fill_limit=fill_limit,
         active_pieces=find_active_pieces(policy, config),
     )
@@ -249,9 +263,14 @@ def made_layout(
 
 
 def _grown(
-    layout: Layout, policy: PlacementPolicy, requested: SurveyConfig, cluster: ClusterConfig, config: PanguConfig
+    layout: Layout,
+    pace: Floats,
+    policy: PlacementPolicy,
+    requested: SurveyConfig,
+    cluster: ClusterConfig,
+    config: PanguConfig,
 ) -> Movement:
-    """Return the data movement when racks are added to the cluster.
+    """Return the data movement that balances the cluster when racks are added. ``pace``: as in ``Capacity``.
 
     Each new rack is a copy of the first rack, or of the first rack with the requested machine kind, in its zone.
     """
@@ -263,7 +282,35 @@ def _grown(
     bigger = _extended(view, np.tile(like, requested.racks_added), requested.racks_added)
     added = bigger.capacity_bytes[view.count :]
     optimum = growth_optimum(int(view.capacity_bytes[layout.servers].sum()), int(added.sum()))
-    return Movement(len(added), _recomputed(policy, view, bigger, config), optimum)
+    listed = bigger.disk_list
+    present = np.flatnonzero(bigger.alive[listed.server])
+    tree = Hierarchy(number_domains(bigger, listed.server[present]), "disk")
+    shares = tree.share_evenly(
+        find_move_limits(policy, view, layout.replicas), layout.replicas, listed.capacity_bytes[present]
+    )
+    balanced = np.bincount(listed.server[present], shares, bigger.count)
+    if policy.computes:
+        moved = max(float(balanced[view.count :].sum()), _recomputed(policy, view, _prefer_planned(view, bigger), config))
+    else:
+        held_bytes = np.bincount(view.disk_list.server, pace * view.disk_list.capacity_bytes, bigger.count) * bigger.alive
+        moved = float((balanced - held_bytes / held_bytes.sum()).clip(0).sum())
+    return Movement(len(added), moved, optimum)
+
+
+def _prefer_planned(view: ClusterView, bigger: ClusterView) -> ClusterView:
+    """Return ``view`` with the machines that join later if they are like the new ones of ``bigger``, and else ``bigger``.
+
+    The groups are then hashed and balanced as in the run.
+    """
+    planned = view.copy()
+    planned.alive |= view.capacity_bytes > 0
+
+    def describe(grown: ClusterView) -> npt.NDArray[np.int64]:
+        servers = np.flatnonzero(grown.alive & (grown.capacity_bytes > 0))
+        racks = np.unique(grown.rack[servers], return_inverse=True)[1]
+        return np.column_stack([grown.capacity_bytes[servers], grown.disks[servers], grown.zone[servers], racks])
+
+    return planned if np.array_equal(describe(planned), describe(bigger)) else bigger
 
 
 def _shrunk(layout: Layout, policy: PlacementPolicy, config: PanguConfig) -> Movement:

@@ -75,7 +75,9 @@ def describe_decision(decision: Decision) -> Report:
         tabulate_policies(decision, is_detailed=False),
     ]
     if risks := decision.risks:
-        is_unsafe = any(risk.lost_ratio or risk.stops or risk.rebuild == "no room" for risk in risks.levels)
+        is_unsafe = any(
+            risk.lost_ratio or risk.stops or risk.rebuild in ("no room", "breaks the rule") for risk in risks.levels
+        )
         priority = Priority.MAIN if is_unsafe or not risks.levels else Priority.DETAIL
         sections.append(Text(title="Today's risks", sentences=describe_risks(risks), priority=priority))
     sections += [

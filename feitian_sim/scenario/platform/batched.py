@@ -189,10 +189,10 @@ class BatchedRuns:
             self.planned = operations.prepare(
                 sim, self.datacenter, scenario.operations, self._roles, list_spares(scenario)
             )
-            self._rebalancer: Rebalancer = self._own("pangu.rebalance") or rebalancer_from(config.rebalance)
+            self.rebalancer: Rebalancer = self._own("pangu.rebalance") or rebalancer_from(config.rebalance)
             chosen = self._own("pangu.placement") or placement_from(config.placement)
             servers = ClusterView.of(self.datacenter.machines)
-            policy = self._rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
+            policy = self.rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
 
             def placed(streams: Simulation) -> tuple[Layout, tuple[Fact, ...]]:
                 _kept.clear()
@@ -200,11 +200,11 @@ class BatchedRuns:
                 if is_observed and config.survey is not None and weight > 1:
                     own = Simulation(streams.seed, streams.run_number)
                     facts = surveyed(
-                        own, laid_out(own, self.datacenter, deepcopy(policy), config), scenario.cluster, config
+                        own, laid_out(own, self.datacenter, deepcopy(policy), config), scenario.cluster, config, self.rebalancer
                     )
                     return laid_out(streams, self.datacenter, policy, config, weight), facts
                 layout = laid_out(streams, self.datacenter, policy, config, weight)
-                return layout, surveyed(streams, layout, scenario.cluster, config) if is_observed else ()
+                return layout, surveyed(streams, layout, scenario.cluster, config, self.rebalancer) if is_observed else ()
 
             self.layout, self._survey = self._shared(sim.run_number, placed) if is_shared else placed(sim)
         # The layout holds objects of the users' classes, so each run on it starts from their present state.
@@ -427,7 +427,7 @@ class BatchedRuns:
     ) -> BatchedCell:
         masters = [datacenter.machine(name) for name in self._roles[MASTER_ROLE]]
         layout = self.layout
-        rebalancer = self._rebalancer
+        rebalancer = self.rebalancer
         if self.planned.absent or (self._loaded.policies and table is not layout.table):
             # Machines that join change the policy, a user's policy may keep state, and other runs start from the same.
             policy, rebalancer = deepcopy((layout.policy, rebalancer))

@@ -15,6 +15,7 @@ from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.kernel.metric import AtLeast, Tables, measure
 from feitian_sim.pangu.durability.estimates import Estimate, Losses
 from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.metrics import METRICS
 from feitian_sim.report.kinds.durability import describe_answer, format_cells
@@ -55,7 +56,7 @@ def test_the_estimate_agrees_with_placing_every_chunk(kind: str, racks: list[int
     pieces = policy.place_many(view, count, 3, sim.stream("place"), np.ones(count, dtype=np.int64)).ravel()
     places = (np.flatnonzero(pieces == server) for server in range(view.count))
     first_full = min(at[room[server]] for server, at in enumerate(places) if len(at) > room[server])
-    found = full_capacity(sim, view, policy, 3, np.array([MIB]), 3.0)
+    found = full_capacity(sim, view, policy, 3, np.array([MIB]), 3.0, NoRebalance())
     assert found.max_fill_ratio == pytest.approx(first_full / room.sum(), rel=min(0.04, found.margin_ratio))
 
 

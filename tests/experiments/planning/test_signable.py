@@ -46,7 +46,7 @@ def test_room_to_rebuild_counts_the_imbalance_once() -> None:
         load(TEST_DATA / "plans" / "rebuild-room-counts-imbalance-twice.yaml", ["pangu.placement=rack-spread"])
     )
     figures = survey.usable_with_reserve_tb, *(survey.levels[name].rebuilt_fill_ratio for name in ("machine", "rack"))
-    assert figures == pytest.approx((6 * 0.8 * 0.85, 5 / 8 / 0.8, 5 / 4.8), rel=0.025)
+    assert figures == pytest.approx((6 * 0.8 * 0.85, 5 / 8 / 0.8, 1.0), rel=0.025)
 
 
 @pytest.mark.slow

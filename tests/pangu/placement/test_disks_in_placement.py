@@ -18,6 +18,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.mixing import Rankings, mixed
 from feitian_sim.pangu.placement.policy import all_differ
 from feitian_sim.pangu.placement.spread import SpreadRule, under_rule
+from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.measures import moved_ratio
 from feitian_sim.pangu.wiring import PanguCell
@@ -105,7 +106,7 @@ def test_the_capacity_of_groups_agrees_with_placing_every_chunk():
     for _ in range(15):
         disks = groups_of(policy, view)[(sim.stream("place").uniforms(8 * room) * 256).astype(int)].ravel()
         first_full.append(min(at[room] for disk in range(24) if len(at := np.flatnonzero(disks == disk)) > room))
-    full = full_capacity(sim, view, policy, 3, np.array([view.capacity_bytes[0] // 4 // room]), 3.0)
+    full = full_capacity(sim, view, policy, 3, np.array([view.capacity_bytes[0] // 4 // room]), 3.0, NoRebalance())
     assert full.max_fill_ratio == pytest.approx(np.median(first_full) / 24 / room, rel=0.015)
 
 

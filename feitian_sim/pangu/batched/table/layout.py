@@ -24,6 +24,7 @@ from feitian_sim.pangu.inactive_groups import find_active_pieces
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import boundaries
 from feitian_sim.pangu.placement.policy import PlacementPolicy
+from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.redundancy import Redundancy
 from feitian_sim.pangu.survey import layout as surveyed_layout
 from feitian_sim.pangu.survey.survey import survey
@@ -105,14 +106,18 @@ class Layout:
         return replace(self, table=self.table.copy(), policy=deepcopy(self.policy))
 
 
-def surveyed(sim: Simulation, layout: Layout, cluster: ClusterConfig, config: PanguConfig) -> tuple[Fact, ...]:
+def surveyed(
+    sim: Simulation, layout: Layout, cluster: ClusterConfig, config: PanguConfig, rebalancer: Rebalancer
+) -> tuple[Fact, ...]:
     """Return the facts of ``pangu.survey`` for a layout that no run has changed; none if there is no survey or data."""
     if config.survey is None or not layout.chunks:
         return ()
     counted = surveyed_layout.Layout(
         layout.view, layout.servers(), layout.lengths.ravel()[: layout.chunks], config.code, config.allocation_unit
     )
-    return tuple(survey(sim, counted, layout.policy, cluster, config, config.survey, disk_rows=layout.disks).facts())
+    return tuple(
+        survey(sim, counted, layout.policy, cluster, config, config.survey, rebalancer, disk_rows=layout.disks).facts()
+    )
 
 
 def laid_out(
