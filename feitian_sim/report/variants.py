@@ -10,6 +10,7 @@ from pathlib import Path
 
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.runs.run_folder import read_record
+from feitian_sim.experiments.studies.labels import choose_detail, describe_value
 from feitian_sim.experiments.studies.request import read_plan, read_plan_entry
 from feitian_sim.experiments.studies.study import Point, create_points
 from feitian_sim.kernel import ScenarioError
@@ -46,25 +47,19 @@ class SweepAxis:
 
     def format(self, value: str) -> str:
         """Format a value for a legend; all numbers of the axis get one unit."""
-        label = _label(value)
-        if label in self.names:
-            return self.names[label]
+        detail = choose_detail(self.key, self.values)
+        label = describe_value(self.key, value, detail)
+        if name := self.names.get(label) or self.names.get(value):
+            return name
         if not self.numbers:
-            shortened = [_shorten_classes(_label(other)) for other in self.values]
+            shortened = [_shorten_classes(describe_value(self.key, other, detail)) for other in self.values]
             return _shorten_classes(label) if len(set(shortened)) == len(shortened) else label
         return f"{self.numbers[value] / self.scale.factor:g} {self.scale.unit}".replace(" 1/", "/").strip()
 
 
-def _label(value: str) -> str:
-    return Point((("", value),)).label.removeprefix(": ")
-
-
 def _shorten_classes(label: str) -> str:
-    """Return ``Aging`` for ``aging.py:Aging``, and ``Aging (k: 2)`` for ``{kind: aging.py:Aging, k: 2}``."""
-    if ".py:" not in label:
-        return label
-    label = re.sub(r'[^\s"{\[]+\.py:|"', "", label)
-    return re.sub(r"^\{kind: (\w+), (.*)\}$", r"\1 (\2)", label)
+    """Return ``Aging`` for ``aging.py:Aging``."""
+    return re.sub(r'[^\s"{\[(]+\.py:', "", label)
 
 
 def _written_scale(value: str) -> Scale:
@@ -114,7 +109,7 @@ class Variants:
     def set_names(self, names: Mapping[str, str]) -> None:
         """Name variants, or single values, beyond the scenario's ``variant_names``. Raises ScenarioError."""
         labels = [point.label for point in self.points]
-        values = [_label(value) for point in self.points for _, value in point.values]
+        values = [text for point in self.points for text in point.texts.values()]
         if unknown := [label for label in names if str(label) not in (*labels, *values)]:
             raise ScenarioError(f"names: there is no variant {unknown[0]!r} (variants: {'; '.join(labels)})")
         self._given_names = {str(label): name for label, name in names.items()}

@@ -53,5 +53,5 @@ def test_a_legend_names_a_class_without_its_file_unless_that_is_ambiguous() -> N
     def list_legend(*values: str) -> list[str]:
         return list(map(SweepAxis.parse("key", "key", values).format, values))
 
-    assert list_legend("fifo", "aging.py:Aging", "{kind: a/aging.py:Aging, k: 2}") == ["fifo", "Aging", "Aging (k: 2)"]
+    assert list_legend("fifo", "aging.py:Aging", "{kind: a/aging.py:Aging, k: 2}") == ["fifo", "Aging", "Aging (k 2)"]
     assert list_legend("old.py:Aging", "new.py:Aging") == ["old.py:Aging", "new.py:Aging"]

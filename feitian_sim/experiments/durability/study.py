@@ -97,7 +97,7 @@ def _document(
     done: list[dict[str, Any]] = []
     failed: list[dict[str, Any]] = []
     for point, found in outcomes:
-        head = {"label": point.label or base.scenario.name, "axes": dict(point.values)}
+        head = {"label": point.label or base.scenario.name, "name": point.name, "axes": dict(point.values)}
         if isinstance(found, str):
             failed.append({**head, "reason": found})
             continue

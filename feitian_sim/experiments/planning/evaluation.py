@@ -38,10 +38,21 @@ from feitian_sim.experiments.results.manifest import RunRecord, list_reported
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.runs.task import ScenarioSpec, Task
 from feitian_sim.experiments.studies.basis import Basis
+from feitian_sim.experiments.studies.incidents import (
+    ENDLESS_WINDOW_S,
+    MAX_DOUBLINGS,
+    PROBE_S,
+    START_S,
+    choose_window_s,
+    create_loss,
+    is_unfinished,
+    list_time_settings,
+)
 from feitian_sim.experiments.studies.result import Steps
-from feitian_sim.kernel import SECOND, YEAR, ScenarioError
+from feitian_sim.experiments.studies.study import Incident
+from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
-from feitian_sim.kernel.metric import AtLeast, upper_bound
+from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.shortfall import find_shortfall
 from feitian_sim.pangu.batched.shortfalls import UNTESTED_LOAD
@@ -54,19 +65,12 @@ from feitian_sim.scenario.expectations import Expectation
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.plan_config import PlanConfig
 from feitian_sim.scenario.resolved import resolved_data
+from feitian_sim.scenario.source.fragments import WITHOUT_AXES
 from feitian_sim.scenario.source.overrides import format_replacement
 
 _T = TypeVar("_T")
 
 SIMULATED: tuple[Stage, ...] = ("durability", "incident")
-#: A run without load finds the length of the repair; it waits this long for its end.
-_PROBE_S = 10 * YEAR // SECOND
-#: The run under load is this much longer. While its repair does not end, it is doubled, at most so many times.
-_SLACK = 1.75
-_DOUBLINGS = 4
-#: The shortest time under load, and the time if full redundancy never returns.
-_MIN_WINDOW_S = 600
-_ENDLESS_WINDOW_S = 86_400
 #: The runs of an incident, as multiples of the scenario's: of the search, of a confirmation, and the most.
 _EFFORTS = 1, 2, 4
 #: The samples of a run. The default of 600 would be two thirds of its cost.
@@ -406,7 +410,7 @@ class Evaluator:
         overrides = (
             *today.overrides,
             *purchase.grown(today, units, self.years),
-            *("pangu.model=batched", format_replacement("sweep", {}), "expected_failures=[]", "baseline=false"),
+            *("pangu.model=batched", *WITHOUT_AXES, "baseline=false"),
             f"faults={json.dumps(self.recurring_faults)}",
             # Evaluations that differ only in the question share their results.
             *("plan=null", "expect=[]"),
@@ -466,28 +470,27 @@ class Evaluator:
     def _incident(self, evaluation: Evaluation, effort: int) -> Steps[None]:
         faults = self.list_incident_faults(evaluation.units)
         sizes = self._sample_sizes(evaluation.units)
-        start_s = min((fault.at or 0 for fault in self.plan.incident), default=60 * SECOND) // SECOND
+        start_s = min((fault.at or 0 for fault in self.plan.incident), default=START_S * SECOND) // SECOND
         ends_ns = [(fault.at or 0) + (fault.lasting.expected() if fault.lasting else 0) for fault in self.plan.incident]
         faults_s = max(0, max(ends_ns, default=0) / SECOND - start_s)
 
         def scenario(window_s: float, *settings: str) -> Loaded:
-            end_s = start_s + math.ceil(window_s)
-            times = f"warmup={start_s}s", f"duration={end_s}s", f"sample_every={end_s // _SAMPLES}s"
+            times = list_time_settings(window_s, samples=_SAMPLES, start_s=start_s)
             return self.grown(evaluation.units, f"faults={json.dumps(faults)}", *times, *sizes, *settings)
 
-        runs = yield from self._simulate(scenario(_PROBE_S, "load=[]"), 1)
+        runs = yield from self._simulate(scenario(PROBE_S, "load=[]"), 1)
         if isinstance(runs, str):
             return self._fail(evaluation, "incident", runs)
         repair_s = runs[0].get(AT_RISK, 0.0)
         is_endless = math.isinf(upper_bound(repair_s))
-        window_s = _ENDLESS_WINDOW_S if is_endless else max(_MIN_WINDOW_S, faults_s, _SLACK * repair_s)
+        window_s = ENDLESS_WINDOW_S if is_endless else choose_window_s(repair_s)
         # The scenario's faults may follow one another, and a load slows the repair.
-        for doubling in range(_DOUBLINGS + 1):
+        for doubling in range(MAX_DOUBLINGS + 1):
             evaluation.incident = scenario(max(faults_s, window_s) * 2**doubling)
             runs = yield from self._simulate(evaluation.incident, 1)
-            if not isinstance(runs, str) and not _is_unfinished(runs[0]):
+            if not isinstance(runs, str) and not is_unfinished(runs[0]):
                 runs = yield from self._simulate(evaluation.incident, self.runs)
-            if isinstance(runs, str) or is_endless or not any(map(_is_unfinished, runs)):
+            if isinstance(runs, str) or is_endless or not any(map(is_unfinished, runs)):
                 break
         assert evaluation.incident is not None, "the loop runs at least once"
         # The wide interval of a few runs must not cost a machine.
@@ -499,8 +502,8 @@ class Evaluator:
             return self._fail(evaluation, "incident", runs)
         if is_endless:
             # The run without load has waited much longer.
-            runs = [{**metrics, AT_RISK: repair_s} if _is_unfinished(metrics) else metrics for metrics in runs]
-        if any(map(_is_unfinished, runs)):
+            runs = [{**metrics, AT_RISK: repair_s} if is_unfinished(metrics) else metrics for metrics in runs]
+        if any(map(is_unfinished, runs)):
             evaluation.figures["is_restored"] = False
             evaluation.notes["incident"] = "full redundancy did not return after the incident"
             message = f"with {counted(evaluation.units, 'more ' + self.plan.buy.unit)}, {evaluation.notes['incident']}"
@@ -528,7 +531,7 @@ class Evaluator:
             name: (means[name], statistics.compute_metric_interval(name, [run[name] for run in runs if name in run]))
             for name in names
             # The end of a run says nothing of the time of a repair.
-            if name in means and not (name == AT_RISK and any(map(_is_unfinished, runs)))
+            if name in means and not (name == AT_RISK and any(map(is_unfinished, runs)))
         }
         self.screen.learn(self.policy, self.formulas, evaluation.units, self.years, figures)
         evaluation.incident_runs = len(runs)
@@ -580,9 +583,7 @@ class Evaluator:
         """Return the faults of the incident after a purchase, as plain data."""
         if self.plan.incident:
             return list(resolved_data(self.today.scenario)["plan"]["incident"])
-        machines = self.grown(units).scenario.cluster.inventory.named()
-        name, _ = max(machines, key=lambda named: named[1].machine.capacity_bytes)
-        return [{"kind": "machine-loss", "at": "1m", "target": {"machine": name}}]
+        return [create_loss(self.grown(units).scenario.cluster, Incident.MACHINE)]
 
     def create_basis(self, name: str, units: int) -> Basis:
         """Return the tasks behind the figures of an evaluated purchase, as a variant called ``name``."""
@@ -650,10 +651,6 @@ def _label(loaded: Loaded) -> str:
 
 def _is_load_untested(record: RunRecord) -> bool:
     return any(diagnostic.code == UNTESTED_LOAD for diagnostic in record.diagnostics)
-
-
-def _is_unfinished(metrics: Mapping[str, float]) -> bool:
-    return isinstance(metrics.get(AT_RISK), AtLeast)
 
 
 def _is_close(check: RequirementCheck) -> bool:

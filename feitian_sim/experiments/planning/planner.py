@@ -592,7 +592,11 @@ def _is_same_policy(variant: Loaded, base: Loaded) -> bool:
         data = resolved_data(loaded.scenario)
         assert loaded.scenario.pangu is not None
         data["plan"]["buy"].pop("kind", None)
-        return data | {"pangu": data["pangu"] | {"redundancy": loaded.scenario.pangu.scheme.name}, "sweep": None}
+        return data | {
+            "pangu": data["pangu"] | {"redundancy": loaded.scenario.pangu.scheme.name},
+            "sweep": None,
+            "variants": None,
+        }
 
     return normal(variant) == normal(base)
 

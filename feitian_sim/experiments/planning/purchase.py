@@ -13,6 +13,7 @@ from statistics import fmean, stdev
 
 from feitian_sim.experiments.place.place import distinct_levels, place_dataset
 from feitian_sim.experiments.planning.document import OUTAGE_LOSS_RATIO
+from feitian_sim.experiments.studies.incidents import count_overwritten_files
 from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.config import AddedMachines, ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, SimulatedError
@@ -28,14 +29,11 @@ from feitian_sim.pangu.throttle import Throttle, ThrottleConfig
 from feitian_sim.runtime.lint import ScenarioProblems, dotted
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plan_config import PlanConfig
+from feitian_sim.scenario.source.fragments import WITHOUT_AXES
 from feitian_sim.scenario.source.overrides import format_replacement, split
 
 #: Chunks or stripes of the sample layout. Capacity does not depend on the dataset's size (see ``survey.capacity``).
 _SAMPLE_GROUPS = 2000
-#: The share of the data that a write load overwrites in turn. It comes on top of the dataset, so it is small.
-_OVERWRITTEN = 0.01
-#: The most files of such a load if no other reads them. They are all stored again between two windows of a run.
-_MAX_UNREAD_FILES = 256
 _SCHEME_KEYS = ("pangu.redundancy", "pangu.replicas")
 
 
@@ -196,7 +194,7 @@ def capacity(
     sample = math.ceil(min(sample_groups * group_bytes, loaded.scenario.cluster.capacity_bytes / pangu.scheme.width / 4))
     survey = format_replacement("pangu.survey", {"bursts": [1], "fill_limit": loaded.scenario.fill_limit})
     settings = (*loaded.overrides, *grown(loaded, units, 0), f"pangu.dataset.bytes={sample}B", survey)
-    settings += ("load=[]", "expect=[]")
+    settings += ("load=[]", "expect=[]", *WITHOUT_AXES)
     try:
         sampled = _reloaded(loaded, settings)
         first = _measure_layout(sampled, 0, needed)
@@ -290,9 +288,7 @@ def _overwriting(loaded: Loaded, years: float) -> Iterator[str]:
     """Yield the settings with which write loads replace their own files: the dataset has all growth already."""
     for index, writer in enumerate(loaded.scenario.load):
         if isinstance(writer, WriteLoad):
-            files = math.ceil(_OVERWRITTEN * data_bytes(loaded, years) / writer.file_size.expected())
-            if all(getattr(other, "over", "dataset") == "dataset" for other in loaded.scenario.load):
-                files = min(files, _MAX_UNREAD_FILES)
+            files = count_overwritten_files(loaded.scenario, writer, data_bytes(loaded, years))
             yield from (f"load[{index}].lifetime=null", f"load[{index}].overwrite_after={files}")
 
 

@@ -16,11 +16,13 @@ from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR
 from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.units import format_duration
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.scenario.model import Scenario
 
 #: When a standard incident happens.
 START_S = 60
+_START = format_duration(START_S * SECOND)
 #: How long a probe waits for the end.
 PROBE_S = 10 * YEAR // SECOND
 MAX_DOUBLINGS = 4
@@ -51,9 +53,9 @@ def create_loss(cluster: ClusterConfig, incident: Incident) -> dict[str, Any]:
             capacities[rack_of(name) if incident is Incident.RACK else name] += kind.machine.capacity_bytes
     largest = max(capacities, key=capacities.__getitem__)
     if incident is Incident.DISK:
-        return {"kind": "disk-fail", "at": f"{START_S}s", "target": {"disk": largest}, "replace_after": None}
+        return {"kind": "disk-fail", "at": _START, "target": {"disk": largest}, "replace_after": None}
     target = {"rack": largest, "mode": "all"} if incident is Incident.RACK else {"machine": largest}
-    return {"kind": "machine-loss", "at": f"{START_S}s", "target": target}
+    return {"kind": "machine-loss", "at": _START, "target": target}
 
 
 def choose_window_s(probed_s: float) -> float:

@@ -143,7 +143,7 @@ def _find_best(variants: Sequence[Part], name: str, *, is_higher_better: bool) -
 
 
 def _name(variant: Part) -> str:
-    return Point(tuple(variant["axes"].items())).name
+    return str(variant.get("name") or Point(tuple(variant["axes"].items())).name)
 
 
 def _describe_ties(best: Sequence[Part]) -> str:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal
 from feitian_sim.experiments.answer.goals import expectation_label, get_label
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence
 from feitian_sim.experiments.results.summary import measured
-from feitian_sim.experiments.studies.study import Point
+from feitian_sim.experiments.studies.study import create_points
 from feitian_sim.kernel.number_format import counted, format_labelled, format_quantity, format_row
 from feitian_sim.kernel.phrases import capitalize, join_words
 from feitian_sim.report.build import check_finished
@@ -32,7 +32,9 @@ _MAX_NAMED = 3
 def build_report(folder: Path) -> Report:
     """Return the report of a sweep. Raises EnvironmentFailure if it is not finished."""
     summary = read_finished(folder, "summary.json")
-    points = summary["points"]
+    labelled = zip(summary["points"], create_points(part["axes"] for part in summary["points"]), strict=True)
+    points = [{**part, "name": point.name or "unchanged", "texts": point.texts} for part, point in labelled]
+    summary = {**summary, "points": points}
     shown = summary["shown"]
     if not shown or (summary.get("sameness") and not summary["show"]):
         shown = list(dict.fromkeys((*summary.get("asked", ()), *shown)))
@@ -133,7 +135,7 @@ def format_estimates(estimates: Sequence[Part], unit: str) -> list[tuple[str, st
 
 
 def _format_name(point: Part) -> str:
-    return Point(tuple(point["axes"].items())).name or "unchanged"
+    return str(point["name"])
 
 
 def _label_expectation(verdict: Part) -> str:
@@ -223,7 +225,7 @@ def _describe_misses(points: Sequence[Part], verdicts: Sequence[Part]) -> Iterat
 
 def _tabulate_means(summary: Part, metrics: Sequence[str]) -> Table:
     points = summary["points"]
-    columns = [[key, *(point["axes"].get(key, "unchanged") for point in points)] for key in summary["axes"]]
+    columns = [[key, *(point["texts"].get(key, "unchanged") for point in points)] for key in summary["axes"]]
     legend = [f"Means of {summary['runs']} runs." if summary["runs"] > 1 else "One run of each variant."]
     for metric in metrics:
         if estimates := _find_estimates(summary, metric):

@@ -1,0 +1,141 @@
+"""Standard incidents, named variants and conditions, and the labels of points."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import feitian_sim
+from feitian_sim.experiments.compare import incident_runs
+from feitian_sim.experiments.compare.compare import Compare, parse_incidents
+from feitian_sim.experiments.kinds import read_request
+from feitian_sim.experiments.replay.repetition import reload_scenarios, settings_of
+from feitian_sim.experiments.replay.verify import verify
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.studies.incidents import AT_RISK, BALANCING, create_loss, is_unfinished
+from feitian_sim.experiments.studies.request import StudyRequest
+from feitian_sim.experiments.studies.result import Execution
+from feitian_sim.experiments.studies.runner import run_study
+from feitian_sim.experiments.studies.study import Study, points_of
+from feitian_sim.kernel import SECOND, ScenarioError
+from feitian_sim.scenario import load
+
+SCENARIO = {
+    "name": "tiny",
+    "duration": "5s",
+    "cluster": {"racks": 3, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "10GB"}}},
+    "pangu": {"dataset": {"bytes": "6GB"}, "spread": {"rack": 1}, "repair": {"rate": "1MB/s"}, "survey": {"bursts": [1]}},
+}
+
+
+def _create_request(folder: Path, incidents: str = "", **sections: Any) -> StudyRequest:
+    path = folder / "tiny.yaml"
+    path.write_text(json.dumps(SCENARIO | sections))
+    return StudyRequest(params=Compare(incidents=parse_incidents(incidents or ())), scenario=path, runs=1)
+
+
+def _prepare(folder: Path, incidents: str = "", **sections: Any) -> Study:
+    request = _create_request(folder, incidents, **sections)
+    return request.params.prepare(request)
+
+
+@pytest.mark.parametrize(
+    ("key", "values", "labels"),
+    [
+        ("pangu.placement", ["hdfs", '{"kind": "copyset", "scatter_width": 2}'], ["hdfs", "copyset (scatter width 2)"]),
+        ("faults", ["[]", "[{name: outage, kind: zone-loss}]"], ["no faults", "outage"]),
+        ("faults", ["[{kind: machine-loss, at: 1m, target: {rack: r1, mode: all}}]"], ["machine loss (rack r1)"]),
+        ("faults", ["[{kind: x, at: 1m}]", "[{kind: x, at: 2m}]"], ["x (at 1m)", "x (at 2m)"]),
+        ("pangu.placement", ["hdfs", "{kind: hdfs}"], ["hdfs", "{kind: hdfs}"]),
+    ],
+)
+def test_labels_are_the_shortest_distinct_text(key: str, values: list[str], labels: list[str]) -> None:
+    assert [point.label for point in points_of({key: values})] == labels
+
+
+def test_a_fragment_is_the_same_as_its_overrides(tmp_path: Path) -> None:
+    study = _prepare(
+        tmp_path,
+        variants={"today": {}, "2 copies": {"pangu": {"replicas": 2, "repair": {"_replace": True}}}},
+        conditions={"now": {}, "later": {"pangu.dataset.bytes": "7GB"}},
+    )
+    names = [(point.variant, point.condition) for point in study.points]
+    assert names == [("today", "now"), ("today", "later"), ("2 copies", "now"), ("2 copies", "later")]
+    expected = load(study.base.path, ["pangu.replicas=2", "pangu.repair.rate=null", "pangu.dataset.bytes=7GB"])
+    assert study.variants[study.points[-1]].scenario.pangu == expected.scenario.pangu
+    with pytest.raises(ScenarioError, match="the variants are today, 2 copies"):
+        load(study.base.path, ["variant=other"])
+
+
+@pytest.mark.parametrize("fragment", [{"seed": 2}, {"pangu": {"replicaz": 2}}])
+def test_lint_checks_fragments(tmp_path: Path, fragment: dict[str, Any]) -> None:
+    with pytest.raises(ScenarioError, match=r"seed|replicaz"):
+        load(_create_request(tmp_path, conditions={"wrong": fragment}).scenario)
+
+
+def test_a_misspelled_policy_is_an_error_and_no_refusal(tmp_path: Path) -> None:
+    with pytest.raises(ScenarioError, match="copyzet"):
+        _prepare(tmp_path, "disk", sweep={"pangu.placement": ["pangu", "copyzet"]})
+
+
+def test_a_loss_hits_the_largest_unit_of_its_kind(tmp_path: Path) -> None:
+    kinds = [
+        {"name": "small", "racks": 1, "machine": {"disks": 1, "disk": {"capacity": "10GB"}}},
+        {"name": "deep", "racks": 1, "machine": {"disks": 1, "disk": {"capacity": "30GB"}}},
+        {"name": "wide", "racks": 1, "machine": {"disks": 4, "disk": {"capacity": "10GB"}}},
+    ]
+    request = _create_request(tmp_path, cluster={"racks": 3, "machines_per_rack": 2, "machines": kinds})
+    cluster = load(request.scenario).scenario.cluster
+    targets = [create_loss(cluster, incident)["target"] for incident in parse_incidents("disk,machine,rack")]
+    assert targets == [{"disk": "r1/m0/d0"}, {"machine": "r2/m0"}, {"rack": "r2", "mode": "all"}]
+
+
+def test_growth_replaces_the_faults_and_has_one_throttle(tmp_path: Path) -> None:
+    crash = {"kind": "machine-crash", "at": "1s", "target": {"machine": "r0/m0"}}
+    study = _prepare(
+        tmp_path,
+        "growth",
+        pangu={"dataset": {"fill": "30%"}, "rebalance_defaults": {"rate": "3MB/s"}},
+        shennong={},
+        load=[{"kind": "read", "clients": 1, "stop": "2s"}],
+        faults=[crash],
+        sweep={"pangu.placement": ["pangu", "crush"], "faults": [[], [crash]]},
+    )
+    balanced, backfilled = study.variants.values()
+    assert balanced.scenario.pangu and backfilled.scenario.pangu and study.base.scenario.pangu
+    limits = balanced.scenario.pangu.compute_rebalance_limits(balanced.create_policy("pangu.rebalance"))
+    assert limits.rate == backfilled.scenario.pangu.repair.rate == 24_000_000
+    assert balanced.scenario.pangu.dataset == study.base.scenario.pangu.dataset
+    assert not balanced.scenario.faults
+    assert "incident-left-out" in [warning.code for warning in study.diagnostics]
+
+
+def test_runs_last_until_the_end_and_can_be_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    # As if a load delayed the end.
+    monkeypatch.setattr(incident_runs, "choose_window_s", lambda probed_s: 0.7 * probed_s)
+    request = _create_request(tmp_path, "machine,rack,growth", variants={"wide": {"pangu.replicas": 9}, "today": {}})
+    result = run_study(request, Execution(tmp_path))
+    machine, rack, growth = (record.metrics for record in result.records)
+    # The other machine of the rack receives half of the data, one copy at a time. A fourth rack takes a quarter.
+    assert machine[AT_RISK] == pytest.approx(3e9 / 1e6, rel=0.25)
+    assert growth["pangu.balance_moved_bytes"] == pytest.approx(18e9 / 4, rel=0.1)
+    assert [is_unfinished(machine), is_unfinished(rack), is_unfinished(growth, BALANCING)] == [False, True, False]
+    assert {point.variant for point in result.study.rejected} == {"wide"}
+    assert not result.failures
+
+    resumed = run_study(read_request(result.directory, use_original=False), Execution(tmp_path), result.directory)
+    assert [record.cpu_seconds for record in resumed.records] == [record.cpu_seconds for record in result.records]
+    stored = Results(resumed.directory)
+    replayed = reload_scenarios(stored, settings_of(stored).values())
+    assert machine[AT_RISK] < replayed[0].scenario.duration / SECOND < 2 * machine[AT_RISK]
+    assert verify(resumed.directory).ok
+
+
+@pytest.mark.filterwarnings("ignore")
+def test_python_takes_fragments_and_incidents(tmp_path: Path) -> None:
+    variants: dict[str, Any] = {"today": {}, "two copies": {"pangu": {"replicas": 2}}}
+    results = feitian_sim.compare(SCENARIO, variants=variants, incidents=["disk"], runs=1, output=tmp_path)
+    assert Results(results.directory).manifest["axes"] == {"variant": list(variants), "incident": ["disk"]}
