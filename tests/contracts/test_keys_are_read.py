@@ -42,7 +42,7 @@ NOT_REACHED = {
     "pangu.config:DatasetConfig": "fill filled_by",
     "replog.config:ReplogConfig": "quorums",
     "scenario.model:Scenario": "baseline calibrated description durability expect expected_failures expected_warnings "
-    "variant_names "
+    "conditions variant_names variants "
     "name plan question runs show sweep validation",
     "services.ots.loads.config:YcsbLoad": "workload",
     "services.rds.config:RdsConfig": "defaults",

@@ -59,6 +59,9 @@ def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> S
         try:
             variants[point] = _derive(variant, point.incident)
         except ScenarioProblems as error:
+            # A misspelled name or option is a mistake to correct, not a property of the policy.
+            if any(variant.create_policy(key) is None for key in ("pangu.placement", "pangu.rebalance")):
+                raise
             reasons[point] = error.problems[0].message
     warnings = [warning for variant in study.variants.values() for warning in _warn_of_changes(variant)]
     base = reload(study.base, *_list_metric_settings(study.base.scenario), lint=False)

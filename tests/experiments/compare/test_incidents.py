@@ -105,7 +105,9 @@ def test_growth_replaces_the_faults_and_has_one_throttle(tmp_path: Path) -> None
         sweep={"pangu.placement": ["pangu", "crush"], "faults": [[], [crash]]},
     )
     balanced, backfilled = study.variants.values()
-    assert balanced.scenario.pangu and backfilled.scenario.pangu and study.base.scenario.pangu
+    assert balanced.scenario.pangu
+    assert backfilled.scenario.pangu
+    assert study.base.scenario.pangu
     limits = balanced.scenario.pangu.compute_rebalance_limits(balanced.create_policy("pangu.rebalance"))
     assert limits.rate == backfilled.scenario.pangu.repair.rate == 24_000_000
     assert balanced.scenario.pangu.dataset == study.base.scenario.pangu.dataset
@@ -116,7 +118,7 @@ def test_growth_replaces_the_faults_and_has_one_throttle(tmp_path: Path) -> None
 def test_runs_last_until_the_end_and_can_be_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     # As if a load delayed the end.
     monkeypatch.setattr(incident_runs, "choose_window_s", lambda probed_s: 0.7 * probed_s)
-    request = _create_request(tmp_path, "machine,rack,growth", variants={"wide": {"pangu.replicas": 9}, "today": {}})
+    request = _create_request(tmp_path, "machine,rack,growth", variants={"wide": {"pangu.replicas": 8}, "today": {}})
     result = run_study(request, Execution(tmp_path))
     machine, rack, growth = (record.metrics for record in result.records)
     # The other machine of the rack receives half of the data, one copy at a time. A fourth rack takes a quarter.
