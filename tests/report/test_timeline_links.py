@@ -146,4 +146,4 @@ def test_separate_alarms_are_not_one_long_alarm() -> None:
         return next((link.end_s, link.event) for link in links if link.what == "alarms")
 
     assert link(20.0, 90.0) == (90.0, "raises 2 alarms, in 2 separate periods that add up to 18 s")
-    assert link(20.0) == (None, "raises 2 alarms, in 2 periods")
+    assert link(20.0) == (None, "raises 2 alarms, in 2 separate periods")

@@ -1,4 +1,4 @@
-"""The README's table and figure of the full-size placement comparison, from its folder in the showcase."""
+"""The table and figure of the full-size placement comparison, from its folder in the showcase."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def format_table(folder: Path) -> str:
         lines.append([f"`{name}`", *cells])
     version = (folder / "VERSION").read_text(encoding="utf-8").strip()
     origin = f"Means of {means.runs.max()} runs with version {version}"
-    link = "[all metrics](results/reference/pangu/placement/summary.csv)"
+    link = "[all metrics](../../results/reference/pangu/placement/summary.csv)"
     return "".join(f"| {' | '.join(line)} |\n" for line in lines) + f"\n{origin}; see {link}."
 
 

@@ -39,6 +39,7 @@ from tests.tools.on_request import ON_REQUEST
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
 README = SCENARIOS.parent / "README.md"
+PLACEMENT_PAGE = SCENARIOS.parent / "docs" / "tutorials" / "full-size-comparison.md"
 VALIDATION_TABLE = REFERENCE / "validation.csv"
 #: The results that the README and the documentation show, and the figure of each.
 SHOWCASE = {
@@ -139,11 +140,11 @@ def _refresh_agreement() -> None:
 
 
 def _refresh_placement() -> None:
-    """Redraw the figure, and rewrite the README's table, from the showcase of ``pangu/placement``."""
-    folder, text = REFERENCE / "pangu" / "placement", README.read_text(encoding="utf-8")
+    """Redraw the figure, and rewrite the tutorial's table, from the showcase of ``pangu/placement``."""
+    folder, text = REFERENCE / "pangu" / "placement", PLACEMENT_PAGE.read_text(encoding="utf-8")
     (REFERENCE / "placement.svg").write_bytes(image(placement_summary.draw(folder), "svg"))
     table = placement_summary.format_table(folder)
-    README.write_text(re.sub(r"(?ms)^\| Placement \|.*?^Means of [^\n]*", table, text), encoding="utf-8")
+    PLACEMENT_PAGE.write_text(re.sub(r"(?ms)^\| Placement \|.*?^Means of [^\n]*", table, text), encoding="utf-8")
 
 
 def main(arguments: list[str] | None = None) -> int:

@@ -13,7 +13,15 @@ from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import Validated
 from tests.tools import placement_summary, validation_figure
 from tests.tools.digests import SCENARIOS
-from tests.tools.reference import README, REFERENCE, SHOWCASE, VALIDATION_TABLE, read_predictions, replace_rows
+from tests.tools.reference import (
+    PLACEMENT_PAGE,
+    README,
+    REFERENCE,
+    SHOWCASE,
+    VALIDATION_TABLE,
+    read_predictions,
+    replace_rows,
+)
 from tests.tools.testbed.results import BLIND_PREDICTIONS
 
 
@@ -53,8 +61,8 @@ def test_the_readme_has_the_shares_of_the_validation_table():
     assert line in README.read_text(encoding="utf-8").splitlines(), "run `python -m tests.tools.reference validation/mm1`"
 
 
-def test_the_readme_has_the_table_of_the_placement_showcase():
-    assert placement_summary.format_table(REFERENCE / "pangu" / "placement") in README.read_text(encoding="utf-8")
+def test_the_tutorial_has_the_table_of_the_placement_showcase():
+    assert placement_summary.format_table(REFERENCE / "pangu" / "placement") in PLACEMENT_PAGE.read_text(encoding="utf-8")
 
 
 def test_the_figure_shows_misses_and_counts_what_log_axes_cannot_show():
