@@ -90,6 +90,8 @@ class Loaded:
     inputs_then: Mapping[str, str] | None = None
     #: The scenario as it was given, if it has no file.
     in_memory: InMemory | None = None
+    #: Whether other points of a study start from the layout of its run, which a process then keeps for them.
+    reuses_layout: bool = field(default=False, kw_only=True)
 
     @property
     def origin(self) -> Origin:

@@ -34,6 +34,7 @@ from feitian_sim.experiments.runs.task import Job, execute_task, failure_reason,
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.compiled import report_compilation, set_compilation_listener
 from feitian_sim.process_lock import released
+from feitian_sim.scenario.platform.layouts import release_layout
 
 _R = TypeVar("_R")
 #: A run is abandoned after this many of its processes were killed.
@@ -62,9 +63,17 @@ class InProcessEngine:
 
     def outcomes(self, tasks: Mapping[int, Job[_R]]) -> Iterator[tuple[int, _R | str]]:
         """See :class:`Engine`."""
-        for started, (number, task) in enumerate(tasks.items(), 1):
-            raise_if_requested()
-            yield number, execute_task(task, len(tasks) - started)
+        waiting = deque(tasks)
+        last_key = ""
+        try:
+            while waiting:
+                raise_if_requested()
+                number = next_task(tasks, waiting, [last_key], slot=0)
+                waiting.remove(number)
+                last_key = tasks[number].layout_key
+                yield number, execute_task(tasks[number], len(waiting))
+        finally:
+            release_layout()
 
     def close(self) -> None:
         """See :class:`Engine`."""
@@ -89,7 +98,7 @@ class LocalEngine:
         pools = self._pools
         pools += [one_process() for _ in range(min(self.jobs, len(waiting)) - len(pools))]
         running: dict[Future[_R | str], tuple[int, int]] = {}
-        last_hashes = [""] * len(pools)
+        last_keys = [""] * len(pools)
 
         def replace_process(slot: int) -> None:
             _kill(pools[slot])
@@ -97,9 +106,9 @@ class LocalEngine:
 
         def start(slot: int) -> None:
             if waiting:
-                number = next_task(tasks, waiting, last_hashes, slot)
+                number = next_task(tasks, waiting, last_keys, slot)
                 waiting.remove(number)
-                last_hashes[slot] = tasks[number].spec.run_hash
+                last_keys[slot] = tasks[number].layout_key
                 try:
                     future = pools[slot].submit(execute_task, tasks[number], len(waiting))
                 except BrokenProcessPool:
@@ -151,16 +160,14 @@ def _relay_compilations() -> None:
         report_compilation()
 
 
-def next_task(tasks: Mapping[int, Job[Any]], waiting: Sequence[int], last_hashes: Sequence[str], slot: int) -> int:
-    """Choose the next of the ``waiting`` tasks for process ``slot``, given each process's last run hash.
+def next_task(tasks: Mapping[int, Job[Any]], waiting: Sequence[int], last_keys: Sequence[str], slot: int) -> int:
+    """Choose the next of the ``waiting`` tasks for process ``slot``, given each process's last layout key.
 
-    That is the first, unless it shares a layout. Then a process keeps to its variant, and joins that of another process
-    only if no other is left.
+    A process keeps to the layout that it has, and takes one that another process has only if no other task is left.
     """
-    if not tasks[waiting[0]].spec.shares_layout:
-        return waiting[0]
-    own = (number for number in waiting if tasks[number].spec.run_hash == last_hashes[slot])
-    untouched = (number for number in waiting if tasks[number].spec.run_hash not in last_hashes)
+    own = (number for number in waiting if tasks[number].layout_key == last_keys[slot]) if last_keys[slot] else ()
+    taken = set(last_keys) - {""}
+    untouched = (number for number in waiting if tasks[number].layout_key not in taken)
     return next(chain(own, untouched, waiting))
 
 

@@ -52,8 +52,6 @@ class ScenarioSpec:
     runs: int
     data: tuple[Path, ...]
     run_hash: str
-    #: Whether a process that has run this scenario before saves the time to build its layout.
-    shares_layout: bool
     #: The trust level of the process that created the task; it applies in the worker, too.
     trust: Trust = field(default_factory=trust_level)
 
@@ -62,7 +60,7 @@ class ScenarioSpec:
         """Describe a scenario, with another number of ``runs`` if given. A worker may start in another folder."""
         scenario, data = loaded.scenario, tuple(path.absolute() for path in loaded.data_dirs)
         given = loaded.origin.absolute(), loaded.overrides, scenario.seed, runs or scenario.runs, data
-        return cls(*given, loaded.run_hash, scenario.shares_layout)
+        return cls(*given, loaded.run_hash)
 
 
 @lru_cache(maxsize=8)
@@ -76,7 +74,7 @@ def _load(spec: ScenarioSpec) -> Loaded:
 def _load_uncached(spec: ScenarioSpec) -> Loaded:
     """Load a scenario for run 0 so that it takes nothing from earlier runs, and therefore reads all that it uses."""
     loaded = _load.__wrapped__(spec)
-    if not spec.shares_layout:
+    if not loaded.scenario.shares_layout:
         return loaded
     return load(spec.path, (*spec.overrides, "pangu.share_layout=false"), spec.seed, spec.runs, spec.data)
 
@@ -108,6 +106,10 @@ class Job(Protocol[_R_co]):
     def variant(self) -> str:
         """The label of the task's scenario in the tables of facts."""
 
+    @property
+    def layout_key(self) -> str:
+        """Tasks with the same key start from one layout, which a process builds once. Empty if the task has its own."""
+
     def stored(self) -> _R_co | None:
         """Return the stored result; None if it is missing or damaged."""
 
@@ -132,6 +134,7 @@ class Task:
     records_reads: bool = field(default=False, kw_only=True)
     #: See :func:`.single_run.run_once`.
     may_refine: bool = field(default=True, kw_only=True)
+    layout_key: str = field(default="", kw_only=True)
     #: Only in this process: the scenario as it is loaded already, and the reporter with this task's position.
     loaded: Loaded | None = None
     progress: tuple[ProgressReporter, int] | None = None
@@ -152,6 +155,8 @@ def run_task(task: Task) -> Outcome:
     try:
         with trusting(task.spec.trust), staged_run(task.folder) as staged:
             loaded = _load_uncached(task.spec) if task.records_reads else task.loaded or _load(task.spec)
+            if task.layout_key and not task.records_reads:
+                loaded = replace(loaded, reuses_layout=True)
             if task.without_faults:
                 loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"faults": ()}))
             reporter, position = task.progress or (ProgressReporter(None, 1, loaded.scenario.duration / SECOND), 0)
@@ -203,6 +208,7 @@ class DocumentTask:
     file_name: str
     compute: Callable[[Loaded, Path, Callable[[str], None]], dict[str, Any]]
     notify: Callable[[str], None] | None = None
+    layout_key: str = field(default="", kw_only=True)
 
     def stored(self) -> dict[str, Any] | None:
         """See :class:`Job`."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 import itertools
 import json
 import os
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
@@ -30,6 +31,7 @@ from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.scenario.platform.layouts import compute_layout_key
 from feitian_sim.scenario.source.fragments import CONDITION, VARIANT
 from feitian_sim.scenario.source.in_memory import Origin
 from feitian_sim.scenario.source.overrides import index_overrides, key_path, split
@@ -178,8 +180,11 @@ class Study:
         for point, variant in self.variants.items():
             count = self.run_count if runs_of is None else runs_of.get(point, 0)
             spec, runs = ScenarioSpec.of(variant, count), self.folder_of(folder, point)
-            tasks += [Task(spec, run_folder(runs, run), point.label, run) for run in range(count)]
-        return tasks
+            for run in range(count):
+                layout_key = compute_layout_key(variant, run)
+                tasks.append(Task(spec, run_folder(runs, run), point.label, run, layout_key=layout_key))
+        sharing = Counter(task.layout_key for task in tasks)
+        return [task if sharing[task.layout_key] > 1 else replace(task, layout_key="") for task in tasks]
 
     def list_basis(self, folder: Path) -> tuple[Basis, ...]:
         """Return all runs of each point in the results folder ``folder``, as the basis of an answer."""

@@ -29,6 +29,7 @@ from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.risk import RiskSeries
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.damage import ContentsOfDisk, LatentDamage
+from feitian_sim.pangu.batched.table.full_layout import LossCounter
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.layout import Layout
 from feitian_sim.pangu.batched.table.state import DEAD, GONE, IDLE, PLACE_BITS, PLANNED, READABLE, SILENT, TableCounts
@@ -172,8 +173,7 @@ class BatchedCell:
         self._unreadable_chunks = 0
         self._was_blocked = False
         self._risk = RiskSeries(self._sim, self.table, self.scheduler)
-        #: Whether a disk was lost while some group could not lose another piece.
-        self.was_near_loss = False
+        self.losses = LossCounter(table, layout.full if layout.weight > 1 else None)
         #: Whether the masters have ever been without a majority, which the model ignores.
         self.had_no_quorum = False
         # Pieces that the master found missing, less those that came back with a dead server.
@@ -548,7 +548,7 @@ class BatchedCell:
     def _lose_disk(self, disk: int) -> None:
         groups = self.table.on_disk(disk)
         server = self.disks[disk].machine.index
-        self.was_near_loss |= bool(len(groups) and self.table.arrays.by_gone[self.table.scheme.fewest_fatal - 1 :].any())
+        self.losses.note_lost_disk(disk, has_copied=bool(self.scheduler.copies.lanes["pieces"].any()))
         self.scheduler.identify(groups)
         self.table.destroy(disk, groups)
         self._empty[disk] = True
@@ -590,12 +590,14 @@ class BatchedCell:
     def _emit_losses(self) -> None:
         counts = self.table.counts
         reported = self._reported
-        if counts.lost_chunks != reported.lost_chunks:
-            self._sim.emit(DataLost(counts.lost_chunks - reported.lost_chunks, counts.lost_bytes - reported.lost_bytes))
+        losses = self.losses
+        losses.update()
+        if losses.chunks != reported.lost_chunks:
+            self._sim.emit(DataLost(losses.chunks - reported.lost_chunks, losses.size_bytes - reported.lost_bytes))
         if counts.unavailable_groups != reported.unavailable_groups:
             self._sim.emit(Unavailable(counts.unavailable_groups))
-        reported.lost_chunks = counts.lost_chunks
-        reported.lost_bytes = counts.lost_bytes
+        reported.lost_chunks = losses.chunks
+        reported.lost_bytes = losses.size_bytes
         reported.unavailable_groups = counts.unavailable_groups
         if self._sim.facts.wants(Unserved) and (chunks := self.table.unreadable_chunks()) != self._unreadable_chunks:
             self._unreadable_chunks = chunks

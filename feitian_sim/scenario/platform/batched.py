@@ -22,7 +22,7 @@ from feitian_sim.faults.traces.replay import read_trace
 from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.utilization import Utilization
-from feitian_sim.kernel import SECOND, Fact, FactTables, ScenarioError, Simulation, no_collection
+from feitian_sim.kernel import SECOND, FactTables, ScenarioError, Simulation, no_collection
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import Tables
@@ -40,7 +40,7 @@ from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, find_fill_shortfalls, find_row_shortfalls
 from feitian_sim.pangu.batched.table import index_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.layout import Layout, laid_out, surveyed
+from feitian_sim.pangu.batched.table.layout import laid_out
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.batched.usage_monitor import UsageMonitor
 from feitian_sim.pangu.loads.batched.disk_latencies import DiskLatencies
@@ -57,6 +57,7 @@ from feitian_sim.scenario.components import create_replacements
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
 from feitian_sim.scenario.lint.plugin_limits import DURABILITY_KEYS, find_unassessed, find_unbatched
 from feitian_sim.scenario.load import Loaded
+from feitian_sim.scenario.platform.layouts import place_dataset, release_layout
 from feitian_sim.scenario.platform.warmup import find_busy_start_ns
 from feitian_sim.scenario.plugin_snapshot import PluginSnapshot
 from feitian_sim.scenario.plugins import blaming
@@ -64,8 +65,6 @@ from feitian_sim.scenario.roles import MASTER_ROLE, list_spares, roles
 
 #: Groups that are put on their disks in one step.
 _BLOCK = 1 << 18
-#: The policies that take part in placing the dataset.
-_LAYOUT_KEYS = ("pangu.placement", "pangu.rebalance", "pangu.redundancy")
 
 #: Its arrays hold times as 64-bit nanoseconds, which overflow after 292 years.
 _MAX_YEARS = 250
@@ -116,20 +115,6 @@ class Outcome:
         return sum(chunks for _, chunks, _ in self.losses)
 
 
-@dataclass(frozen=True, slots=True)
-class _Shared:
-    """The layout and survey of a scenario with ``pangu.share_layout``, placed without the ``absent`` machines."""
-
-    loaded: Loaded
-    absent: tuple[str, ...]
-    layout: Layout
-    survey: tuple[Fact, ...]
-
-
-#: At most one entry, since a layout takes gigabytes. It only saves time: a run gives the same result without it.
-_kept: list[_Shared] = []
-
-
 class BatchedRuns:
     """Runs a scenario repeatedly in Pangu's batched model, reusing the data layout of run ``run``.
 
@@ -160,7 +145,6 @@ class BatchedRuns:
         is_observed = datacenter is not None
         if not is_observed and (problems := list(find_unassessed(scenario, loaded.policies))):
             raise ScenarioProblems(problems)
-        is_shared = is_observed and scenario.shares_layout
         check_memory(scenario, tables, is_assessed=is_assessed)
         # A bad trace is rejected before minutes are spent on the dataset.
         for fault in scenario.faults:
@@ -193,37 +177,15 @@ class BatchedRuns:
             chosen = self._own("pangu.placement") or placement_from(config.placement)
             servers = ClusterView.of(self.datacenter.machines)
             policy = self.rebalancer.placement(with_spread(chosen, config, servers, config.scheme))
-
-            def placed(streams: Simulation) -> tuple[Layout, tuple[Fact, ...]]:
-                _kept.clear()
-                weight = choose_weight(config, scenario.cluster, is_assessed=is_assessed)
-                if is_observed and config.survey is not None and weight > 1:
-                    own = Simulation(streams.seed, streams.run_number)
-                    facts = surveyed(
-                        own, laid_out(own, self.datacenter, deepcopy(policy), config), scenario.cluster, config, self.rebalancer
-                    )
-                    return laid_out(streams, self.datacenter, policy, config, weight), facts
-                layout = laid_out(streams, self.datacenter, policy, config, weight)
-                return layout, surveyed(streams, layout, scenario.cluster, config, self.rebalancer) if is_observed else ()
-
-            self.layout, self._survey = self._shared(sim.run_number, placed) if is_shared else placed(sim)
+            weight = choose_weight(config, scenario.cluster, is_assessed=is_assessed)
+            if is_observed:
+                self.layout, self._survey = place_dataset(loaded, self.datacenter, policy, self.rebalancer, weight)
+            else:
+                release_layout()
+                self.layout = laid_out(sim, self.datacenter, policy, config, weight)
+                self._survey = ()
         # The layout holds objects of the users' classes, so each run on it starts from their present state.
         self._plugin_state = PluginSnapshot(part.own.made for part in loaded.policies)
-
-    def _shared(
-        self, run: int, placed: Callable[[Simulation], tuple[Layout, tuple[Fact, ...]]]
-    ) -> tuple[Layout, tuple[Fact, ...]]:
-        """Return the layout and survey that the random streams of run 0 give, and keep them for the later runs."""
-        loaded = self._loaded
-        absent = tuple(self.planned.absent)
-        if not any(kept.loaded.scenario is loaded.scenario and kept.absent == absent for kept in _kept):
-            layout, survey = placed(Simulation(loaded.scenario.seed, 0))
-            # Placing may change the state of a user's class, which each run loads afresh.
-            if loaded.scenario.runs == 1 or any(part.key in _LAYOUT_KEYS for part in loaded.policies):
-                return layout, survey
-            _kept.append(_Shared(loaded, absent, layout, survey))
-        kept = _kept[0] if run + 1 < loaded.scenario.runs else _kept.pop()
-        return kept.layout.copy(), kept.survey
 
     def _own(self, key: str) -> Any:
         return next((part.create() for part in self._loaded.policies if part.key == key), None)
@@ -285,12 +247,18 @@ class BatchedRuns:
                 "a majority of Pangu's masters was down, cut off or without its log, which stops repairs and lookups; "
                 "the batched model's master is always available. Use pangu.model: explicit, or raise pangu.masters",
             )
-        if len(cell.table.arrays.weights) and cell.was_near_loss:
+        if cell.losses.is_uncertain:
             yield create_warning(
                 "weighted-loss",
                 "a disk was lost while some chunks could not lose another piece, and the rows of the table are weighted: "
                 "a small loss can be missed, and one that is seen can be too large. Use `feitian durability`, or raise "
                 "pangu.max_pieces",
+            )
+        elif cell.losses.contradicts_rows:
+            yield create_warning(
+                "weighted-loss",
+                "the loss is counted over every chunk, but repairs and requests run on weighted rows, and only one of "
+                "the two has lost data: raise pangu.max_pieces before you rely on the time at risk or on failed requests",
             )
         if cell.jobs is None or cell.files is None:
             return

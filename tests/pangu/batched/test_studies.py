@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections import Counter
+from dataclasses import replace
 from itertools import combinations
 from pathlib import Path
 from typing import Any
@@ -12,13 +13,13 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.compare.comparison import Comparison
-from feitian_sim.experiments.runs.executors import next_task
+from feitian_sim.experiments.runs.executors import InProcessEngine, next_task
 from feitian_sim.experiments.studies.study import study_of
 from feitian_sim.pangu.redundancy.reed_solomon import Punctured
 from feitian_sim.pangu.survey.domain_losses import domain_losses
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.platform import batched
+from feitian_sim.scenario.platform import layouts as placing
 from feitian_sim.scenario.platform.wiring import build
 from tests.support.studies import compare
 
@@ -46,19 +47,44 @@ def surveyed(scenario: Loaded, run: int = 0) -> list[dict[str, list[Any]]]:
 @pytest.fixture
 def layouts(monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """The runs whose random streams have placed a dataset."""
-    runs, laid_out = [], batched.laid_out
-    monkeypatch.setattr(batched, "laid_out", lambda sim, *more: runs.append(sim.run_number) or laid_out(sim, *more))
+    placing.release_layout()
+    runs, laid_out = [], placing.laid_out
+    monkeypatch.setattr(placing, "laid_out", lambda sim, *more: runs.append(sim.run_number) or laid_out(sim, *more))
     return runs
+
+
+def draw_cluster(random: np.random.Generator) -> dict[str, Any]:
+    """Return two kinds of machines, with different numbers and sizes of disks."""
+    kinds = []
+    for name in ("old", "new"):
+        machine = {"disks": int(random.integers(2, 5)), "disk": {"capacity": f"{random.integers(20, 40)}GB"}}
+        kinds.append({"name": name, "racks": 4, "machine": machine})
+    return {"racks": 8, "machines_per_rack": int(random.integers(2, 4)), "machines": kinds}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "pangu", [{"placement": "hdfs"}, {"placement": "crush"}, {"placement": "rack-spread", "redundancy": "rs-4-2"}]
+    ("seed", "placement", "redundancy"),
+    [(1, "hdfs", "replicas-3"), (2, "crush", "replicas-3"), (3, "rack-spread", "rs-4-2"), (4, "random", "lrc-4-2-1")],
 )
-def test_both_models_give_the_same_survey(pangu):
-    found = surveyed(loaded(pangu))
-    assert found[0]["chunks"] == [1400]
-    assert found == surveyed(loaded({**pangu, "model": "explicit"}))
+def test_both_models_and_weighted_rows_give_the_same_survey_and_loss(seed, placement, redundancy):
+    random = np.random.default_rng(seed)
+    policy = {"kind": "crush", "groups": 64} if placement == "crush" else placement
+    pangu = {"placement": policy, "redundancy": redundancy, "survey": {"bursts": [4]}}
+    burst = {"kind": "machine-loss", "at": "1s", "target": {**LOSS["target"], "mode": "fixed", "value": 9}}
+    more = {"seed": seed, "cluster": draw_cluster(random), "faults": [burst], "duration": "2s", "sample_every": "1s"}
+    expected = surveyed(loaded({**pangu, "model": "explicit"}, **more))
+    assert expected[0]["chunks"] == [1400]
+    single = build(loaded(pangu, **more)).run()
+    weighted = build(loaded({**pangu, "max_pieces": int(random.integers(400, 1000))}, **more)).run()
+    assert weighted.metrics["pangu.row_weight_count"] > 1
+    for result in (single, weighted):
+        for kind, columns in zip(SURVEYS, expected, strict=True):
+            assert {name: result.tables.column(kind, name).tolist() for name in columns if "time" not in name} == {
+                name: values for name, values in columns.items() if "time" not in name
+            }
+    for metric in ("pangu.chunks_lost", "pangu.data_lost_bytes"):
+        assert weighted.metrics[metric] == single.metrics[metric] > 0
 
 
 def test_merging_equal_rows_of_domains_keeps_the_counts_of_losses():
@@ -77,7 +103,7 @@ def test_a_shared_layout_is_built_once_and_no_digest_depends_on_the_order_of_run
         return {run: build(scenario, run).run().digest for run in runs}
 
     in_order = digests(0, 1, 2)
-    assert (layouts, batched._kept) == ([0], [])
+    assert (layouts, placing._kept) == ([0], {})
     assert len(set(in_order.values())) == 3
     assert digests(1, 0, 2) == digests(2, 1) | digests(0) == in_order
     own = digests(0, 1, shares=False)
@@ -114,8 +140,23 @@ def test_a_process_keeps_to_the_variant_whose_layout_it_has(tmp_path, shares, ex
     for slot in (0, 1) * 3:
         order.append(next_task(tasks, waiting, last, slot))
         waiting.remove(order[-1])
-        last[slot] = tasks[order[-1]].spec.run_hash
+        last[slot] = tasks[order[-1]].layout_key
     assert order == expected
+
+
+@pytest.mark.slow
+def test_the_incidents_of_a_policy_share_its_layout_and_have_the_digests_of_single_runs(tmp_path, layouts):
+    path = tmp_path / "t.yaml"
+    sweep = {"faults": [[LOSS], [{**LOSS, "kind": "disk-fail"}]], "pangu.placement": ["hdfs", "copyset"]}
+    path.write_text(text({"max_pieces": 1400, "survey": {"bursts": [3]}}, runs=2, sweep=sweep))
+    study = study_of("sweep", path, (), {}, None, None, ())
+    tasks = dict(enumerate(replace(task, may_refine=False) for task in study.tasks(tmp_path)))
+    records = dict(InProcessEngine().outcomes(tasks))
+    # For each policy and run: every chunk for the survey, and then the weighted rows.
+    assert (layouts, placing._kept) == ([0, 0, 1, 1] * 2, {})
+    for number in (5, 6):
+        alone = replace(tasks[number], layout_key="", folder=tasks[number].folder.with_name("alone")).execute()
+        assert (alone.digest, alone.metrics) == (records[number].digest, records[number].metrics)
 
 
 def reads(rate: str) -> list[dict[str, Any]]:

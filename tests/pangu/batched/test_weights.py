@@ -79,13 +79,6 @@ def test_placement_groups_get_equal_shares_of_at_least_four_rows():
 
 
 @pytest.mark.slow
-def test_a_survey_counts_every_chunk():
-    result = run({"survey": {"bursts": [3]}}, duration="1m")
-    assert "pangu.row_weight_count" not in result.metrics
-    assert "a survey needs every chunk" in " ".join(map(str, result.warnings))
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize(("machines", "warns"), [(1, False), (30, True)])
 def test_a_run_says_that_it_is_weighted_and_warns_near_a_loss(machines: int, warns: bool):
     result = run({}, {"kind": "machine-loss", "at": "1m", "target": {**ALL, "mode": "fixed", "value": machines}})

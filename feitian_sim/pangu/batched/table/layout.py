@@ -16,6 +16,7 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import Fact, ScenarioError, SimulatedError, Simulation, Stream
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.table import index_loops
+from feitian_sim.pangu.batched.table.full_layout import FullLayout
 from feitian_sim.pangu.batched.table.group_table import MAX_GROUPS, GroupTable
 from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, fit_to_groups
 from feitian_sim.pangu.config import DatasetConfig, PanguConfig
@@ -47,6 +48,8 @@ class Layout:
     file_stream: Stream
     #: The real chunks or stripes for which each row stands (:mod:`.weights`). ``files`` and ``chunks`` are real counts.
     weight: int = 1
+    #: Every chunk, as a survey has placed it apart from the table; None if none has.
+    full: FullLayout | None = None
 
     def file_sizes(self, config: PanguConfig) -> Ints:
         """Draw the sizes of the table's files again, in bytes: int64[files / weight]."""
