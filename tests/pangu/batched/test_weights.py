@@ -71,6 +71,16 @@ def test_every_real_chunk_is_accounted_for_under_mixed_faults(redundancy: str):
     assert metrics["pangu.row_weight_count"] > 20
 
 
+def test_movable_rows_are_the_whole_ones_of_a_server_despite_stale_index_entries():
+    table = BatchedRuns(loaded(WEIGHTED, cluster=HUNDRED)).layout.table
+    for disk in range(0, 40, 3):
+        table.destroy(disk, table.on_disk(disk)[:: 1 + disk % 4].copy())
+    servers = table.arrays.server_of[table.arrays.disks]
+    for server in range(20):
+        expected = np.flatnonzero((servers == server).any(axis=1) & (servers >= 0).all(axis=1))
+        assert table.list_movable(server).tolist() == expected.tolist()
+
+
 def test_placement_groups_get_equal_shares_of_at_least_four_rows():
     pangu = {**WEIGHTED, "placement": {"kind": "crush", "groups": 1000}}
     layout = BatchedRuns(loaded(pangu, cluster=HUNDRED)).layout

@@ -22,7 +22,7 @@ from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, REPAIR, RESPR
 from feitian_sim.pangu.batched.copies.targets import Targets, can_take
 from feitian_sim.pangu.batched.table import table_loops
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.state import DEAD, IDLE, PLACE_BITS, PLANNED
+from feitian_sim.pangu.batched.table.state import IDLE, PLACE_BITS, PLANNED
 from feitian_sim.pangu.config import DrainConfig
 from feitian_sim.pangu.master.membership import Action, Roster
 from feitian_sim.pangu.move_facts import DrainBlocked, DrainStarted, Misplaced, ServerDrained
@@ -240,8 +240,6 @@ class Balancing(_Lane):
         self._due_ns = 0
         # Bytes of the longest piece of each row, as of the last plan.
         self._lengths = np.zeros(0, dtype=np.int64)
-        # By server that has been a source since the cluster was last balanced: the groups that it held then.
-        self._held: dict[int, Numbers] = {}
         scheduler.feeds[BALANCE] = self._feed
         scheduler.before_run.append(self._watch)
         self.wake()
@@ -300,8 +298,6 @@ class Balancing(_Lane):
         scheduler.interrupt()
         moves, planned = self._planner.plan(self._situation(), scheduler.lanes[BALANCE].active)
         self._sim.emit(planned)
-        if planned.state == "balanced":
-            self._held = {}
         if moves or scheduler.running_count:
             self.wake()
         # The targets take turns, so that the first moves of a batch do not all wait for the same server.
@@ -326,15 +322,6 @@ class Balancing(_Lane):
             fits &= after <= before
         self._start(moves[fits, 0], targets[fits], found[fits, 2])
 
-    def _find_held(self, server: int) -> Numbers:
-        """Return ``table.on_server``. A source only loses groups, so its index is seldom read again."""
-        table = self._table.arrays
-        groups = self._held.get(server, np.zeros(0, dtype=np.int32))
-        is_here = table.server_of[table.disks[groups]] == server
-        is_complete = np.count_nonzero(is_here) == table.held_rows[self._table.disks_of(server)].sum()
-        self._held[server] = groups[is_here.any(axis=1)] if is_complete else self._table.on_server(server)
-        return self._held[server]
-
     def _situation(self) -> Situation:
         table = self._table.arrays
         self._scheduler.refresh_view()
@@ -351,17 +338,11 @@ class Balancing(_Lane):
         np.subtract.at(ahead.used_bytes, sources, sizes)
         np.add.at(ahead.used_bytes, targets, sizes)
 
-        def movable(server: int) -> Ints:
-            groups = self._find_held(server).astype(np.int64)
-            is_whole = (table.disk_states[table.disks[groups]] < DEAD).all(axis=1)
-            found: Ints = groups[is_whole & (table.states[groups] & PLACE_BITS == IDLE)]
-            return found
-
         return Situation(
             view=ahead,
             policy=self._policy,
             lengths=self._lengths,
-            chunks_on=cache(movable),
+            chunks_on=cache(self._table.list_movable),
             holders=lambda group: tuple(server for server in table.server_of[table.disks[group]].tolist() if server >= 0),
             moves=tuple(map(Move, groups.tolist(), sources.tolist(), targets.tolist(), sizes.tolist())),
             degraded=self._count_degraded(),

@@ -15,10 +15,12 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.compiled import compiled
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
 from feitian_sim.pangu.batched.table import index_loops, table_loops
-from feitian_sim.pangu.batched.table.pieces import round_to_units
+from feitian_sim.pangu.batched.table.pieces import group_width, round_to_units
 from feitian_sim.pangu.batched.table.state import (
+    DEAD,
     GONE,
     IDLE,
     PAGE,
@@ -261,6 +263,20 @@ class GroupTable:
         """
         return np.sort(np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_disk, self.disks_of(server))]))
 
+    def list_movable(self, server: int) -> Ints:
+        """Return those of :meth:`on_server` that have all their pieces and no pending copy."""
+        table = self.arrays
+        parts = [np.zeros(0, dtype=np.int32)]
+        for disk in self.disks_of(server):
+            if table.entries[disk] > 2 * table.held_rows[disk]:
+                parts.append(self.on_disk(disk))
+            elif table.entries[disk]:
+                # Skipping the entries of pieces that have left is faster than compacting the index after each move.
+                parts.append(np.empty(table.entries[disk], dtype=np.int32))
+                index_loops.read_index(table, disk, parts[-1])
+        groups = np.sort(np.concatenate(parts))
+        return groups[: _keep_movable(table, server, groups)].astype(np.int64)
+
     def tidy(self) -> None:
         """Compact the per-disk index by removing entries for data that has left the disk."""
         for disk in np.flatnonzero(self.arrays.entries != self.arrays.held_rows).tolist():
@@ -377,6 +393,24 @@ class GroupTable:
     def recount(self) -> Recount:
         """Recompute the loss totals by a full table scan, independently of the index and running counters."""
         return Recount(*map(int, table_loops.recount(self.arrays)))
+
+
+@compiled(lambda table, _server, groups: len(groups) * group_width(table))
+def _keep_movable(table: Table, server: int, groups: Numbers) -> int:
+    """Move the sorted ``groups`` that are whole, idle and on ``server`` to the front, each once; return how many."""
+    count = 0
+    for group in groups:
+        is_here = False
+        is_whole = True
+        for piece in range(group_width(table)):
+            disk = table.disks[group, piece]
+            is_here |= table.server_of[disk] == server
+            is_whole &= table.disk_states[disk] < DEAD
+        is_repeated = count > 0 and groups[count - 1] == group
+        if is_here and is_whole and not is_repeated and table.states[group] & PLACE_BITS == IDLE:
+            groups[count] = group
+            count += 1
+    return count
 
 
 def _pages(pieces: int, disks: int) -> int:
