@@ -19,11 +19,14 @@ from feitian_sim.experiments.studies.study import INCIDENT, Axes, Incident, Poin
 from feitian_sim.hardware.config import AddedMachines
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.pangu.batched.shortfalls import count_incident_pieces
+from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.pangu.throttle import ThrottleConfig
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
+from feitian_sim.scenario.lint.expected_repairs import piece_count
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.fragments import CONDITION, WITHOUT_AXES
@@ -56,8 +59,10 @@ def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> S
     reasons = {}
     for point, variant in study.variants.items():
         assert point.incident is not None
+        # The report shows the survey of the first incident. The losses share one, but growth would need its own.
+        is_surveyed = point.incident is not Incident.GROWTH or point.incident is incidents[0]
         try:
-            variants[point] = _derive(variant, point.incident)
+            variants[point] = _derive(variant, point.incident, is_surveyed=is_surveyed)
         except ScenarioProblems as error:
             # A misspelled name or option is a mistake to correct, not a property of the policy.
             if any(variant.create_policy(key) is None for key in ("pangu.placement", "pangu.rebalance")):
@@ -99,7 +104,7 @@ def _list_axes(written: Loaded, given: Axes) -> Axes:
     return axes | {CONDITION: names} if names else axes
 
 
-def _derive(variant: Loaded, incident: Incident) -> Loaded:
+def _derive(variant: Loaded, incident: Incident, *, is_surveyed: bool) -> Loaded:
     scenario = variant.scenario
     if scenario.pangu is None or scenario.pangu.dataset is None:
         raise ScenarioError(f"{variant.path}: the standard incidents need stored data: {scenario.dataset_remedy}")
@@ -111,7 +116,8 @@ def _derive(variant: Loaded, incident: Incident) -> Loaded:
         "warmup_rule=given",
         "baseline=false",
         "pangu.model=batched",
-        "pangu.survey={}",
+        "pangu.survey={}" if is_surveyed else "pangu.survey=null",
+        *_list_table_settings(scenario, incident),
         "faults=[]",
         "operations=[]",
         format_replacement("load", _list_steady_loads(variant, scenario.pangu.dataset.bytes)),
@@ -121,6 +127,20 @@ def _derive(variant: Loaded, incident: Incident) -> Loaded:
     else:
         settings.append(format_replacement("faults", [create_loss(scenario.cluster, incident)]))
     return reload(variant, *settings)
+
+
+def _list_table_settings(scenario: Scenario, incident: Incident) -> list[str]:
+    """Return the override for a table with only the rows that the incident needs. The default table suits any run."""
+    pangu = scenario.pangu
+    cluster = scenario.cluster
+    assert pangu is not None
+    unit_counts = {Incident.DISK: cluster.disk_count, Incident.MACHINE: cluster.server_count}
+    pieces = count_incident_pieces(pangu, cluster, units=unit_counts.get(incident, len(cluster.rack_names)))
+    # Rounded down, so that the table has at least these pieces.
+    weight = piece_count(scenario) // pieces
+    if pangu.max_pieces or weight <= choose_weight(pangu, cluster):
+        return []
+    return [f"pangu.max_pieces={-(-piece_count(scenario) // weight)}"]
 
 
 def _list_other_systems(scenario: Scenario) -> list[str]:

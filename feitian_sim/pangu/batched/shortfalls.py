@@ -12,7 +12,7 @@ from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, REPAIR, Lane
 from feitian_sim.pangu.batched.table.layout import Layout
-from feitian_sim.pangu.batched.table.weights import choose_weight
+from feitian_sim.pangu.batched.table.weights import ROWS_PER_DISK, choose_weight, count_repair_rows
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import chunk_count
 
@@ -77,6 +77,19 @@ def find_fill_shortfalls(layout: Layout) -> Iterator[Shortfall]:
     if 2 * fill_ratio / math.sqrt(rows) > _MAX_FILL_ERROR_RATIO:
         reason = f"a server holds only {rows:,} weighted rows of the table, so that chance fills the servers unevenly"
         yield Shortfall(key=MAX_PIECES, reason=reason, metrics=FILL_METRICS)
+
+
+def count_incident_pieces(config: PanguConfig, cluster: ClusterConfig, units: int) -> int:
+    """Return the ``pangu.max_pieces`` that supports the metrics of a run that copies the data of one of ``units`` parts.
+
+    Its rows fill the copy slots often enough, and even full servers have no shortfall of fill.
+    """
+    rows_per_server = math.ceil((2 / _MAX_FILL_ERROR_RATIO) ** 2)
+    return max(
+        count_repair_rows(config, cluster) * units,
+        rows_per_server * cluster.server_count,
+        ROWS_PER_DISK * cluster.disk_count,
+    )
 
 
 def choose_refined_size(key: str, config: PanguConfig, cluster: ClusterConfig) -> int | None:
