@@ -61,7 +61,9 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     runs = scenario.runs + (1 if scenario.baseline else 0)
     chunks = chunk_count(scenario.pangu) if scenario.pangu else 0
     weight = choose_weight(scenario.pangu, scenario.cluster) if scenario.pangu and scenario.is_batched else 1
-    kept_ratio = min(1.0, pilot_s * _PILOT_CHUNKS_PER_S * weight / max(chunks, 1))
+    # A survey places every chunk.
+    placed_weight = 1 if scenario.pangu and scenario.pangu.survey else weight
+    kept_ratio = min(1.0, pilot_s * _PILOT_CHUNKS_PER_S * placed_weight / max(chunks, 1))
     small = _with_less_data(loaded, kept_ratio, weight)
     before_bytes = resident_bytes()
     pilot = pilot_run(small, pilot_s, build_twice=runs > 1)
@@ -71,7 +73,7 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     run_s += max(0.0, repairs - covered_repairs) * (
         _PER_BATCHED_REPAIR_S / weight if scenario.is_batched else PER_REPAIR_S
     )
-    build_s = pilot.build_s + (1 - kept_ratio) * piece_count(scenario) / weight * PER_PLACEMENT_S
+    build_s = pilot.build_s + (1 - kept_ratio) * piece_count(scenario) / placed_weight * PER_PLACEMENT_S
     if scenario.is_batched and kept_ratio < 1:
         memory_bytes = batched_bytes(scenario, tables_of_run(scenario))
     else:
