@@ -136,6 +136,12 @@ class ComparisonResults(_Plotted):
         """Rows, one per metric and variant: value, interval, difference to the baseline and its interval."""
         return pd.read_csv(StringIO(self._files.text("comparison.csv")))
 
+    @cached_property
+    def overview(self) -> pd.DataFrame:
+        """The main table, by ``section`` and ``metric``: ``label``, base ``unit``, each variant's mean, ``note``."""
+        table = pd.read_csv(StringIO(self._files.text("overview.csv")), dtype={"section": str, "unit": str, "note": str})
+        return table.fillna({"section": "", "unit": "", "note": ""}).set_index(["section", "metric"])
+
     def values(self, metric: str) -> dict[str, float]:
         """A metric by variant: its mean over runs. Raises KeyError for a metric that no run has."""
         row = next((row for row in self.document["metrics"] if row["name"] == metric), None)

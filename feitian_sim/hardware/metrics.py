@@ -239,6 +239,7 @@ METRICS: tuple[Metric, ...] = (
         label="uplink traffic, up plus down",
         category="total",
         better="lower",
+        grows_with_work=True,
         headline=True,
     ),
     Metric(
@@ -251,6 +252,7 @@ METRICS: tuple[Metric, ...] = (
         label="traffic between zones",
         category="total",
         better="lower",
+        grows_with_work=True,
         headline=True,
     ),
     Metric(
@@ -261,6 +263,7 @@ METRICS: tuple[Metric, ...] = (
         label="cost of traffic between zones",
         category="total",
         better="lower",
+        grows_with_work=True,
         headline=True,
     ),
     Metric(
@@ -289,6 +292,7 @@ METRICS: tuple[Metric, ...] = (
         label="cluster energy",
         category="total",
         better="lower",
+        grows_with_work=True,
     ),
     Metric(
         "hardware.disk_use_ratio",

@@ -569,6 +569,8 @@ class Metric:
     headline: bool | tuple[str, ...] = False
     #: The major concern that it measures, if any. The category ``loss`` implies ``data loss``.
     concern: Concern | None = None
+    #: Whether it grows with the work that loads get done. A comparison then allows for a higher throughput.
+    grows_with_work: bool = False
     #: Whether it is a maximum or percentile of periodic samples, and so depends on ``sample_every``.
     sampled: bool = False
     #: Whether ``compute`` returns many values, which are then shown as statistics.

@@ -17,7 +17,8 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import NullFormatter
 
-from feitian_sim.kernel import EnvironmentFailure
+from feitian_sim.experiments.studies.study import Incident, Point, is_condition_axis
+from feitian_sim.kernel import EnvironmentFailure, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, scale_of
@@ -32,12 +33,13 @@ from feitian_sim.report.style import (
     DOTTED,
     PAGE_IN,
     SOLID,
+    VARIANTS,
     SeriesStyle,
     paper_style,
     variant_style,
 )
 from feitian_sim.report.timeline import draw_timeline
-from feitian_sim.report.variants import Variants
+from feitian_sim.report.variants import SweepAxis, Variants
 
 Part = Mapping[str, Any]
 _PANELS = 4
@@ -51,7 +53,13 @@ _ONLINE = ("append", "block-read", "block-write")
 
 
 class Compared(Variants):
-    """A comparison's results folder, read to draw figures. Raises EnvironmentFailure for any other folder."""
+    """A comparison's results folder, read to draw figures. Raises EnvironmentFailure for any other folder.
+
+    If the comparison has conditions, its variants are those under one of them, so that no figure mixes two.
+    """
+
+    #: None for the default of :attr:`condition`.
+    chosen_condition: str | None = None
 
     @cached_property
     def document(self) -> Mapping[str, Any]:
@@ -65,18 +73,90 @@ class Compared(Variants):
             raise EnvironmentFailure(f"{self.folder} was written by an older version: run the comparison again")
         return document
 
+    @cached_property
+    def conditions(self) -> dict[str, Part]:
+        """The conditions by name; empty for a sweep."""
+        path = self.folder / "comparison.json"
+        return {entry["name"]: entry for entry in self.document.get("conditions", ())} if path.is_file() else {}
+
+    @property
+    def condition(self) -> str:
+        """The chosen condition; by default the loss of a machine, or else the first. Empty without conditions."""
+        if not self.conditions:
+            return ""
+        points = sorted(self.list_chosen(), key=lambda point: point.incident is not Incident.MACHINE)
+        return self.chosen_condition or (points or self.points)[0].condition
+
+    def choose_condition(self, name: str | None) -> None:
+        """Choose a condition by its name or its standard incident. Raises ScenarioError for an unknown one."""
+        if name is not None and name not in self.conditions:
+            name = next((point.condition for point in self.points if point.incident == name), name)
+            if name not in self.conditions:
+                raise ScenarioError(
+                    f"there is no condition {name!r} (conditions: {'; '.join(self.conditions) or 'none'})"
+                )
+        self.chosen_condition = name
+
+    def list_chosen(self) -> list[Point]:
+        """Return the finished points of the chosen variants, under all conditions. Raises ScenarioError."""
+        variants = dict.fromkeys(point.variant for point in self.points)
+        if unknown := [name for name in self.chosen if name not in variants]:
+            raise ScenarioError(f"there is no variant {unknown[0]!r} (variants: {'; '.join(variants)})")
+        finished = [point for point in self.points if self.document["run_counts"].get(point.label)]
+        return [point for point in finished if point.variant in (self.chosen or variants)]
+
+    @property
+    def shown(self) -> list[Point]:
+        """The chosen variants that have a finished run. Raises ScenarioError for an unknown one."""
+        if not (condition := self.condition):
+            return super().shown
+        return [point for point in self.list_chosen() if point.condition == condition]
+
+    @property
+    def axes(self) -> dict[str, SweepAxis]:
+        """The keys in which the variants differ."""
+        return {key: axis for key, axis in super().axes.items() if not (self.conditions and is_condition_axis(key))}
+
+    def format_values(self, point: Point, without: str = "") -> str:
+        """Return a variant's values for a legend, except that of the key ``without``."""
+        text = super().format_values(point, without)
+        return text if without else text or point.variant
+
+    def get_style(self, point: Point) -> SeriesStyle:
+        """Return the line of a variant, which is the same under all conditions."""
+        if not self.conditions:
+            return super().get_style(point)
+        variants = list(self.conditions[point.condition]["labels"])
+        return variant_style(
+            (self.chosen if self.chosen and len(variants) > len(VARIANTS) else variants).index(point.variant)
+        )
+
     @property
     def labels(self) -> tuple[str, ...]:
         """The labels of the variants, in order."""
-        return tuple(self.document["variants"])
+        return tuple(point.label for point in self.shown) if self.conditions else tuple(self.document["variants"])
+
+    @cached_property
+    def _points_by_label(self) -> dict[str, Point]:
+        labels = self.document["variants"]
+        # Earlier versions labelled some values differently.
+        if len(labels) == len(self.points):
+            return dict(zip(labels, self.points, strict=True))
+        return {point.label: point for point in self.points}
 
     def style_of(self, label: str) -> SeriesStyle:
         """Colour, dashes and marker of a variant, the same in every figure."""
-        return variant_style(self.labels.index(label))
+        return (
+            self.get_style(self._points_by_label[label]) if self.conditions else variant_style(self.labels.index(label))
+        )
 
     def legend_of(self, label: str) -> str:
         """The text of a variant in a legend."""
-        return self.format_values(self.points[self.labels.index(label)])
+        return self.format_values(self._points_by_label[label])
+
+    def read_tables(self, point: Point) -> tuple[Tables, ...]:
+        """Open the facts of a point's finished runs."""
+        return _Variant(self.folder, point.folder).runs
 
     def row(self, metric: str) -> Mapping[str, Any] | None:
         """Return a metric's row of the comparison, or None if no run measured the metric."""
@@ -86,8 +166,9 @@ class Compared(Variants):
         """Return a metric's mean and interval limits by variant. A missing upper limit is set to the mean."""
         row = self.row(metric)
         found = {}
+        labels = self.labels if self.conditions else None
         for label, cell in (row or {"variants": {}})["variants"].items():
-            if cell["value"] is not None:
+            if cell["value"] is not None and (labels is None or label in labels):
                 low, high = cell["interval"] or (cell["value"], cell["value"])
                 found[label] = (cell["value"], low, cell["value"] if high is None else high)
         return found
@@ -99,7 +180,7 @@ class Compared(Variants):
 
     def variant(self, label: str) -> RunData:
         """The runs of a variant, treated as a separate experiment."""
-        return _Variant(self.folder, self.points[self.labels.index(label)].folder)
+        return _Variant(self.folder, self._points_by_label[label].folder)
 
     def facts(self, label: str, kind: str) -> list[Mapping[str, Any]]:
         """Return the columns of the facts of ``kind``, for each run of a variant that recorded such facts."""

@@ -11,7 +11,7 @@ from feitian_sim.experiments.kinds import kind_of
 from feitian_sim.experiments.results.reader import StudyFolder
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.shortfall import find_shortfall, format_remedy
-from feitian_sim.report import comparison, overlays, scaling, sweep_figure
+from feitian_sim.report import comparison, condition_figures, overlays, scaling, sweep_figure
 from feitian_sim.report.figure_builder import Drawing, Layout, Omitted, draw_named
 from feitian_sim.report.gallery import Gallery
 from feitian_sim.report.plots import Plotter, as_list
@@ -51,7 +51,20 @@ _METRICS: _Figures = {
     "scaling": lambda variants, layout: scaling.draw(variants.folder, layout.width_in or COLUMN_IN),
     "sweep": sweep_figure.draw,
 }
-_MAIN_FIGURE = "recovery"
+#: These come first, and show all conditions.
+_MAIN_FIGURES = ("recovery", "disk-fill")
+
+
+def _draw_recovery(compared: comparison.Compared, layout: Layout) -> Drawing | Omitted:
+    return (condition_figures.draw_recovery if compared.conditions else OVERLAYS["recovery"])(compared, layout)
+
+
+def _name_condition(drawing: Drawing, compared: comparison.Compared) -> Drawing:
+    if compared.conditions and drawing.name not in _MAIN_FIGURES:
+        drawing.title += f" ({compared.condition})"
+    return drawing
+
+
 #: The figures of each kind of study, in the order in which they follow the main one.
 FIGURES: Mapping[str, _Figures] = {
     "find": _METRICS,
@@ -61,6 +74,8 @@ FIGURES: Mapping[str, _Figures] = {
         "detection": comparison.detection_of_variants,
         "burst-curves": comparison.burst_curves,
         **OVERLAYS,
+        "recovery": _draw_recovery,
+        "disk-fill": condition_figures.draw_disk_fill,
         "latency-curves": _showing(comparison.latency_curves, *LATENCIES),
     },
 }
@@ -69,10 +84,10 @@ FIGURES: Mapping[str, _Figures] = {
 def draw_study(kind: str, folder: Path, width_in: float | None = None) -> Gallery:
     """Draw every figure of a kind of study that has data."""
     variants = comparison.Compared(folder)
-    names = sorted(FIGURES[kind], key=lambda name: name != _MAIN_FIGURE)
+    names = sorted(FIGURES[kind], key=lambda name: name not in _MAIN_FIGURES)
     drawn = {name: FIGURES[kind][name](variants, Layout(width_in)) for name in names}
     return Gallery(
-        tuple(figure for figure in drawn.values() if isinstance(figure, Drawing)),
+        tuple(_name_condition(figure, variants) for figure in drawn.values() if isinstance(figure, Drawing)),
         {name: figure.reason for name, figure in drawn.items() if isinstance(figure, Omitted)},
     )
 
@@ -85,13 +100,19 @@ class StudyPlots(Plotter):
         self._variants = comparison.Compared(folder)
 
     def _draw(
-        self, name: str, layout: Layout, variants: Sequence[str] = (), names: Mapping[str, str] | None = None
+        self,
+        name: str,
+        layout: Layout,
+        variants: Sequence[str] = (),
+        names: Mapping[str, str] | None = None,
+        condition: str | None = None,
     ) -> Drawing:
-        if variants and name in self._figures and name not in OVERLAYS:
+        if variants and name in self._figures and name not in (*OVERLAYS, *_MAIN_FIGURES):
             raise ScenarioError(f"{name!r} shows all variants; these figures take a choice: {', '.join(OVERLAYS)}")
         self._variants.chosen = as_list(variants)
         self._variants.set_names(names or {})
-        return draw_named(self._figures, name, self._variants, layout)
+        self._variants.choose_condition(condition)
+        return _name_condition(draw_named(self._figures, name, self._variants, layout), self._variants)
 
 
 def no_figure_reason(folder: Path) -> str:

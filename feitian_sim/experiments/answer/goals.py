@@ -35,6 +35,7 @@ class Goal:
     concern: Concern | None = None
     #: Whether it is computed from the layout of the data, not from simulated events.
     is_surveyed: bool = False
+    grows_with_work: bool = False
 
     @property
     def margin(self) -> float:
@@ -57,6 +58,7 @@ def goal_of(name: str, table: MetricTable) -> Goal:
         category=metric.category,
         concern="data loss" if metric.category == "loss" else metric.concern,
         is_surveyed="pangu.survey" in metric.needs and metric.category != "total",
+        grows_with_work=metric.grows_with_work,
     )
 
 

@@ -16,11 +16,14 @@ from typing import Annotated, Any, ClassVar
 from pydantic import Field
 
 from feitian_sim.experiments.answer.goals import goal_of, value_names
+from feitian_sim.experiments.compare.clients import StoredRun
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.compare.comparison_answer import needs_more_runs
 from feitian_sim.experiments.compare.incident_runs import Probe, probe_incidents, run_to_end, warn_of_incidents
 from feitian_sim.experiments.compare.incident_scenarios import prepare_incidents
+from feitian_sim.experiments.compare.overview import OVERVIEW_FILE, write_overview
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
+from feitian_sim.experiments.compare.study_comparison import add_conditions, add_measurements, measure_runs
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.results.reader import Results
@@ -58,7 +61,7 @@ class Compare(Sweep):
     name: ClassVar[str] = "compare"
     report: ClassVar[str] = "feitian_sim.report.kinds.compare:build_report"
     document_file: ClassVar[str] = "comparison.json"
-    other_files: ClassVar[tuple[str, ...]] = (*Sweep.other_files, "comparison.csv")
+    other_files: ClassVar[tuple[str, ...]] = (*Sweep.other_files, "comparison.csv", OVERVIEW_FILE)
     #: Fewer runs say little about how much runs vary.
     default_runs: ClassVar[int] = 5
 
@@ -83,7 +86,7 @@ class Compare(Sweep):
             raise ScenarioError(
                 f"{study.base.path}: a comparison needs at least two variants: give them, as in --vary key=a,b"
             )
-        _baseline_of([point.label for point in study.points], self.baseline)
+        _find_baseline(study, self.baseline)
         check_metrics([*self.metrics, self.of] if self.of else self.metrics)
         resolve_objective(self.objective)
         return study
@@ -104,6 +107,7 @@ class Compare(Sweep):
         while True:
             study, outcomes = yield from run_to_end(study, probes, context)
             comparison = replace(_compare(study, outcomes, self.baseline), objective=resolve_objective(self.objective))
+            comparison = add_measurements(comparison, study, outcomes, context.folder)
             samples = self._samples(comparison)
             needed = max((runs_needed(sample, self.precision or 0) for sample in samples), default=0)
             # An estimate from a few runs is itself uncertain: at most three times as many at once.
@@ -121,6 +125,7 @@ class Compare(Sweep):
         result = write_results(study, outcomes, context.folder)
         document = comparison.document(summaries.definitions_of(tuple(library())))
         if outcomes.records:
+            write_overview(document, context.folder)
             summaries.write_json(context.folder / self.document_file, document)
             comparison.write_csv(context.folder / "comparison.csv")
         diagnostics = (*result.diagnostics, *warn_of_incidents(study, probes), *comparison.answer.diagnostics)
@@ -189,20 +194,30 @@ def _baseline_of(labels: Sequence[str], label: str | None) -> str:
     return labels[0] if label is None else label
 
 
+def _find_baseline(study: Study, name: str | None) -> str:
+    """Return the label of the first point of the variant ``name``, or of the point with that label."""
+    labels: dict[str, str] = {}
+    for point in study.points:
+        if point.label == name:
+            return point.label
+        labels.setdefault(point.variant or point.label, point.label)
+    return labels[_baseline_of(list(labels), name)]
+
+
 def _compare(study: Study, outcomes: Outcomes, baseline: str | None) -> Comparison:
     labelled = [(point.label, record) for point, record in outcomes.records]
     scenarios = {point.label: variant.scenario for point, variant in study.variants.items()}
     labels, expectations = [point.label for point in study.points], study.base.expectations
     comparison = replace(
-        comparison_of(labelled, labels, _baseline_of(labels, baseline), summaries.units_of(tuple(library()))),
+        comparison_of(labelled, labels, _find_baseline(study, baseline), summaries.units_of(tuple(library()))),
         references=_published(study),
         verdicts={point.label: summaries.evaluated(expectations, runs) for point, runs in outcomes.by_point.items()},
         question=study.base.scenario.question or "",
         show=study.base.scenario.show,
         axes=tuple(study.axes),
         sharing_layout=tuple(label for label, scenario in scenarios.items() if scenario.shares_layout),
-        names={point.label: point.name for point in study.points},
     )
+    comparison = add_conditions(comparison, study)
     return _add_configuration(comparison, {point.label: variant for point, variant in study.variants.items()})
 
 
@@ -210,14 +225,19 @@ def _add_configuration(comparison: Comparison, variants: Mapping[str, Loaded]) -
     """Add what follows from the variants' scenarios without any run."""
     scenarios = {label: variant.scenario for label, variant in variants.items()}
     schemes = {label: scenario.pangu.scheme for label, scenario in scenarios.items() if scenario.pangu}
-    unmeasured = list_unmeasured(list(scenarios.values()))
+    unmeasured = [
+        subject
+        for part in comparison.parts.values() or [comparison]
+        for subject in list_unmeasured([scenarios[label] for label in part.labels if label in scenarios])
+        if comparison.is_choice
+    ]
     if len(variants) < len(comparison.finished):
         unmeasured.append("redundancy and hardware, since a stored scenario could not be loaded")
     return replace(
         comparison,
         tolerated={label: tolerated_failures(variant.scenario, variant.policies) for label, variant in variants.items()},
         overheads={label: 1 / scheme.data_share_ratio for label, scheme in schemes.items()},
-        unmeasured=tuple(unmeasured),
+        unmeasured=tuple(dict.fromkeys(unmeasured)),
     )
 
 
@@ -228,7 +248,9 @@ def list_unmeasured(scenarios: Sequence[Scenario]) -> list[str]:
     is_surveyed = bool(storage) and all(pangu.survey and pangu.dataset for pangu in storage)
     layouts = [(pangu.placement, pangu.spread, pangu.replicas, pangu.redundancy) for pangu in storage]
     if not is_surveyed and any(layout != layouts[0] for layout in layouts):
-        unmeasured.append("the risk of loss and the cost of the layouts, which need pangu.survey and a dataset")
+        missing = [] if all(pangu.survey for pangu in storage) else ["`pangu.survey: {}`"]
+        missing += [] if all(pangu.dataset for pangu in storage) else ["a pangu.dataset"]
+        unmeasured.append(f"the risk of loss and the cost of the layouts: add {' and '.join(missing)}")
     if any(scenario.cluster != scenarios[0].cluster for scenario in scenarios):
         unmeasured.append("the total price of the clusters, whose hardware differs")
     return unmeasured
@@ -288,10 +310,14 @@ def compare_results(directories: Sequence[Path], baseline: str | None = None) ->
     results = [Results(directory) for directory in directories]
     labels = _labels(results)
     records: list[tuple[str, RunRecord]] = []
+    folders = []
     for label, result in zip(labels, results, strict=True):
         if not result.is_single:
             raise EnvironmentFailure(f"{result.directory} is a sweep or another study: name results of `feitian run`")
-        records += [(label, record) for record in map(read_record, result.run_folders) if record is not None]
+        for folder in result.run_folders:
+            if (record := read_record(folder)) is not None:
+                records.append((label, record))
+                folders.append(folder)
     if len({result.seed for result in results}) > 1:
         # Runs of different seeds are independent and are not paired.
         records = [(label, replace(record, run=record.run + 10**6 * labels.index(label))) for label, record in records]
@@ -302,6 +328,12 @@ def compare_results(directories: Sequence[Path], baseline: str | None = None) ->
         with suppress(ScenarioError):
             (stored,) = load_stored(result.directory / "scenario.resolved.yaml", [()], None, (), ())
             variants[label] = stored
+    if len(variants) == len(labels):
+        runs = [
+            StoredRun(label=label, record=record, folder=folder, scenario=variants[label].scenario)
+            for (label, record), folder in zip(records, folders, strict=True)
+        ]
+        comparison = measure_runs(comparison, [runs])
     verdicts = {
         label: list(map(summaries.read_verdict, result.expectations))
         for label, result in zip(labels, results, strict=True)

@@ -13,8 +13,10 @@ from typing import Any
 
 from feitian_sim.experiments.answer.goals import Goal, expectation_label, goal_of, main_values, ranked, value_names
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
+from feitian_sim.experiments.compare import storage
 from feitian_sim.experiments.compare.comparison_answer import Answer, answer_of
-from feitian_sim.experiments.compare.evidence import Evidence, Source, find_max_p_value
+from feitian_sim.experiments.compare.conditions_answer import summarize_conditions
+from feitian_sim.experiments.compare.evidence import Evidence, Source, find_max_p_value, measure_lead
 from feitian_sim.experiments.compare.paired import Difference, difference, interval_of
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord, list_reported
@@ -47,9 +49,23 @@ class Reference:
     values: dict[str, float]
 
 
+@dataclass(frozen=True, slots=True)
+class Condition:
+    """What all variants undergo. ``labels`` has the point of each variant, also if it was refused."""
+
+    name: str
+    labels: Mapping[str, str]
+    baseline: str
+    #: Whether its surveyed values count. They do not if they repeat those of another condition.
+    has_own_layout: bool = True
+
+
 @dataclass(frozen=True)
 class Comparison:
-    """Compares variants with a baseline. ``runs`` holds the metrics by variant label and run number."""
+    """Compares variants with a baseline. ``runs`` holds the metrics by label and run number.
+
+    With ``conditions``, a label stands for a variant under a condition, and is compared only within that condition.
+    """
 
     labels: tuple[str, ...]
     baseline: str
@@ -81,6 +97,49 @@ class Comparison:
     objective: str | None = None
     #: What sentences call a variant, if not by its label.
     names: Mapping[str, str] = field(default_factory=dict)
+    conditions: tuple[Condition, ...] = ()
+    #: False if the labels are themselves conditions, of which none can be recommended.
+    is_choice: bool = True
+    #: Whether surveyed values are among the goals.
+    compares_layouts: bool = True
+    #: Why each point that is not among ``labels`` could not be run.
+    refused: Mapping[str, str] = field(default_factory=dict)
+    #: The values in ``runs`` that no metric declares, such as the throughput of a load during a repair.
+    derived: Mapping[str, Goal] = field(default_factory=dict)
+    #: Labels of metric values that are more specific than the declared ones.
+    metric_labels: Mapping[str, str] = field(default_factory=dict)
+    #: By label, the mean number of requests that the loads got answered in a run.
+    answered: Mapping[str, float] = field(default_factory=dict)
+
+    @cached_property
+    def parts(self) -> dict[str, Comparison]:
+        """The comparison under each condition, by its name; empty without conditions."""
+        parts = {}
+        for condition in self.conditions:
+            labels = tuple(label for label in condition.labels.values() if label in self.labels)
+            parts[condition.name] = replace(
+                self,
+                labels=labels,
+                baseline=condition.baseline,
+                conditions=(),
+                compares_layouts=condition.has_own_layout,
+                refused={},
+            )
+        return parts
+
+    def _get_part(self, label: str) -> Comparison:
+        return next((part for part in self.parts.values() if label in part.labels), self)
+
+    @cached_property
+    def rivals(self) -> list[tuple[str, str]]:
+        """Each ordered pair of finished variants under the same condition."""
+        return [pair for part in self.parts.values() or [self] for pair in permutations(part.finished, 2)]
+
+    @cached_property
+    def unrepaired(self) -> dict[str, storage.RepairOutcome]:
+        """The variants of which a run has ended without full redundancy."""
+        outcomes = {label: storage.classify_repair(self.runs[label].values()) for label in self.finished}
+        return {label: outcome for label, outcome in outcomes.items() if outcome is not storage.RepairOutcome.REPAIRED}
 
     def get_name(self, label: str) -> str:
         """Return what sentences call a variant."""
@@ -126,11 +185,16 @@ class Comparison:
             for name in main_values(metric)
         ]
         others += filter(self.differs, major)
-        return tuple(self.goal(name) for name in dict.fromkeys((*self.shown_first, *others)) if name in self.metrics)
+        others += self.derived
+        if any(means.get(storage.MOVED) for means in self._means.values()):
+            others.append(storage.IMBALANCE)
+        goals = [self.goal(name) for name in dict.fromkeys((*self.shown_first, *others)) if name in self.metrics]
+        return tuple(goal for goal in goals if self.compares_layouts or not goal.is_surveyed)
 
     def goal(self, metric: str) -> Goal:
         """Return the label, preferred direction and category of a metric value."""
-        return goal_of(metric, self._table)
+        goal = self.derived.get(metric) or goal_of(metric, self._table)
+        return replace(goal, label=self.metric_labels[metric]) if metric in self.metric_labels else goal
 
     def differs(self, metric: str) -> bool:
         """Whether the means of the variants differ; a missing value counts as zero."""
@@ -148,6 +212,8 @@ class Comparison:
 
     def cell(self, metric: str, label: str) -> Cell | None:
         """Return a variant's estimate of a metric, or None if none of its runs measured the metric."""
+        if self.conditions:
+            return self._get_part(label).cell(metric, label)
         if (metric, label) not in self._cells:
             self._cells[metric, label] = self._compute_cell(metric, label)
         return self._cells[metric, label]
@@ -238,19 +304,45 @@ class Comparison:
         return find_max_p_value([test.p_value for test in tests if test and test.lead and len(test.ours) > 1])
 
     def _leads(self, goal: Goal, label: str, other: str) -> bool:
-        evidence = self.weigh(goal, label, other)
-        return evidence is not None and not self.is_bound(goal, label) and evidence.shows_lead(self._max_p_value)
+        part = self._get_part(label)
+        evidence = self.weigh(goal, label, other) if other in part.labels else None
+        return evidence is not None and not self.is_bound(goal, label) and evidence.shows_lead(part._max_p_value)
+
+    def saves_by_doing_less(self, goal: Goal, label: str, other: str) -> bool:
+        """Whether ``label`` has the lower cost only because it serves fewer requests, or stays unbalanced."""
+        ours = self._means[label]
+        theirs = self._means[other]
+        if storage.saves_by_imbalance(goal.metric, ours, theirs):
+            return True
+        if not goal.grows_with_work or goal.metric not in ours or goal.metric not in theirs:
+            return False
+        rates = [
+            rate.metric
+            for rate in self.goals
+            if rate.category == "rate" and rate.better == "higher" and rate.metric not in self.derived
+        ]
+        amounts = [(ours[name], theirs[name]) for name in rates if name in ours and name in theirs]
+        amounts.append((self.answered.get(label, 0.0), self.answered.get(other, 0.0)))
+        return any(
+            measure_lead(ours[goal.metric] * their_work, theirs[goal.metric] * our_work) <= goal.margin
+            for our_work, their_work in amounts
+            if our_work < their_work
+        )
 
     def beats(self, goal: Goal, winner: str, loser: str) -> bool:
         """Whether the runs show that ``winner`` is better by enough to matter. A lower bound never wins.
 
         The sentences, the marks of the table and the rings of the figures all follow from this.
         """
-        return goal.better is not None and self._leads(goal, winner, loser)
+        return (
+            goal.better is not None
+            and self._leads(goal, winner, loser)
+            and not self.saves_by_doing_less(goal, winner, loser)
+        )
 
     def list_wins(self, goal: Goal) -> list[tuple[str, str]]:
         """Return each pair of variants of which the first beats the second."""
-        return [(winner, loser) for winner, loser in permutations(self.finished, 2) if self.beats(goal, winner, loser)]
+        return [(winner, loser) for winner, loser in self.rivals if self.beats(goal, winner, loser)]
 
     def list_better_means(self, goal: Goal) -> list[tuple[str, str]]:
         """Return each pair of variants of which the first has the better mean by enough to matter, proven or not."""
@@ -258,8 +350,10 @@ class Comparison:
             return []
         return [
             (label, other)
-            for label, other in permutations(self.finished, 2)
-            if (evidence := self.weigh(goal, label, other)) and evidence.lead > goal.margin
+            for label, other in self.rivals
+            if (evidence := self.weigh(goal, label, other))
+            and evidence.lead > goal.margin
+            and not self.saves_by_doing_less(goal, label, other)
         ]
 
     def is_no_worse(self, goal: Goal, label: str, other: str) -> bool:
@@ -272,12 +366,15 @@ class Comparison:
         return self.beats(goal, label, other) or (not self.is_bound(goal, label) and evidence.shows_no_deficit())
 
     def best(self, goal: Goal) -> tuple[str, ...]:
-        """Return the variant that meets the expectations and beats all others on this metric; empty if none."""
+        """Return the variant that meets the expectations and beats all others on this metric, under each condition."""
+        if self.conditions:
+            return tuple(label for part in self.parts.values() for label in part.best(goal))
         finished = self.finished
         return tuple(
             label
             for label in finished
             if len(finished) > 1
+            and self.is_choice
             and self.passes(label)
             and all(self.beats(goal, label, other) for other in finished if other != label)
         )
@@ -290,7 +387,7 @@ class Comparison:
     @cached_property
     def answer(self) -> Answer:
         """The conclusion, and what qualifies it."""
-        return answer_of(self)
+        return summarize_conditions(self) if self.conditions else answer_of(self)
 
     def document(self, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
         """Return the content of comparison.json; ``only_goals`` saves time by omitting non-headline metrics."""
@@ -302,11 +399,14 @@ class Comparison:
             "answer": list(answer.sentences),
             "is_same": answer.is_same,
             "further_differences": list(answer.further_differences),
-            "method": [*simulated_sentences(map(self._means, self.labels)), *self._layout_note()],
+            "method": [*simulated_sentences(self._means.values()), *self._layout_note()],
             "recommended": list(answer.recommended),
             "objective": self.objective,
             "baseline": self.baseline,
             "variants": list(self.labels),
+            "conditions": [self._describe_condition(condition) for condition in self.conditions],
+            "refused": dict(self.refused),
+            "unrepaired": {label: outcome.value for label, outcome in self.unrepaired.items()},
             "names": dict(self.names),
             "axes": list(self.axes),
             "run_counts": {label: len(self.runs[label]) for label in self.labels},
@@ -321,16 +421,33 @@ class Comparison:
             "metrics": [self._row(metric, definitions) for metric in (goals if only_goals else self.metrics)],
         }
 
+    def _describe_condition(self, condition: Condition) -> dict[str, Any]:
+        part = self.parts[condition.name]
+        clients = [name for name, goal in self.derived.items() if part.list_wins(goal)]
+        return {
+            "name": condition.name,
+            "labels": dict(condition.labels),
+            "baseline": condition.baseline,
+            "has_own_layout": condition.has_own_layout,
+            "answer": [*part.answer.sentences, *part.answer.further_differences],
+            "recommended": [variant for variant, label in condition.labels.items() if label in part.answer.recommended],
+            "cited": [*filter(None, self.answer.cited_by_condition[condition.name]), *clients],
+        }
+
     def _layout_note(self) -> list[str]:
         if not any(len(self.runs[label]) > 1 for label in self.sharing_layout):
             return []
         who = "each variant" if len(self.sharing_layout) == len(self.labels) else " and ".join(self.sharing_layout)
         return [shared_layout_sentence(f"The runs of {who}")]
 
-    def _means(self, label: str) -> dict[str, float]:
-        runs = self.runs[label].values()
-        names = dict.fromkeys(name for run in runs for name in run)
-        return {name: mean([run[name] for run in runs if name in run]) for name in names}
+    @cached_property
+    def _means(self) -> dict[str, dict[str, float]]:
+        means = {}
+        for label in self.labels:
+            runs = self.runs[label].values()
+            names = dict.fromkeys(name for run in runs for name in run)
+            means[label] = {name: mean([run[name] for run in runs if name in run]) for name in names}
+        return means
 
     def _expectation_rows(self) -> list[dict[str, Any]]:
         rows: dict[str, dict[str, Any]] = {}
@@ -349,8 +466,11 @@ class Comparison:
         goal = self.goal(metric)
         cells = {label: cell for label in self.labels if (cell := self.cell(metric, label))}
         reference = self.references.get(metric)
+        baselines = {label: self._get_part(label).baseline for label in cells}
         differing = [
-            label for label in cells if self._leads(goal, label, self.baseline) or self._leads(goal, self.baseline, label)
+            label
+            for label, other in baselines.items()
+            if self._leads(goal, label, other) or self._leads(goal, other, label)
         ]
         return {
             "name": metric,
@@ -358,12 +478,13 @@ class Comparison:
             "unit": self.units.get(metric, ""),
             "definition": definitions.get(metric, ""),
             "better": goal.better,
+            "is_surveyed": goal.is_surveyed,
             "best": list(self.best(goal)),
             "wins": [list(pair) for pair in self.list_wins(goal)],
             "better_means": [list(pair) for pair in self.list_better_means(goal)],
             "eligible": [label for label in cells if self.passes(label) and not self.is_bound(goal, label)],
             "variants": {
-                label: _cell_row(cell, cells.get(self.baseline), label in differing) for label, cell in cells.items()
+                label: _cell_row(cell, cells.get(baselines[label]), label in differing) for label, cell in cells.items()
             },
             **({} if reference is None else {"reference": {"quantity": reference.quantity, "values": reference.values}}),
         }

@@ -8,14 +8,22 @@ the answer states the trade-off, or what is not known.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
-from itertools import permutations
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from feitian_sim.experiments.answer.goals import MARGIN, Goal, expectation_label
 from feitian_sim.experiments.answer.sameness import LARGE, describe_sameness
-from feitian_sim.experiments.compare.differences import Gap, find_gaps, format_gap, quote_labels, select_gaps
+from feitian_sim.experiments.compare import storage
+from feitian_sim.experiments.compare.differences import (
+    Gap,
+    find_gaps,
+    find_mean_gap,
+    format_gap,
+    format_means,
+    quote_labels,
+    select_gaps,
+)
 from feitian_sim.experiments.compare.evidence import ERROR_RATE, MIN_RUNS
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.diagnostic import Diagnostic, Severity
@@ -30,6 +38,12 @@ if TYPE_CHECKING:
 _MAX_LISTED = 2
 #: Minor differences are part of the conclusion while it states fewer differences than this.
 _MAX_GAPS = 3
+_UNREPAIRED = {
+    storage.RepairOutcome.LOST: "Data is lost for good with {who}.",
+    storage.RepairOutcome.NO_ROOM: "The repair runs out of disk space with {who}.",
+    storage.RepairOutcome.NO_PLACE: "The repair cannot finish with {who}: the placement rule allows no remaining server.",
+    storage.RepairOutcome.UNFINISHED: "The repair had not finished at the end of a run with {who}.",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +61,7 @@ class Answer:
     #: Whether the variants do not differ in what was asked. The first sentence then says so.
     is_same: bool
     diagnostics: tuple[Diagnostic, ...]
+    cited_by_condition: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,23 +85,35 @@ def answer_of(comparison: Comparison) -> Answer:
     if any(gap.goal in asked or not comparison.shown_first for gap in gaps):
         sameness = ""
     advice = _advise(comparison, goals, gaps, passing)
-    stated = select_gaps(gaps, comparison.objective)
-    main = [
-        gap
-        for position, gap in enumerate(stated)
-        if position < _MAX_GAPS or gap.goal.concern or gap.goal.metric in comparison.shown_first
+    shown = [goal for goal in comparison.goals if goal.metric in comparison.shown_first]
+    shown_gaps = {gap.goal: gap for gap in gaps if gap.goal in shown}
+    stated = select_gaps(gap for gap in gaps if gap.goal not in shown)
+    main: list[Gap] = []
+    for gap in stated:
+        is_first_drawback = gap.losers.difference(*(earlier.losers for earlier in (*shown_gaps.values(), *main)))
+        if gap.goal.concern or is_first_drawback or len(shown) + len(main) < _MAX_GAPS:
+            main.append(gap)
+    unproven = _list_unproven(comparison, [*shown, *(gap.goal for gap in gaps)])[: max(0, _MAX_LISTED - len(shown))]
+    statements = [
+        format_gap(comparison, shown_gaps[goal]) if goal in shown_gaps else format_means(comparison, goal)
+        for goal in (shown if not sameness or len(shown) > _MAX_LISTED else ())
     ]
-    sentences = [sameness, *_expectations(comparison, finished, passing)]
-    if not (sameness and advice.finds_no_difference):
-        sentences.append(advice.sentence)
-    sentences += [format_gap(comparison, gap) for gap in main]
+    statements += describe_unmeasured(comparison)
+    statements += [format_means(comparison, goal) for goal in unproven]
+    statements += [format_gap(comparison, gap) for gap in main]
+    sentences = [sameness, *describe_expectations(comparison)]
+    if advice.finds_no_difference:
+        sentences += [*statements, "" if sameness else advice.sentence]
+    else:
+        sentences += [advice.sentence, *statements]
+    sentences += describe_hazards(comparison)
     further = [format_gap(comparison, gap) for gap in stated if gap not in main]
-    if others := [gap.goal for gap in gaps if not gap.goal.concern and gap not in stated]:
+    if others := [gap.goal for gap in gaps if not gap.goal.concern and gap not in stated and gap.goal not in shown]:
         further.append(f"The variants also differ in {quote_labels(others)}.")
     unsettled = _find_unsettled(comparison, goals, gaps)
     (sentences if any(goal.concern for goal in unsettled) else further).append(_format_unsettled(comparison, unsettled))
     diagnostics = tuple(_diagnose(comparison, goals, advice.chosen))
-    cited = [goal.metric for goal in (*(gap.goal for gap in stated), *advice.unknown) if goal.metric]
+    cited = [goal.metric for goal in (*shown, *unproven, *(gap.goal for gap in stated), *advice.unknown) if goal.metric]
     cited += [name for diagnostic in diagnostics for name in diagnostic.metrics]
     return Answer(
         sentences=tuple(filter(None, sentences)),
@@ -98,7 +125,65 @@ def answer_of(comparison: Comparison) -> Answer:
     )
 
 
-def _expectations(comparison: Comparison, finished: Sequence[str], passing: Sequence[str]) -> list[str]:
+def _list_unproven(comparison: Comparison, stated: Sequence[Goal]) -> list[Goal]:
+    """Return the other goals whose means differ much, those of loads first, if the runs are too few for any test."""
+    if count_pairs(comparison) >= MIN_RUNS:
+        return []
+    gaps = [find_mean_gap(comparison, goal) for goal in comparison.goals if goal.better and goal not in stated]
+    large = [gap for gap in gaps if gap.pairs and gap.size >= LARGE]
+    return [gap.goal for gap in sorted(large, key=lambda gap: (gap.goal.metric not in comparison.derived, -gap.size))]
+
+
+def describe_unmeasured(comparison: Comparison) -> list[str]:
+    """Return a sentence if no run has a value that the user asked for."""
+    names = [
+        f"{comparison.goal(name).label} ({name})" for name in comparison.shown_first if name not in comparison.metrics
+    ]
+    return [f"No run measured {join_words(names, 'or')}."] if names else []
+
+
+def describe_hazards(comparison: Comparison) -> Iterator[str]:
+    """Yield a sentence on each kind of incomplete repair, on nearly full disks, and on refused variants."""
+    for outcome, template in _UNREPAIRED.items():
+        if labels := [label for label, own in comparison.unrepaired.items() if own is outcome]:
+            yield template.format(who=_locate(comparison, labels))
+    measures = (storage.FULLEST_DISK, storage.FULLEST_SERVER, storage.FULLEST_DISK_AT_START)
+    fills = {
+        label: max(values.get(name, 0.0) for values in comparison.runs[label].values() for name in measures)
+        for label in comparison.finished
+    }
+    if labels := [label for label, fill in fills.items() if fill >= storage.NEARLY_FULL_RATIO]:
+        fullest = format_quantity(max(fills.values()), "ratio")
+        yield f"A disk is nearly full, at up to {fullest}, with {_locate(comparison, labels)}."
+    if comparison.refused:
+        yield f"The scenario was refused with {_locate(comparison, list(comparison.refused))}: see the warning below."
+
+
+def _locate(comparison: Comparison, labels: Sequence[str]) -> str:
+    """Name the variants of some points, each with its conditions unless these are all."""
+    all_names = {comparison.get_name(label) for label in (*comparison.labels, *comparison.refused)}
+    groups: dict[tuple[str, ...], list[str]] = {}
+    for name in dict.fromkeys(map(comparison.get_name, labels)):
+        own = {label for label in labels if comparison.get_name(label) == name}
+        conditions = tuple(condition.name for condition in comparison.conditions if own & set(condition.labels.values()))
+        groups.setdefault(conditions, []).append(name)
+    clauses = []
+    for conditions, names in groups.items():
+        who = "every variant" if set(names) == all_names else join_words(names)
+        clauses.append(who if len(conditions) == len(comparison.conditions) else f"{who} ({'; '.join(conditions)})")
+    return ", and with ".join(clauses)
+
+
+def describe_too_few_runs(runs: int) -> str:
+    """Say that so few runs prove nothing."""
+    count = "One run" if runs == 1 else f"{runs} runs"
+    return f"{count} of each variant cannot separate a simulated difference from chance: use --runs 5 or more."
+
+
+def describe_expectations(comparison: Comparison) -> list[str]:
+    """Return a sentence on the variants that meet and miss the expectations, if there are any."""
+    finished = comparison.finished
+    passing = [label for label in finished if comparison.passes(label)]
     count = max((len(verdicts) for verdicts in comparison.verdicts.values()), default=0)
     if not count:
         return []
@@ -135,16 +220,17 @@ def _miss(comparison: Comparison, verdicts: dict[str, Verdict]) -> str:
 def _advise(comparison: Comparison, goals: Sequence[Goal], gaps: Sequence[Gap], passing: Sequence[str]) -> _Advice:
     if len(comparison.finished) < 2:
         return _Advice("Fewer than two variants have finished runs, so there is nothing to compare.")
-    runs = _count_pairs(comparison)
+    runs = count_pairs(comparison)
     if not runs:
         return _Advice("The runs have different seeds and cannot be paired, so no variant is marked as best.")
     if runs < MIN_RUNS:
-        count = "One run" if runs == 1 else f"{runs} runs"
-        too_few = f"{count} of each variant cannot separate a simulated difference from chance: use --runs 5 or more."
+        too_few = describe_too_few_runs(runs)
         is_trade_off = all(any(label in gap.losers for gap in gaps) for label in comparison.finished)
         if is_trade_off:
             return _Advice(f"It is a trade-off: each variant is worse in something. {too_few}")
         return _Advice(too_few, finds_no_difference=True)
+    if not comparison.is_choice:
+        return _Advice("Only the conditions differ, so there is nothing to choose.")
     if not passing:
         return _Advice("")
     candidates = [label for label in comparison.finished if not _is_ruled_out(comparison, label, passing)]
@@ -156,6 +242,16 @@ def _advise(comparison: Comparison, goals: Sequence[Goal], gaps: Sequence[Gap], 
         return _Advice("No headline metric was measured: name the metrics to compare with --metric.")
     wins = {pair for gap in gaps for pair in gap.pairs if set(pair) <= set(candidates)}
     if not wins:
+        differing = [
+            goal
+            for goal in map(comparison.goal, comparison.shown_first)
+            if find_mean_gap(comparison, goal).pairs
+            or any(comparison.saves_by_doing_less(goal, *pair) for pair in comparison.rivals)
+        ]
+        if any(goal.better is None for goal in differing):
+            return _Advice("No variant leads in a metric in which lower or higher is better.", finds_no_difference=True)
+        if differing:
+            return _Advice(f"{runs} runs each do not show that a variant is better.", finds_no_difference=True)
         who = "the variants" if len(candidates) == len(comparison.labels) else _join_names(comparison, candidates)
         return _Advice(
             f"{runs} runs each do not show a difference of {100 * MARGIN:g} % or more between {who}.",
@@ -166,29 +262,33 @@ def _advise(comparison: Comparison, goals: Sequence[Goal], gaps: Sequence[Gap], 
     if not leaders:
         who = "variant" if len(passing) == len(comparison.finished) else "variant that meets the expectations"
         return _Advice(f"It is a trade-off: each {who} is worse in something. To choose, name an --objective.")
-    return _advise_leaders(comparison, goals, leaders, candidates, wins)
+    return _advise_leaders(comparison, leaders, candidates, wins)
 
 
 def _advise_leaders(
     comparison: Comparison,
-    goals: Sequence[Goal],
     leaders: Sequence[str],
     candidates: Sequence[str],
     wins: set[tuple[str, str]],
 ) -> _Advice:
     """Choose among the ``leaders``, which no candidate beats in anything, those that are shown to be safe."""
     doubts = {
-        leader: [goal for goal in goals if any(_may_be_worse(comparison, goal, leader, other) for other in candidates)]
+        leader: list_doubts(comparison, leader, candidates)
         for leader in leaders
         if any(leader == winner for winner, _ in wins)
     }
     if not doubts:
-        return _Advice(f"No choice: the runs show no advantage and no drawback of {_join_names(comparison, leaders)}.")
+        return _Advice(f"No choice: the runs do not show where {_join_names(comparison, leaders)} would rank.")
     safe = [leader for leader, unknown in doubts.items() if not unknown]
     if safe and not comparison.unmeasured:
         who = _join_names(comparison, safe, "or")
         among = "" if len(candidates) == len(comparison.finished) else " among those that meet the expectations"
-        return _Advice(f"Choose {who}: these runs show an advantage, and no drawback{among}.", chosen=safe)
+        lead = next(
+            gap.goal
+            for gap in find_gaps(comparison)
+            if any(winner in safe and loser in candidates for winner, loser in gap.pairs)
+        )
+        return _Advice(f"Choose {who}{among}, for the lead in {lead.label}.", chosen=safe)
     leader = min(doubts, key=lambda label: len(doubts[label]))
     what = quote_labels(doubts[leader]) if doubts[leader] else "what was not compared"
     return _Advice(
@@ -197,9 +297,15 @@ def _advise_leaders(
     )
 
 
+def list_doubts(comparison: Comparison, label: str, rivals: Sequence[str]) -> list[Goal]:
+    """Return the goals in which a variant may be worse than one of its rivals."""
+    goals = [goal for goal in comparison.goals if goal.better]
+    return [goal for goal in goals if any(_may_be_worse(comparison, goal, label, other) for other in rivals)]
+
+
 def _may_be_worse(comparison: Comparison, goal: Goal, label: str, other: str) -> bool:
     """Whether a drawback is possible: any in a major concern, or else a large one by the means or by unfinished work."""
-    if label == other:
+    if label == other or comparison.saves_by_doing_less(goal, other, label):
         return False
     if goal.concern:
         return not comparison.is_no_worse(goal, label, other)
@@ -238,7 +344,8 @@ def _is_ruled_out(comparison: Comparison, label: str, passing: Sequence[str]) ->
     return False
 
 
-def _count_pairs(comparison: Comparison) -> int:
+def count_pairs(comparison: Comparison) -> int:
+    """Return the number of runs that all finished variants have in common."""
     numbers = [set(comparison.runs[label]) for label in comparison.finished]
     return len(set.intersection(*numbers)) if numbers else 0
 
@@ -249,21 +356,19 @@ def _find_unsettled(comparison: Comparison, goals: Sequence[Goal], gaps: Sequenc
     return [
         goal
         for goal in goals
-        if (goal.concern or (goal not in losers and _count_pairs(comparison) >= MIN_RUNS))
-        and any(
-            (evidence := comparison.weigh(goal, label, other)) and evidence.lead > goal.margin
-            for label, other in permutations(comparison.finished, 2)
-            if other not in losers.get(goal, ()) and not comparison.is_bound(goal, label)
-        )
+        if (goal.concern or (goal not in losers and count_pairs(comparison) >= MIN_RUNS))
+        and any(other not in losers.get(goal, ()) for _, other in find_mean_gap(comparison, goal).pairs)
     ]
 
 
 def needs_more_runs(comparison: Comparison) -> bool:
     """Whether the means of a metric differ by a factor of 1.5, although the runs show no difference in it yet."""
+    if comparison.conditions:
+        return any(map(needs_more_runs, comparison.parts.values()))
     for goal in comparison.goals:
         if goal.better is None or comparison.list_wins(goal):
             continue
-        for label, other in permutations(comparison.finished, 2):
+        for label, other in comparison.list_better_means(goal):
             evidence = comparison.weigh(goal, label, other)
             if evidence is not None and evidence.lead >= LARGE and not comparison.is_bound(goal, label):
                 return True
@@ -290,9 +395,6 @@ def _diagnose(comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[st
     finished = comparison.finished
     for subject in comparison.unmeasured:
         yield Diagnostic(code="not-compared", severity=Severity.WARNING, message=f"the comparison leaves out {subject}")
-    if missing := tuple(name for name in comparison.shown_first if name not in comparison.metrics):
-        message = f"no run measured {join_words(missing, 'or')}"
-        yield Diagnostic(code="not-measured", severity=Severity.WARNING, message=message, metrics=missing)
     losses = [(goal, label) for goal in goals if goal.category == "loss" for label in chosen]
     for goal, label in losses:
         runs = comparison.runs[label].values()

@@ -11,7 +11,7 @@ from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.answer.sameness import LARGE
 from feitian_sim.experiments.compare.evidence import measure_lead
 from feitian_sim.kernel.metric import Concern
-from feitian_sim.kernel.number_format import format_quantity
+from feitian_sim.kernel.number_format import format_quantity, format_row
 from feitian_sim.kernel.phrases import capitalize, join_words
 
 if TYPE_CHECKING:
@@ -47,7 +47,7 @@ class Gap:
 
 
 def find_gaps(comparison: Comparison) -> list[Gap]:
-    """Return all differences: by concern, then those that the user asked for, then large before small ones."""
+    """Return all differences: those of ``show``, then by concern, expected values, loads, and large before small ones."""
     gaps = []
     for goal, values in _list_configured(comparison):
         sign = 1 if goal.better == "lower" else -1
@@ -60,20 +60,31 @@ def find_gaps(comparison: Comparison) -> list[Gap]:
     declared = ["", *comparison.metrics]
 
     def rank(gap: Gap) -> tuple[int, int]:
+        if gap.goal.metric in comparison.shown_first:
+            return -1, comparison.shown_first.index(gap.goal.metric)
         concern = (*get_args(Concern), None).index(gap.goal.concern)
         if gap.goal.concern:
             return concern, declared.index(gap.goal.metric)
         if gap.goal.metric in comparison.requested:
             return concern, 0
-        return concern, 1 if gap.size >= LARGE else 2
+        if gap.goal.metric in comparison.derived:
+            return concern, 1
+        return concern, 2 if gap.size >= LARGE else 3
 
     return sorted((gap for gap in gaps if gap.pairs), key=rank)
+
+
+def find_mean_gap(comparison: Comparison, goal: Goal) -> Gap:
+    """Return the differences between means that are large enough to matter, proven or not. Lower bounds never lead."""
+    values = {label: comparison.mean(goal, label) for label in comparison.finished}
+    pairs = comparison.list_better_means(replace(goal, better=goal.better or "lower"))
+    return Gap(goal, values, frozenset(pair for pair in pairs if not comparison.is_bound(goal, pair[0])))
 
 
 def _list_configured(comparison: Comparison) -> list[tuple[Goal, dict[str, float]]]:
     """Return the quantities that follow exactly from the configuration, with their values by variant."""
     quantities: dict[Goal, dict[str, float]] = {}
-    has_capacity = any(goal.concern == "usable capacity" for goal in comparison.goals)
+    has_capacity = any(comparison.goal(name).concern == "usable capacity" for name in comparison.metrics)
     overhead = Goal("", "raw bytes per byte of data", "lower", "level", concern="usable capacity")
     for label in comparison.finished:
         for failures, count in comparison.tolerated.get(label, {}).items():
@@ -84,7 +95,7 @@ def _list_configured(comparison: Comparison) -> list[tuple[Goal, dict[str, float
     return list(quantities.items())
 
 
-def select_gaps(gaps: Iterable[Gap], objective: str | None) -> list[Gap]:
+def select_gaps(gaps: Iterable[Gap]) -> list[Gap]:
     """Return the differences to state: all major ones, a few minor ones, and the first minor drawback of each variant."""
     major: dict[object, Gap] = {}
     minor: list[Gap] = []
@@ -93,10 +104,8 @@ def select_gaps(gaps: Iterable[Gap], objective: str | None) -> list[Gap]:
             # A loss that happened is not merged with the risk of one.
             key = (gap.goal.concern, gap.goal.category == "loss", gap.pairs)
             major[key] = replace(major[key], likewise=(*major[key].likewise, gap.goal)) if key in major else gap
-        elif (
-            len(minor) < (_MAX_LARGE if gap.size >= LARGE else _MAX_MINOR)
-            or gap.goal.metric == objective
-            or gap.losers.difference(*(earlier.losers for earlier in minor))
+        elif len(minor) < (_MAX_LARGE if gap.size >= LARGE else _MAX_MINOR) or gap.losers.difference(
+            *(earlier.losers for earlier in minor)
         ):
             minor.append(gap)
     return [*major.values(), *minor]
@@ -116,6 +125,27 @@ def format_gap(comparison: Comparison, gap: Gap) -> str:
         losers = [label for label in losers if label not in worse]
     likewise = f" The same holds for {quote_labels(gap.likewise)}." if gap.likewise else ""
     return f"{capitalize(gap.goal.label)}: worse {', and '.join(clauses)}.{likewise}"
+
+
+def format_extremes(comparison: Comparison, gap: Gap) -> str:
+    """Name the two variants that differ most, the better one first: ``3 min with hdfs against 12 min with random``."""
+    pair = max(sorted(gap.pairs), key=lambda pair: abs(gap.values[pair[0]] - gap.values[pair[1]]))
+    texts = format_row([gap.values[label] for label in pair], comparison.units.get(gap.goal.metric, ""))
+    return " against ".join(f"{text} with {comparison.get_name(label)}" for text, label in zip(texts, pair, strict=True))
+
+
+def format_means(comparison: Comparison, goal: Goal) -> str:
+    """State the means without a judgement; of many variants, only the lowest and the highest."""
+    values = {label: comparison.mean(goal, label) for label in comparison.finished if comparison.cell(goal.metric, label)}
+    unit = comparison.units.get(goal.metric, "")
+    labels = sorted(values, key=values.__getitem__)
+    clauses = [f"{format_quantity(values[label], unit)} with {comparison.get_name(label)}" for label in labels]
+    text = join_words(clauses) if len(clauses) <= _MAX_VALUES else f"from {clauses[0]} to {clauses[-1]}"
+    if missing := [comparison.get_name(label) for label in comparison.finished if label not in values]:
+        text += f"; not measured with {join_words(missing)}"
+    elif len(set(values.values())) == 1:
+        text = f"{format_quantity(values[labels[0]], unit)} with every variant"
+    return f"{capitalize(goal.label)}: {text}."
 
 
 def quote_labels(goals: Sequence[Goal], max_count: int = _MAX_VALUES) -> str:

@@ -317,6 +317,11 @@ def deciding_burst(found: Sequence[Placed]) -> int | None:
     Only burst sizes that were evaluated for all variants are considered.
     """
     risks = [{risk.failures: risk.any_loss_ratio for risk in variant.survey.bursts} for variant in found]
+    return find_deciding_size(risks)
+
+
+def find_deciding_size(risks: Sequence[dict[int, float]]) -> int | None:
+    """The same as :func:`deciding_burst`, given the risk of each layout by the size of the burst."""
     shared = (failures for failures in risks[0] if all(failures in by_size for by_size in risks))
     return next((failures for failures in shared if any(by_size[failures] for by_size in risks)), None)
 

@@ -440,6 +440,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         label="task attempts",
         category="total",
         better="lower",
+        grows_with_work=True,
     ),
     Metric(
         "fuxi.reruns_count",
@@ -460,6 +461,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         label="preempted task attempts",
         category="total",
         better="lower",
+        grows_with_work=True,
         headline=True,
     ),
     Metric(
@@ -479,6 +481,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         label="backup task instances",
         category="total",
         better="lower",
+        grows_with_work=True,
         headline=True,
     ),
     Metric(

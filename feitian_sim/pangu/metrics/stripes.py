@@ -92,6 +92,7 @@ _METRICS: tuple[Metric, ...] = (
         label="degraded reads",
         category="total",
         better="lower",
+        grows_with_work=True,
         headline=True,
     ),
     Metric(
@@ -125,6 +126,7 @@ _METRICS: tuple[Metric, ...] = (
         label="erasure coding traffic",
         category="total",
         better="lower",
+        grows_with_work=True,
     ),
     Metric(
         "pangu.coding_lag_s",

@@ -2,26 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 from feitian_sim.experiments.compare.compare import Compare
+from feitian_sim.experiments.compare.overview import (
+    REFUSED,
+    REPAIRED_ROW,
+    Group,
+    list_columns,
+    list_groups,
+    list_repair_outcomes,
+)
 from feitian_sim.experiments.results.summary import measured
 from feitian_sim.kernel import EnvironmentFailure
 from feitian_sim.kernel.number_format import counted, format_labelled, format_number, format_row
+from feitian_sim.kernel.phrases import capitalize
 from feitian_sim.report.kinds import sweep
 from feitian_sim.report.kinds.sweep import Part
 from feitian_sim.report.model import Priority, Report, Row, Section, Table, Text
 from feitian_sim.report.run_data import read_document
 from feitian_sim.report.utilisation import describe_shared_limit
 
-#: The main table has this many rows less two for each sentence of the answer, within the two limits below.
-_ANSWER_ROWS = 20
-_MIN_ROWS = 6
-_MAX_ROWS = 12
 _MAX_EXPECTATIONS = 3
+#: Under conditions: the recovery, and the fill of the disks.
+_MAIN_FIGURES = 2
 
 
 def build_report(folder: Path) -> Report:
@@ -34,9 +41,10 @@ def build_report(folder: Path) -> Report:
         raise EnvironmentFailure(f"{folder} was written by an older version: run the comparison again")
     summary = sweep.read_finished(folder, "summary.json")
     # Version 0.3.0 did not write these entries.
-    for key in ("further_differences", "method", "axes", "show", "selected"):
+    for key in ("further_differences", "method", "axes", "show", "selected", "conditions"):
         document.setdefault(key, [])
-    document.setdefault("names", {})
+    for key in ("names", "refused", "unrepaired"):
+        document.setdefault(key, {})
     document.setdefault("is_same", False)
     document.setdefault("run_counts", dict.fromkeys(document["variants"], summary["runs"]))
     document["answer"] += sweep.describe_declared(summary["points"])
@@ -44,6 +52,7 @@ def build_report(folder: Path) -> Report:
         describe_comparison(document, sweep.list_run_folders(folder)),
         title=f"{summary['scenario']}: comparison",
         draw=partial(sweep.draw_figures, "compare", folder),
+        png_count=_MAIN_FIGURES if document["conditions"] else None,
     )
 
 
@@ -54,10 +63,6 @@ def describe_comparison(document: Part, run_folders: Sequence[Path]) -> Report:
         answer.insert(1, limit)
     by_name = {metric["name"]: metric for metric in document["metrics"]}
     goals = [by_name[name] for name in document["selected"] or document["goals"] if name in by_name]
-    max_rows = min(_MAX_ROWS, max(_MIN_ROWS, _ANSWER_ROWS - 2 * len(answer)))
-    verdict_rows = [*_list_expectation_rows(document), *_list_loss_rows(document)]
-    main = _select_metrics(document, goals, max_rows - len(verdict_rows))
-    metric_rows = [row for metric in main for row in _list_metric_rows(document, metric)]
     verdicts = {
         _get_name(document, label): [
             entry["variants"][label] for entry in document["expectations"] if label in entry["variants"]
@@ -67,7 +72,11 @@ def describe_comparison(document: Part, run_folders: Sequence[Path]) -> Report:
     others = [metric for metric in document["metrics"] if metric not in goals]
     sections: list[Section] = [
         Text(sentences=answer, metrics=document["cited"], priority=Priority.ANSWER),
-        _tabulate_groups(document, {"": [*verdict_rows, *metric_rows]}, _write_legend(document, main)),
+        _tabulate_groups(document),
+        *(
+            Text(title=capitalize(condition["name"]), sentences=condition["answer"], priority=Priority.DETAIL)
+            for condition in document["conditions"]
+        ),
         Text(sentences=document["further_differences"], metrics=document["cited"], priority=Priority.OPTIONAL),
         Text(title="How it was simulated", sentences=document["method"], priority=Priority.OPTIONAL),
         sweep.tabulate_expectations(verdicts),
@@ -88,45 +97,39 @@ def describe_comparison(document: Part, run_folders: Sequence[Path]) -> Report:
 
 
 def _get_name(document: Part, label: str) -> str:
-    return str(document["names"].get(label, label))
+    return label if document["conditions"] else str(document["names"].get(label, label))
 
 
-def _tabulate_groups(document: Part, groups: Mapping[str, Sequence[Row]], legend: str) -> Table:
-    """Return the main table, with each group of rows under its heading unless that is empty."""
+def _tabulate_groups(document: Part) -> Table:
+    """Return the main table, with each group of rows under its title unless that is empty."""
+    groups = list_groups(document)
     rows: list[Row] = []
-    for heading, group in groups.items():
-        rows += [Row([heading]), *group] if heading and group else group
-    columns = [", ".join(document["axes"]), *document["variants"]]
+    for group in groups:
+        own = _list_group_rows(document, group)
+        rows += [Row([group.title]), *own] if group.title and own else own
+    columns = [", ".join(document["axes"]), *list_columns(document)]
+    legend = _write_legend(document, groups)
     return Table(columns=columns, rows=rows, numeric=range(1, len(columns)), legend=legend, priority=Priority.ANSWER)
 
 
-def _select_metrics(document: Part, goals: Sequence[Part], max_rows: int) -> list[Part]:
-    """Return all that the user asked for, and while there is room, what the answer cites and then what differs."""
-    cited = document["cited"]
-
-    def rank(metric: Part) -> tuple[int, bool]:
-        return cited.index(metric["name"]) if metric["name"] in cited else len(cited), not _differs(metric)
-
-    selected = []
-    row_count = 0
-    for metric in sorted(goals, key=rank):
-        if metric["name"] in document["show"] or (
-            row_count < max_rows and any(cell["value"] for cell in metric["variants"].values())
-        ):
-            selected.append(metric)
-            row_count += 2 if "reference" in metric else 1
-    return selected
+def _list_group_rows(document: Part, group: Group) -> list[Row]:
+    rows = []
+    if not group.is_layout:
+        rows += [*_list_expectation_rows(document, group.labels), *_list_loss_rows(document, group.labels)]
+    if outcomes := list_repair_outcomes(document, group):
+        rows.append(Row([REPAIRED_ROW, *outcomes]))
+    rows += [row for metric in group.metrics for row in _list_metric_rows(group.labels, metric)]
+    if rows:
+        heading, *cells = rows[0].cells
+        cells = [
+            REFUSED if label in document["refused"] else cell for label, cell in zip(group.labels, cells, strict=True)
+        ]
+        rows[0] = replace(rows[0], cells=[heading, *cells])
+    return rows
 
 
-def _differs(metric: Part) -> bool:
-    """Whether a variant clearly differs from the baseline, or has a value that the baseline lacks."""
-    differences = [cell.get("difference") for cell in metric["variants"].values()]
-    return differences.count(None) > 1 or any(difference["significant"] for difference in differences if difference)
-
-
-def _list_metric_rows(document: Part, metric: Part) -> list[Row]:
+def _list_metric_rows(labels: Sequence[str], metric: Part) -> list[Row]:
     """Return the row of a metric, and one of its published or closed-form values if there are any."""
-    labels = document["variants"]
     values = [measured(metric["variants"][label]) if label in metric["variants"] else None for label in labels]
     if reference := metric.get("reference"):
         values += [reference["values"].get(label) for label in labels]
@@ -138,23 +141,27 @@ def _list_metric_rows(document: Part, metric: Part) -> list[Row]:
     return rows
 
 
-def _list_expectation_rows(document: Part) -> list[Row]:
+def _list_expectation_rows(document: Part, labels: Sequence[str]) -> list[Row]:
     """Return a row for each expectation that a variant misses; the last may stand for several."""
-    missed = [entry for entry in document["expectations"] if not all(cell["ok"] for cell in entry["variants"].values())]
+    missed = [
+        entry
+        for entry in document["expectations"]
+        if not all(cell["ok"] for label, cell in entry["variants"].items() if label in labels)
+    ]
     groups = [[entry] for entry in missed[: _MAX_EXPECTATIONS - 1]] + [missed[_MAX_EXPECTATIONS - 1 :]]
     rows = []
     for group in filter(None, groups):
         cells = [
             sweep.format_verdicts([entry["variants"][label] for entry in group if label in entry["variants"]])
-            for label in document["variants"]
+            for label in labels
         ]
         heading = group[0]["label"] if len(group) == 1 else counted(len(group), "more expectation")
         rows.append(Row([heading, *cells], [cell["metric"] for entry in group for cell in entry["variants"].values()]))
     return rows
 
 
-def _list_loss_rows(document: Part) -> list[Row]:
-    losses = [document["runs_with_loss"][label] for label in document["variants"]]
+def _list_loss_rows(document: Part, labels: Sequence[str]) -> list[Row]:
+    losses = [document["runs_with_loss"].get(label) for label in labels]
     if not any(loss and loss["hits"] for loss in losses):
         return []
     cells = [f"{loss['hits']} of {loss['runs']}" if loss else "-" for loss in losses]
@@ -182,19 +189,24 @@ def _tabulate_losses(document: Part) -> Table:
     )
 
 
-def _write_legend(document: Part, metrics: Sequence[Part]) -> str:
+def _write_legend(document: Part, groups: Sequence[Group]) -> str:
+    cells = [(metric, label) for group in groups for metric in group.metrics for label in group.labels]
     counts = sorted(set(filter(None, document["run_counts"].values())))
     sentences = ["One run of each variant." if counts == [1] else f"Means of {' or '.join(map(str, counts))} runs."]
-    if any(metric["best"] for metric in metrics):
+    if any(label in metric["best"] for metric, label in cells):
         sentences.append("* marks a value that is clearly better than all others in its row.")
-    if any(cell["at_least"] for metric in metrics for cell in metric["variants"].values()):
+    if any(metric["variants"].get(label, {}).get("at_least") for metric, label in cells):
         sentences.append(sweep.LOWER_BOUND_LEGEND)
-    if any(len(metric["variants"]) < len(document["variants"]) for metric in metrics):
+    if any(label not in metric["variants"] for metric, label in cells):
         sentences.append("A dash means no value.")
     return " ".join(sentences)
 
 
 def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, priority: Priority) -> Table:
+    baselines = dict.fromkeys(document["variants"], document["baseline"])
+    for condition in document["conditions"]:
+        baselines |= dict.fromkeys(condition["labels"].values(), condition["baseline"])
+    baseline_name = document["names"].get(document["baseline"], document["baseline"])
     rows = []
     for metric in metrics:
         cells = metric["variants"]
@@ -202,7 +214,7 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
         for label, estimate in zip(cells, sweep.format_estimates(list(cells.values()), metric["unit"]), strict=True):
             change = ["", "", ""]
             if difference := cells[label].get("difference"):
-                percentages = _format_difference(difference, cells[document["baseline"]]["value"])
+                percentages = _format_difference(difference, cells[baselines[label]]["value"])
                 change = [*percentages, "yes" if difference["significant"] else "no"]
             rows.append(Row([_get_name(document, label), *estimate, *change], [metric["name"]]))
     return Table(
@@ -211,7 +223,7 @@ def _tabulate_differences(document: Part, metrics: Sequence[Part], title: str, p
         rows=rows,
         numeric=range(1, 6),
         legend=(
-            f"Changes are against {_get_name(document, document['baseline'])}, between runs with the same failures "
+            f"Changes are against {baseline_name}, between runs with the same failures "
             "and load. Their intervals hold for all variants at once. "
             "A change is clear if it is beyond chance and large enough to matter."
         ),

@@ -295,6 +295,7 @@ METRICS: tuple[Metric, ...] = (
         label="RDS transaction retries",
         category="total",
         better="lower",
+        grows_with_work=True,
     ),
     Metric(
         "rds.deadlocks_count",
@@ -304,6 +305,7 @@ METRICS: tuple[Metric, ...] = (
         label="RDS deadlocks",
         category="total",
         better="lower",
+        grows_with_work=True,
     ),
     Metric(
         "rds.unreplicated_commits_ratio",

@@ -76,7 +76,7 @@ def test_many_metrics_of_equivalent_variants_rarely_differ():
 @pytest.mark.parametrize(
     ("others", "advice"),
     [
-        ({LOST: ([0] * 5, [0] * 5)}, "Choose a: these runs show an advantage, and no drawback."),
+        ({LOST: ([0] * 5, [0] * 5)}, "Choose a, for the lead in time at risk."),
         ({LOST: ([0, 0, 9, 0, 0], [0] * 5)}, "No choice: a leads, but may be worse in chunks lost."),
         ({COST: ([80, 120, 100, 90, 110], [100] * 5)}, "No choice: a leads, but may be worse in cost"),
         ({COST: ([], [100] * 5)}, "No choice: a leads, but may be worse in cost"),
@@ -104,9 +104,9 @@ def test_an_objective_chooses_but_hides_no_drawback():
     comparison = replace(compare(FASTER), objective=TIME, tolerated=tolerated, overheads={"a": 2, "b": 3})
     assert answer_of(comparison).sentences == (
         "Choose a, by the objective: time at risk.",
+        "Time at risk: worse with b (20 s) than with a (10 s).",
         "Tolerated disk losses: worse with a (1) than with b (2).",
         "Raw bytes per byte of data: worse with b (3) than with a (2).",
-        "Time at risk: worse with b (20 s) than with a (10 s).",
     )
     assert "was not measured" in answer_of(replace(comparison, objective=COST)).sentences[0]
     with pytest.raises(ScenarioError, match="neither lower nor higher"):

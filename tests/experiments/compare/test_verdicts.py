@@ -142,7 +142,7 @@ def test_a_winner_must_beat_every_other_variant() -> None:
 )
 def test_no_choice_without_evidence(theirs: tuple[int, ...], phrase: str) -> None:
     document = comparison({"a": {PRICE: (10, 20, 30)[: len(theirs)]}, "b": {PRICE: theirs}}).document({})
-    assert phrase in document["answer"][0]
+    assert phrase in document["answer"][-1]
     assert not document["recommended"]
 
 

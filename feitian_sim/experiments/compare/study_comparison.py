@@ -1,0 +1,126 @@
+"""Adds to a comparison what only its study knows: the conditions, and values from the facts of its runs."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
+from pathlib import Path
+from typing import NamedTuple
+
+from feitian_sim.experiments.compare import storage
+from feitian_sim.experiments.compare.clients import Measurement, StoredRun, measure_clients
+from feitian_sim.experiments.compare.comparison import Comparison, Condition
+from feitian_sim.experiments.place.place import find_deciding_size
+from feitian_sim.experiments.place.text import format_servers
+from feitian_sim.experiments.runs.run_folder import run_folder
+from feitian_sim.experiments.studies.study import Point, Study, is_condition_axis, points_of
+from feitian_sim.experiments.sweep.sweep import Outcomes
+
+
+class _Burst(NamedTuple):
+    risk: float
+    expected_chunks: float
+
+
+def add_conditions(comparison: Comparison, study: Study) -> Comparison:
+    """Return the comparison with the study's conditions and refused points."""
+    points = [*study.points, *study.rejected] if study.is_listed else points_of(study.axes)
+    comparison = replace(
+        comparison,
+        refused={point.label: reason for point, reason in study.rejected.items()},
+        names={point.label: point.name for point in points},
+    )
+    if not any(point.condition for point in points):
+        return comparison
+    if len({point.variant for point in points}) == 1:
+        return replace(comparison, is_choice=False)
+    baseline = next(point.variant for point in points if point.label == comparison.baseline)
+    by_condition: dict[str, list[Point]] = {}
+    for point in points:
+        by_condition.setdefault(point.condition, []).append(point)
+    with_layout = _find_distinct_layouts(comparison, by_condition)
+    conditions = []
+    for name, own in by_condition.items():
+        finished = [point for point in own if point.label in comparison.finished] or own
+        conditions.append(
+            Condition(
+                name=name,
+                labels={point.variant: point.label for point in own},
+                baseline=next((point for point in finished if point.variant == baseline), finished[0]).label,
+                has_own_layout=name in with_layout,
+            )
+        )
+    return replace(
+        comparison,
+        conditions=tuple(conditions),
+        names={point.label: point.choice.name for point in points},
+        axes=tuple(key for key in study.axes if not is_condition_axis(key)),
+    )
+
+
+def _find_distinct_layouts(comparison: Comparison, by_condition: Mapping[str, list[Point]]) -> set[str]:
+    """Return the first condition with each layout. Standard incidents share one, although growth adds a rebalancer."""
+    layouts: dict[object, str] = {}
+    first_incident = next(iter(by_condition.values()))[0].incident
+    for name, points in by_condition.items():
+        if points[0].incident is first_incident:
+            runs = [values for point in points for values in comparison.runs.get(point.label, {}).values()]
+            layouts.setdefault(tuple(values.get(metric) for values in runs for metric in storage.LAYOUT_ROWS), name)
+    return set(layouts.values())
+
+
+def add_measurements(comparison: Comparison, study: Study, outcomes: Outcomes, folder: Path) -> Comparison:
+    """Return the comparison with what the loads got during the incident, and with more specific labels."""
+    by_condition: dict[str, list[StoredRun]] = {}
+    for point, record in outcomes.records:
+        path = run_folder(study.folder_of(folder, point), record.run)
+        by_condition.setdefault(point.condition, []).append(
+            StoredRun(label=point.label, record=record, folder=path, scenario=study.variants[point].scenario)
+        )
+    return measure_runs(comparison, by_condition.values())
+
+
+def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) -> Comparison:
+    """The same as :func:`add_measurements`, given the runs under each condition."""
+    runs = {label: {number: dict(values) for number, values in own.items()} for label, own in comparison.runs.items()}
+    units = dict(comparison.units)
+    derived = {}
+    answered = dict.fromkeys(comparison.labels, 0.0)
+    bursts = {run.folder: _read_bursts(run) for group in groups for run in group}
+    first_sizes = {next(iter(own)) for own in bursts.values() if own}
+    deciding = find_deciding_size([{size: burst.risk for size, burst in own.items()} for own in bursts.values()] or [{}])
+    for group in groups:
+        for run, clients in zip(group, measure_clients(group), strict=True):
+            values = runs[run.label][run.record.run]
+            measurements = list(clients.measurements)
+            if deciding is not None and deciding not in first_sizes:
+                measurements += _measure_burst(comparison, deciding, bursts[run.folder][deciding])
+            for measurement in measurements:
+                name = measurement.goal.metric
+                values[name] = measurement.value
+                units[name] = measurement.unit
+                derived[name] = measurement.goal
+            answered[run.label] += clients.answered / len(runs[run.label])
+    labels = {storage.BURST_LOSS: _label_burst(min(first_sizes))} if len(first_sizes) == 1 else {}
+    if comparison.conditions:
+        labels |= storage.INCIDENT_LABELS
+    return replace(comparison, runs=runs, units=units, derived=derived, answered=answered, metric_labels=labels)
+
+
+def _read_bursts(run: StoredRun) -> dict[int, _Burst]:
+    """Return the surveyed bursts by their number of servers."""
+    tables = run.read_tables()
+    columns = [tables.column("pangu.burst_surveyed", name).tolist() for name in ("failures", "any_loss", "expected_chunks")]
+    return {size: _Burst(risk, chunks) for size, risk, chunks in zip(*columns, strict=True)}
+
+
+def _label_burst(size: int) -> str:
+    return f"risk of loss if {format_servers(size, 'fail')}"
+
+
+def _measure_burst(comparison: Comparison, size: int, burst: _Burst) -> Iterator[Measurement]:
+    goal = replace(comparison.goal(storage.BURST_LOSS), metric=storage.DECIDING_BURST_LOSS, label=_label_burst(size))
+    yield Measurement(goal, "ratio", burst.risk)
+    if burst.risk:
+        goal = replace(comparison.goal(storage.BURST_SIZE), metric=storage.DECIDING_BURST_SIZE)
+        yield Measurement(goal, "", burst.expected_chunks / burst.risk)

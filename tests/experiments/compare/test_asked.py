@@ -1,0 +1,143 @@
+"""The answer of a comparison is about what the user asked, and ranks variants only within a condition."""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import feitian_sim
+from feitian_sim.experiments.compare import storage
+from feitian_sim.experiments.compare.comparison import Comparison, Condition
+from feitian_sim.experiments.compare.overview import write_overview
+from feitian_sim.experiments.results.summary import units_of
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.report.kinds.compare import describe_comparison
+from feitian_sim.report.renderers.terminal import format_screen
+from feitian_sim.scenario.metrics import declared
+
+TIME = storage.TIME_AT_RISK
+TRAFFIC = "hardware.uplink_bytes"
+WRITES = "nuwa.writes_per_s"
+
+
+def compare(values: Mapping[str, Sequence[float]], labels: Sequence[str] = "ab", count: int = 5) -> Comparison:
+    """``values``: by metric, the value of each label in all its runs."""
+    runs = {
+        label: {run: {metric: row[index] for metric, row in values.items()} for run in range(count)}
+        for index, label in enumerate(labels)
+    }
+    return Comparison(tuple(labels), labels[0], runs, units_of(declared()))
+
+
+def compare_under_conditions(values: Mapping[str, Sequence[float]], refused: str = "") -> Comparison:
+    """``values``: by metric, a and b after the loss of a disk, and then after that of a rack."""
+    conditions = tuple(
+        Condition(name, {variant: f"{variant}, {name}" for variant in f"ab{refused}"}, f"a, {name}", name == "disk")
+        for name in ("disk", "rack")
+    )
+    names = {label: variant for condition in conditions for variant, label in condition.labels.items()}
+    reasons = {label: "too few racks" for label, variant in names.items() if variant == refused}
+    comparison = compare(values, [label for label in names if label not in reasons])
+    return replace(comparison, conditions=conditions, names=names, refused=reasons)
+
+
+@pytest.mark.parametrize("count", [1, 5])
+def test_shown_metrics_come_first_even_without_a_direction(count: int):
+    comparison = compare({"pangu.used_sd_ratio": (0.0168, 0.00146), TIME: (1, 1)}, count=count)
+    first, second, third = replace(comparison, show=("pangu.used_sd_ratio", WRITES)).answer.sentences
+    assert first == "Disk use deviation: 0.146 % with b and 1.68 % with a."
+    assert second.startswith("No run measured")
+    assert "do not show a difference" not in third
+
+
+@pytest.mark.parametrize(
+    ("metric", "amount", "recommended"),
+    [
+        (TRAFFIC, 36.8, ("b",)),
+        ("rds.retries_count", 36.8, ("b",)),
+        (TRAFFIC, 80, ()),
+        ("pangu.repair_read_bytes", 36.8, ()),
+    ],
+)
+def test_more_work_is_no_drawback_unless_each_request_costs_more(metric: str, amount: float, recommended: tuple):
+    comparison = replace(compare({WRITES: (146, 1704), metric: (3.49, amount)}), show=(WRITES, metric))
+    assert comparison.answer.recommended == recommended
+
+
+@pytest.mark.parametrize(("imbalance", "best"), [(0.6, ()), (0.02, ("a",))])
+def test_staying_unbalanced_wins_nothing(imbalance: float, best: tuple):
+    comparison = compare({storage.MOVED: (1e9, 9e9), storage.IMBALANCE: (imbalance, 0.02)})
+    assert comparison.best(comparison.goal(storage.MOVED)) == best
+    assert comparison.answer.recommended == (best or ("b",))
+
+
+@pytest.mark.parametrize(
+    ("rack_s", "phrase", "recommended"),
+    [
+        ((40, 80), "The order holds in all conditions.", ("a",)),
+        ((40, 40), "No condition clearly reverses the order.", ("a",)),
+        ((80, 40), "the order depends on the condition", ()),
+    ],
+)
+def test_variants_are_ranked_within_conditions(rack_s: tuple, phrase: str, recommended: tuple):
+    comparison = compare_under_conditions({TIME: (10, 20, *rack_s)})
+    assert comparison.answer.recommended == recommended
+    assert phrase in comparison.answer.sentences[1]
+    (row,) = comparison.document({})["metrics"]
+    assert row["variants"]["b, rack"]["difference"]["value"] == rack_s[1] - rack_s[0]
+    assert ["a, disk", "a, rack"] not in row["wins"]
+
+
+def test_a_failed_repair_a_full_disk_and_a_refusal_are_stated(tmp_path: Path):
+    values = {
+        TIME: (10, 20, AtLeast(30), 80),
+        "pangu.under_replicated_chunks_count": (0, 0, 7, 0),
+        "pangu.repair_limit_disk_space_ratio": (0, 0, 0.9, 0),
+        storage.FULLEST_DISK: (0.7, 0.7, 0.99, 0.8),
+        "pangu.usd_per_tb_year": (100,) * 4,
+    }
+    document = compare_under_conditions(values, refused="c").document({})
+    assert not document["recommended"]
+    lines = [" ".join(line.split()) for line in format_screen(describe_comparison(document, [])).splitlines()]
+    assert "The repair runs out of disk space with a (rack)." in lines
+    assert "A disk is nearly full, at up to 99 %, with a (rack)." in lines
+    assert lines.index("Layout") < lines.index("Disk") < lines.index("fully repaired no room yes refused")
+    write_overview(document, tmp_path)
+    rows = csv.DictReader((tmp_path / "overview.csv").read_text(encoding="utf-8").splitlines())
+    row = next(row for row in rows if (row["section"], row["metric"]) == ("Rack", TIME))
+    assert (float(row["b"]), row["c"], row["note"]) == (80, "", "a: lower bound, not repaired (no room); c: refused")
+
+
+@pytest.mark.slow
+def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
+    """A fast repair takes bandwidth from a closed loop of readers, but too briefly to show in the mean of a run."""
+    loss = {"kind": "machine-loss", "at": "2s"}
+    scenario = {
+        "name": "slots",
+        "duration": "3m",
+        "cluster": {"racks": 6, "machines_per_rack": 1, "machine": {"disks": 1, "nic": "200Mbit/s"}},
+        "pangu": {"model": "batched", "dataset": {"bytes": "1GB"}, "heartbeat": {"timeout": "10s"}},
+        "load": [{"kind": "read", "name": "readers", "read_size": "16MiB", "clients": 6}],
+        "sweep": {
+            "pangu.repair.per_cluster": [1, 20],
+            "faults": [[{**loss, "name": rack, "target": {"machine": f"{rack}/m0"}}] for rack in ("r4", "r5")],
+        },
+    }
+    results = feitian_sim.compare(scenario, runs=1, output=tmp_path)
+    during = results.values("load.readers.repair_requests_per_s")
+    overall = results.values("pangu.read_bytes_per_s")
+    assert during["20, r5"] / during["1, r5"] < 0.9 < overall["20, r5"] / overall["1, r5"]
+    times_s = results.overview.loc[("R5", TIME)]
+    assert times_s["20"] == results.values(TIME)["20, r5"]
+    first, second = results.plot("recovery").axes
+    assert [line.get_color() for line in first.lines] == [line.get_color() for line in second.lines]
+    assert times_s["1"] <= second.get_xlim()[1] < 1.2 * times_s["1"]
+    throughput = results.plot("throughput", condition="r5")
+    assert {row[1] for row in throughput.rows if row[0] == "readers"} == {"1", "20"}
+    with pytest.raises(ScenarioError, match="conditions: r4; r5"):
+        results.plot("throughput", condition="r6")
