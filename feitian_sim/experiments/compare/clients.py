@@ -61,8 +61,11 @@ class ClientResults:
     answered: int = 0
 
 
-def measure_clients(runs: Sequence[StoredRun]) -> list[ClientResults]:
-    """Return the results of each run. The runs are those of all variants under one condition."""
+def measure_clients(runs: Sequence[StoredRun], *, has_throughput: bool) -> list[ClientResults]:
+    """Return the results of each run. The runs are those of all variants under one condition.
+
+    ``has_throughput``: whether a compared metric gives the throughput over the whole run. It suffices for one load.
+    """
     if not any(run.scenario.load for run in runs):
         return [ClientResults() for _ in runs]
     phases = [_list_phases(run) for run in runs]
@@ -75,7 +78,10 @@ def measure_clients(runs: Sequence[StoredRun]) -> list[ClientResults]:
             if own_s is not None:
                 start_s, end_s = windows_s.get(run.record.run, own_s)
                 windows_s[run.record.run] = min(start_s, own_s[0]), max(end_s, own_s[1])
-    return [_measure_run(run, own, stages, windows_s.get(run.record.run)) for run, own in zip(runs, phases, strict=True)]
+    return [
+        _measure_run(run, own, stages, windows_s.get(run.record.run), has_throughput=has_throughput)
+        for run, own in zip(runs, phases, strict=True)
+    ]
 
 
 def _list_phases(run: StoredRun) -> tuple[IncidentPhase, ...]:
@@ -92,7 +98,12 @@ def _read_loads(run: StoredRun, tables: Tables, cuts_s: Sequence[float]) -> Iter
 
 
 def _measure_run(
-    run: StoredRun, phases: Sequence[IncidentPhase], stages: Sequence[Stage], window_s: tuple[float, float] | None
+    run: StoredRun,
+    phases: Sequence[IncidentPhase],
+    stages: Sequence[Stage],
+    window_s: tuple[float, float] | None,
+    *,
+    has_throughput: bool,
 ) -> ClientResults:
     tables = run.read_tables()
     loads = dict(zip(load_names(run.scenario.load), run.scenario.load, strict=True))
@@ -113,7 +124,7 @@ def _measure_run(
         elif window_s:
             stats = window_stats(requests, window_s[0], min(window_s[1], tables.duration_s))
             results.measurements += _list_values(name, "incident", stats, with_tail=has_tail)
-        elif tables.are_closed([name]).any():
+        elif tables.are_closed([name]).any() and (len(loads) > 1 or not has_throughput):
             stats = window_stats(requests, tables.warmup_s, tables.duration_s)
             results.measurements += _list_values(name, "", stats, with_tail=False)
     return results

@@ -308,6 +308,14 @@ class Comparison:
         evidence = self.weigh(goal, label, other) if other in part.labels else None
         return evidence is not None and not self.is_bound(goal, label) and evidence.shows_lead(part._max_p_value)
 
+    @cached_property
+    def throughputs(self) -> list[str]:
+        """The compared metrics that measure work done over a whole run, unless they are always zero."""
+        names = [goal.metric for goal in self.goals if goal.category == "rate" and goal.better == "higher"]
+        return [
+            name for name in names if name not in self.derived and any(means.get(name) for means in self._means.values())
+        ]
+
     def saves_by_doing_less(self, goal: Goal, label: str, other: str) -> bool:
         """Whether ``label`` has the lower cost only because it serves fewer requests, or stays unbalanced."""
         ours = self._means[label]
@@ -316,12 +324,7 @@ class Comparison:
             return True
         if not goal.grows_with_work or goal.metric not in ours or goal.metric not in theirs:
             return False
-        rates = [
-            rate.metric
-            for rate in self.goals
-            if rate.category == "rate" and rate.better == "higher" and rate.metric not in self.derived
-        ]
-        amounts = [(ours[name], theirs[name]) for name in rates if name in ours and name in theirs]
+        amounts = [(ours[name], theirs[name]) for name in self.throughputs if name in ours and name in theirs]
         amounts.append((self.answered.get(label, 0.0), self.answered.get(other, 0.0)))
         return any(
             measure_lead(ours[goal.metric] * their_work, theirs[goal.metric] * our_work) <= goal.margin
@@ -355,6 +358,13 @@ class Comparison:
             and evidence.lead > goal.margin
             and not self.saves_by_doing_less(goal, label, other)
         ]
+
+    def always_trails(self, goal: Goal, label: str, other: str) -> bool:
+        """Whether ``label`` is worse by enough to matter in every run, in what loads get or the user asked for."""
+        if goal.metric not in (*self.derived, *self.shown_first) or (other, label) not in self.list_better_means(goal):
+            return False
+        evidence = self.weigh(goal, other, label)
+        return evidence is not None and evidence.leads_in_every_run() and not self.is_bound(goal, other)
 
     def is_no_worse(self, goal: Goal, label: str, other: str) -> bool:
         """Whether the runs show that ``label`` is not worse by enough to matter; False if that is unknown."""
@@ -423,7 +433,11 @@ class Comparison:
 
     def _describe_condition(self, condition: Condition) -> dict[str, Any]:
         part = self.parts[condition.name]
-        clients = [name for name, goal in self.derived.items() if part.list_wins(goal)]
+        clients = [
+            name
+            for name, goal in self.derived.items()
+            if part.list_wins(goal) or any(part.always_trails(goal, *pair) for pair in part.rivals)
+        ]
         return {
             "name": condition.name,
             "labels": dict(condition.labels),

@@ -91,9 +91,10 @@ def answer_of(comparison: Comparison) -> Answer:
     main: list[Gap] = []
     for gap in stated:
         is_first_drawback = gap.losers.difference(*(earlier.losers for earlier in (*shown_gaps.values(), *main)))
-        if gap.goal.concern or is_first_drawback or len(shown) + len(main) < _MAX_GAPS:
+        if gap.goal.concern or is_first_drawback or len(shown) + len(advice.unknown) + len(main) < _MAX_GAPS:
             main.append(gap)
     unproven = _list_unproven(comparison, [*shown, *(gap.goal for gap in gaps)])[: max(0, _MAX_LISTED - len(shown))]
+    unproven += [goal for goal in advice.unknown if goal not in shown]
     statements = [
         format_gap(comparison, shown_gaps[goal]) if goal in shown_gaps else format_means(comparison, goal)
         for goal in (shown if not sameness or len(shown) > _MAX_LISTED else ())
@@ -290,6 +291,14 @@ def _advise_leaders(
         )
         return _Advice(f"Choose {who}{among}, for the lead in {lead.label}.", chosen=safe)
     leader = min(doubts, key=lambda label: len(doubts[label]))
+    if drawbacks := [
+        goal for goal in doubts[leader] if any(comparison.always_trails(goal, leader, other) for other in candidates)
+    ]:
+        return _Advice(
+            f"It is probably a trade-off: {comparison.get_name(leader)} leads, but every run is worse in "
+            f"{quote_labels(drawbacks)}.",
+            unknown=drawbacks[:_MAX_LISTED],
+        )
     what = quote_labels(doubts[leader]) if doubts[leader] else "what was not compared"
     return _Advice(
         f"No choice: {comparison.get_name(leader)} leads, but may be worse in {what}.",
@@ -304,11 +313,13 @@ def list_doubts(comparison: Comparison, label: str, rivals: Sequence[str]) -> li
 
 
 def _may_be_worse(comparison: Comparison, goal: Goal, label: str, other: str) -> bool:
-    """Whether a drawback is possible: any in a major concern, or else a large one by the means or by unfinished work."""
+    """Whether a drawback is possible: any in a major concern, a consistent one, a large one, or by unfinished work."""
     if label == other or comparison.saves_by_doing_less(goal, other, label):
         return False
     if goal.concern:
         return not comparison.is_no_worse(goal, label, other)
+    if comparison.always_trails(goal, label, other):
+        return True
     ours, theirs = (upper_bound(comparison.mean(goal, name)) for name in (label, other))
     if goal.better == "lower" and math.isinf(ours) and math.isfinite(theirs):
         return True

@@ -143,7 +143,14 @@ def _select_goals(comparison: Comparison, findings: Sequence[_Finding]) -> list[
         losers = {loser for stated in findings if stated.gap.goal in goals for _, loser in stated.order}
         if len(goals) < max_count and any(loser not in losers for _, loser in finding.order):
             goals.append(finding.gap.goal)
-    return goals
+    consistent = [
+        goal
+        for goal in comparison.derived.values()
+        if goal not in goals
+        and not goal.concern
+        and any(comparison.always_trails(goal, *pair) for pair in comparison.rivals)
+    ]
+    return [*goals, *consistent[:1]][:max_count]
 
 
 def _describe_goal(comparison: Comparison, goal: Goal, findings: Sequence[_Finding]) -> tuple[str, list[_Finding]]:
@@ -175,7 +182,11 @@ def _describe_goal(comparison: Comparison, goal: Goal, findings: Sequence[_Findi
     sentence = f"{label}: {_quote(largest)}{doubt}."
     if len(measured) > 1 and not is_doubtful:
         holds = sum(largest.order <= finding.order for finding in findings) == len(measured)
-        scope = "all conditions" if len(measured) == len(comparison.parts) else f"all {len(measured)} conditions where it applies"
+        scope = (
+            "all conditions"
+            if len(measured) == len(comparison.parts)
+            else f"all {len(measured)} conditions where it applies"
+        )
         sentence += f" The order holds in {scope}." if holds else " No condition clearly reverses the order."
     return sentence, [largest]
 

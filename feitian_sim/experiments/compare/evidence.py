@@ -70,6 +70,10 @@ class Evidence:
             return False
         return self.p_value <= max_p_value and self._test_lead(self.margin) <= ERROR_RATE / 2
 
+    def leads_in_every_run(self) -> bool:
+        """Whether ours is lower by more than the margin in each pair of runs, however few they are."""
+        return all(measure_lead(ours, theirs) > self.margin for ours, theirs in zip(self.ours, self.theirs, strict=True))
+
     def shows_no_deficit(self) -> bool:
         """Whether ours is not higher by more than the margin: in no run, or not on average by the test."""
         if self.source == "simulation" and len(self.ours) < MIN_RUNS:

@@ -58,7 +58,11 @@ def list_groups(document: Part) -> list[Group]:
         if condition["has_own_layout"]:
             names = [name for name in (*shown, *storage.LAYOUT_ROWS, *condition["cited"]) if name in surveyed]
             title = "Layout" if has_one_layout else f"Layout: {condition['name']}"
-            metrics = [metric for metric in _select(document, labels, names) if metric["name"] in shown or _has_amount(metric, labels)]
+            metrics = [
+                metric
+                for metric in _select(document, labels, names)
+                if metric["name"] in shown or _has_amount(metric, labels)
+            ]
             layouts.append(Group(title, labels, metrics, is_layout=True))
         standard = _list_standard_rows(document, labels)
         names = [name for name in (*shown, *standard, *condition["cited"]) if name not in surveyed]

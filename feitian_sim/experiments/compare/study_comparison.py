@@ -90,7 +90,7 @@ def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) ->
     first_sizes = {next(iter(own)) for own in bursts.values() if own}
     deciding = find_deciding_size([{size: burst.risk for size, burst in own.items()} for own in bursts.values()] or [{}])
     for group in groups:
-        for run, clients in zip(group, measure_clients(group), strict=True):
+        for run, clients in zip(group, measure_clients(group, has_throughput=bool(comparison.throughputs)), strict=True):
             values = runs[run.label][run.record.run]
             measurements = list(clients.measurements)
             if deciding is not None and deciding not in first_sizes:
@@ -110,7 +110,9 @@ def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) ->
 def _read_bursts(run: StoredRun) -> dict[int, _Burst]:
     """Return the surveyed bursts by their number of servers."""
     tables = run.read_tables()
-    columns = [tables.column("pangu.burst_surveyed", name).tolist() for name in ("failures", "any_loss", "expected_chunks")]
+    columns = [
+        tables.column("pangu.burst_surveyed", name).tolist() for name in ("failures", "any_loss", "expected_chunks")
+    ]
     return {size: _Burst(risk, chunks) for size, risk, chunks in zip(*columns, strict=True)}
 
 

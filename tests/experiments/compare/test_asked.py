@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 import feitian_sim
+from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.compare import storage
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
 from feitian_sim.experiments.compare.overview import write_overview
@@ -69,6 +70,16 @@ def test_more_work_is_no_drawback_unless_each_request_costs_more(metric: str, am
     assert comparison.answer.recommended == recommended
 
 
+def test_a_consistent_loss_of_throughput_prevents_a_choice():
+    """The values of the case choose-misses-throughput-drop. Three runs cannot prove 15 %."""
+    rate = Goal("load.readers.repair_requests_per_s", "throughput", "higher", "rate")
+    comparison = compare({TIME: (125, 49), rate.metric: (344, 292)}, count=3)
+    answer = replace(comparison, derived={rate.metric: rate}).answer
+    assert not answer.recommended
+    assert "trade-off" in answer.sentences[0]
+    assert answer.sentences[1] == "Throughput: 292 with b and 344 with a."
+
+
 @pytest.mark.parametrize(("imbalance", "best"), [(0.6, ()), (0.02, ("a",))])
 def test_staying_unbalanced_wins_nothing(imbalance: float, best: tuple):
     comparison = compare({storage.MOVED: (1e9, 9e9), storage.IMBALANCE: (imbalance, 0.02)})
@@ -119,10 +130,10 @@ def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
     loss = {"kind": "machine-loss", "at": "2s"}
     scenario = {
         "name": "slots",
-        "duration": "3m",
+        "duration": "70s",
         "cluster": {"racks": 6, "machines_per_rack": 1, "machine": {"disks": 1, "nic": "200Mbit/s"}},
-        "pangu": {"model": "batched", "dataset": {"bytes": "1GB"}, "heartbeat": {"timeout": "10s"}},
-        "load": [{"kind": "read", "name": "readers", "read_size": "16MiB", "clients": 6}],
+        "pangu": {"dataset": {"bytes": "512MiB", "file_size": "64MiB"}, "heartbeat": {"timeout": "10s"}},
+        "load": [{"kind": "read", "name": "readers", "read_size": "16MiB", "clients": 3}],
         "sweep": {
             "pangu.repair.per_cluster": [1, 20],
             "faults": [[{**loss, "name": rack, "target": {"machine": f"{rack}/m0"}}] for rack in ("r4", "r5")],
@@ -131,7 +142,7 @@ def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
     results = feitian_sim.compare(scenario, runs=1, output=tmp_path)
     during = results.values("load.readers.repair_requests_per_s")
     overall = results.values("pangu.read_bytes_per_s")
-    assert during["20, r5"] / during["1, r5"] < 0.9 < overall["20, r5"] / overall["1, r5"]
+    assert during["20, r5"] / during["1, r5"] < 0.95 * overall["20, r5"] / overall["1, r5"]
     times_s = results.overview.loc[("R5", TIME)]
     assert times_s["20"] == results.values(TIME)["20, r5"]
     first, second = results.plot("recovery").axes
