@@ -47,21 +47,21 @@ validation:
     - quantity: crush with 100 groups a server, standard deviation
       class: analytic
       metric: pangu.layout_sd_ratio
-      given: {pangu.placement: "{kind: crush, groups: 33333}"}
+      given: {pangu.placement: "{kind: crush, groups: 33333, balancer: false}"}
       published: 0.279620%
       tolerance: 8%
       source: 1/sqrt(100) of the mean
     - quantity: crush with 300 groups a server, standard deviation
       class: analytic
       metric: pangu.layout_sd_ratio
-      given: {pangu.placement: "{kind: crush, groups: 100000}"}
+      given: {pangu.placement: "{kind: crush, groups: 100000, balancer: false}"}
       published: 0.161439%
       tolerance: 8%
       source: 1/sqrt(300) of the mean
     - quantity: crush, moved when a rack joins 25
       class: analytic
       metric: pangu.growth_moved_ratio
-      given: {pangu.placement: "{kind: crush, groups: 33333}"}
+      given: {pangu.placement: "{kind: crush, groups: 33333, balancer: false}"}
       published: 3.84615%
       tolerance: 10%
       source: the optimum, 1/26

@@ -425,14 +425,14 @@ validation:
     - quantity: "CRUSH hash pg relative sd (pgs_per_osd=100)"
       class: analytic
       estimate: {metric: pieces-relative-sd, method: layout}
-      given: {cluster.racks: 25, pangu.dataset.bytes: 3333333MiB, pangu.placement: "{kind: crush, groups: 33333}"}
+      given: {cluster.racks: 25, pangu.dataset.bytes: 3333333MiB, pangu.placement: "{kind: crush, groups: 33333, balancer: false}"}
       published: "0.1000000000"
       tolerance: 6.7%
       source: "1/sqrt(PGs per OSD)"
     - quantity: "CRUSH hash pg relative sd (pgs_per_osd=300)"
       class: analytic
       estimate: {metric: pieces-relative-sd, method: layout}
-      given: {cluster.racks: 25, pangu.dataset.bytes: 3333333MiB, pangu.placement: "{kind: crush, groups: 100000}"}
+      given: {cluster.racks: 25, pangu.dataset.bytes: 3333333MiB, pangu.placement: "{kind: crush, groups: 100000, balancer: false}"}
       published: "0.05773502692"
       tolerance: 6.7%
       source: "1/sqrt(PGs per OSD)"

@@ -99,7 +99,7 @@ validation:
       class: calibrated
       metric: pangu.write_bytes_per_s
       given: &large-writes
-        pangu.placement: crush
+        pangu.placement: "{kind: crush, balancer: false}"
         load[0]: {kind: write, start: 1s, ramp: 250ms, file_size: 16MiB, write_size: 4MiB, clients_per_server: 32}
         cluster.network.rate_delay: 2ms
         warmup: 1500ms
@@ -133,7 +133,7 @@ validation:
       metric: pangu.write_bytes_per_s
       given:
         cluster.racks: 63
-        pangu.placement: crush
+        pangu.placement: "{kind: crush, balancer: false}"
         pangu.redundancy: rs-6-2
         pangu.coding.on_write: true
         # A file is one request. Its size, and the bytes in flight, are those of the replicated writes.
@@ -153,7 +153,7 @@ validation:
       class: calibrated
       metric: pangu.goodput_per_s
       given: &small-reads
-        pangu.placement: crush
+        pangu.placement: "{kind: crush, balancer: false}"
         load[0]: {kind: online, warm: 1s, mix: {read: 1}, file_size: 64KiB, clients_per_server: 128, processes: 384}
         warmup: 1005ms
         duration: 1008ms
@@ -207,7 +207,7 @@ validation:
       class: calibrated
       metric: pangu.goodput_per_s
       given: &small-writes
-        pangu.placement: crush
+        pangu.placement: "{kind: crush, balancer: false}"
         load[0]: {kind: online, warm: 5s, mix: {write: 1}, file_size: 64KiB, clients_per_server: 128, processes: 384}
         kuafu.cpu_per_message: 120us
         warmup: 5032ms
@@ -241,7 +241,7 @@ validation:
       metric: pangu.goodput_per_s
       given:
         cluster.racks: 63
-        pangu.placement: crush
+        pangu.placement: "{kind: crush, balancer: false}"
         pangu.redundancy: rs-6-2
         pangu.coding.on_write: true
         # Blocks stay replicated, so each write is a file. This depth already saturates the master.

@@ -15,7 +15,7 @@ cluster:
 
 pangu:
   model: batched
-  placement: {kind: crush, groups: 4096}
+  placement: {kind: crush, groups: 4096, balancer: false}
   chunk_size: 1MiB
   dataset: {bytes: 100GiB, file_size: 1GiB}
 

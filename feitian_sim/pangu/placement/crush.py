@@ -18,7 +18,7 @@ class CrushPlacement(HashedGroupsPlacement):
     stripe has attempts of its own (``indep``), since it cannot take the position of another.
 
     With g groups per disk, a disk's load deviates by ``1 / sqrt(g)``: by default 10 %, so that the fullest of 200 disks
-    has 28 % more than the mean, unless ``balancer`` is set. When a rack joins N equal racks, little more than
+    has 28 % more than the mean. The ``balancer`` removes that. When a rack joins N equal racks, little more than
     ``1 / (N + 1)`` of the replicas move, but up to twice that share of the pieces of stripes that span most racks. There
     are as many sets of disks as groups, so failed disks lose data less often than with ``rack-spread``. All repair
     crosses racks.
@@ -32,6 +32,11 @@ class CrushPlacement(HashedGroupsPlacement):
     blocks_below_minimum: ClassVar[bool] = True
 
     kind: Literal["crush"] = "crush"
+    balancer: bool = Field(
+        default=True,
+        description="Whether groups are remapped at the start until each disk has its share of them, to within about "
+        "one group where the spread rule allows it; default true. Source: Ceph, whose balancer is on since version 15.",
+    )
     attempts: int = Field(
         default=50,
         ge=1,

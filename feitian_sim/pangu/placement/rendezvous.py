@@ -16,7 +16,8 @@ class RendezvousPlacement(HashedGroupsPlacement):
     replicas, and a server that joins takes only its share, evenly from all others.
 
     In one ranking, a new disk would shift the later pieces of a stripe to other positions. So each position has a
-    ranking of its own, and stripes move almost as much as under ``crush``. Balance and copysets are those of ``crush``;
+    ranking of its own, and stripes move almost as much as under ``crush``. Balance and copysets are those of ``crush``
+    without its balancer;
     hashing each chunk instead of groups would be as even as ``rack-spread``.
     """
 

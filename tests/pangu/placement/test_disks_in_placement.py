@@ -34,7 +34,7 @@ FILLS = [[0.8, 0.5, 0.2], [0.4, 0.6, 0.5], [0.3, 0.3, 0.6], [0.5, 0.5, 0.5], [0.
 
 
 def prepared(view: ClusterView, width: int, rule: SpreadRule | None, seed: int = 1, **options: Any) -> PlacementPolicy:
-    policy = placement_from({"kind": "crush", **options})
+    policy = placement_from({"kind": "crush", "balancer": False, **options})
     policy = policy.for_stripes() if width > 3 else policy
     policy = policy if rule is None else under_rule(policy, rule)
     policy.prepare(view, width, Simulation(seed).stream("prepare"))
@@ -141,7 +141,7 @@ def test_naming_the_policy_keeps_its_options():
     def placement(*settings: str) -> Any:
         return load(BALANCE, settings).scenario.pangu.placement  # type: ignore[union-attr]
 
-    assert placement("pangu.placement=crush") == {"kind": "crush", "groups": 4096}
+    assert placement("pangu.placement=crush") == {"kind": "crush", "groups": 4096, "balancer": False}
     assert placement("pangu.placement={_replace: true, kind: crush}") == {"kind": "crush"}
     assert placement("pangu.placement=rendezvous", "pangu.placement.groups=8") == {"kind": "rendezvous", "groups": 8}
 
