@@ -834,6 +834,11 @@ class PanguConfig(StrictModel):
         """The limits of drains, and of the moves of misplaced pieces."""
         return self.drain.inherit(self.repair)
 
+    @property
+    def has_rebalancer(self) -> bool:
+        """Whether ``rebalance`` states a rebalancer."""
+        return (self.rebalance if isinstance(self.rebalance, str) else self.rebalance.get("kind")) != "none"
+
     def compute_rebalance_limits(self, rebalancer: ThrottleConfig) -> ThrottleConfig:
         """Return the limits of a rebalancer: its own, or else those of ``rebalance_defaults``, or else of repair."""
         return rebalancer.inherit(self.rebalance_defaults).inherit(self.repair)

@@ -136,10 +136,27 @@ def preloaded(policy: PlacementPolicy, view: ClusterView, config: PanguConfig, s
         empty.used_bytes[:] = 0
         # This fails too, with the policy's own reason, if servers or racks are missing.
         chosen_many(deepcopy(policy), empty, 1, config.scheme.width, stream, np.ones(1, dtype=np.int64))
+        if (
+            config.has_rebalancer
+            and (even := _place_evenly(policy, view, config.scheme.width, stream, sizes)) is not None
+        ):
+            return even
         raise PlacementImpossible(explain_overfull(view, config)) from error
     if not policy.has_fixed_groups:
         match_fill(policy, view, rows, sizes, stream)
     return rows
+
+
+def _place_evenly(policy: PlacementPolicy, view: ClusterView, width: int, stream: Stream, sizes: Ints) -> Servers | None:
+    """Place rows that fit only because a rebalancer has made room while they were written. None if they still do not."""
+    empty = view.copy()
+    empty.used_bytes[:] = 0
+    rows = chosen_many(policy, empty, len(sizes), width, stream, np.ones_like(sizes))
+    even = view.copy()
+    even.initial_bytes = view.capacity_bytes.copy()
+    match_fill(policy, even, rows, sizes, stream)
+    used_bytes = view.used_bytes + sum(np.bincount(column, sizes, view.count) for column in rows.T)
+    return rows if (used_bytes <= view.capacity_bytes).all() else None
 
 
 def explain_overfull(view: ClusterView, config: PanguConfig, server: str = "") -> str:
