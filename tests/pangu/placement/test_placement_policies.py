@@ -215,7 +215,7 @@ def test_node_groups_in_the_paper_s_cluster():
 
 def grown(policy: type[HashedGroupsPlacement], racks: int) -> float:
     """The share of replicas that move when another rack joins so many of ten servers."""
-    before, after = policy(groups=8192), policy(groups=8192)
+    before, after = policy(groups=8192, balancer=False), policy(groups=8192, balancer=False)
     prepared(before, cluster([10] * racks))
     prepared(after, cluster([10] * (racks + 1)))
     stays = (before.copysets[:, :, np.newaxis] == after.copysets[:, np.newaxis, :]).any(axis=2)
@@ -230,7 +230,7 @@ def test_a_new_rack_takes_its_share_and_little_else_moves(policy: type[HashedGro
 
 @pytest.mark.parametrize("policy", HASHED)
 def test_a_grown_cluster_is_computed_from_the_same_groups(policy: type[HashedGroupsPlacement]):
-    hashed, other = policy(), policy(groups=2048)
+    hashed, other = policy(balancer=False), policy(groups=2048, balancer=False)
     view, bigger = cluster([8] * 10), cluster([8] * 11)
     prepared(hashed, view)
     before, after = placed(hashed, view, 5000), placed(hashed, bigger, 5000)
@@ -254,11 +254,11 @@ def test_rendezvous_moves_to_the_new_rack_only():
 @pytest.mark.parametrize("policy", HASHED)
 def test_the_load_deviates_by_the_root_of_the_groups_on_a_server(policy: type[HashedGroupsPlacement]):
     view = cluster([20] * 20)
-    hashed = policy(groups=16384)
+    hashed = policy(groups=16384, balancer=False)
     prepared(hashed, view)
     on_server = np.bincount(hashed.copysets.ravel(), minlength=400)
     assert on_server.std() / on_server.mean() == pytest.approx(1 / sqrt(on_server.mean()), rel=0.15)
-    by_default = policy()
+    by_default = policy(balancer=False)
     prepared(by_default, view)
     assert 100 / sqrt(2) <= 3 * len(by_default.copysets) / 400 <= 100 * sqrt(2)
 
@@ -266,7 +266,7 @@ def test_the_load_deviates_by_the_root_of_the_groups_on_a_server(policy: type[Ha
 @pytest.mark.parametrize("policy", HASHED)
 def test_only_the_replicas_of_a_server_that_leaves_move(policy: type[HashedGroupsPlacement]):
     view = cluster([8] * 10)
-    hashed = policy()
+    hashed = policy(balancer=False)
     prepared(hashed, view)
     before = placed(hashed, view, 20_000)
     view.alive[17] = False
@@ -285,7 +285,7 @@ def test_only_the_replicas_of_a_server_that_leaves_move(policy: type[HashedGroup
 def test_a_repair_goes_where_the_group_goes(policy: type[HashedGroupsPlacement]):
     view = cluster([8] * 10)
     # So few groups that hardly another one holds the same two survivors.
-    hashed = policy(groups=256)
+    hashed = policy(groups=256, balancer=False)
     prepared(hashed, view)
     before = placed(hashed, view, 3000)
     view.alive[17] = False
@@ -304,7 +304,7 @@ def test_a_repair_goes_where_the_group_goes(policy: type[HashedGroupsPlacement])
 def test_hashed_load_is_proportional_to_capacity(policy: type[HashedGroupsPlacement]):
     view = cluster([10] * 12)
     view.capacity_bytes[1::2] *= 3
-    hashed = policy(groups=16384)
+    hashed = policy(groups=16384, balancer=False)
     prepared(hashed, view)
     on_server = np.bincount(hashed.copysets.ravel(), minlength=120)
     assert on_server[1::2].sum() / on_server[::2].sum() == pytest.approx(3, rel=0.05)

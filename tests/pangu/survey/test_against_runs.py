@@ -1,0 +1,134 @@
+"""The survey's capacity, room to rebuild and movement, against batched runs and values worked out by hand."""
+
+from __future__ import annotations
+
+import json
+from random import Random
+from typing import Any
+
+import pytest
+
+from feitian_sim.experiments.place.place import survey_of
+from feitian_sim.experiments.planning.risks import assess_risks
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.pangu.placement import POLICIES
+from feitian_sim.scenario import Loaded, build
+from feitian_sim.scenario.load import load, load_text
+from tests.support.paths import TEST_DATA
+
+pytestmark = pytest.mark.slow
+
+CASES = TEST_DATA / "storage"
+FILL_LIMIT = 0.85
+
+
+def draw_scenario(seed: int) -> dict[str, Any]:
+    """Return a small cluster of two generations. The policies take turns, and the last rack is among the largest."""
+    random = Random(seed)
+    policy = list(POLICIES)[seed % len(POLICIES)]
+    is_flexible = not POLICIES[policy].keeps_no_rule
+    racks = random.choice((6, 9))
+    new_racks = random.randint(1, 4)
+    cluster = {
+        "racks": racks,
+        "zones": random.choice((1, 3)) if is_flexible else 1,
+        "machines_per_rack": random.randint(1, 2),
+        "machine": {"disks": 2},
+        "machines": [
+            {"name": "old", "racks": racks - new_racks, "machine": {"disk": {"capacity": "10GB"}}},
+            {"name": "new", "racks": new_racks, "machine": {"disk": {"capacity": f"{random.choice((12, 20, 30))}GB"}}},
+        ],
+    }
+    redundancy = random.choice(("replicas-2", "replicas-3", "rs-2-2"))
+    if not is_flexible or POLICIES[policy]().rejection_reason(4):
+        redundancy = "replicas-3"
+    pangu = {"model": "batched", "placement": policy, "redundancy": redundancy}
+    return {"name": "random", "seed": seed, "duration": "2h", "sample_every": "1h", "cluster": cluster, "pangu": pangu}
+
+
+def load_filled(scenario: dict[str, Any], fill: float, **pangu: Any) -> Loaded:
+    return load_text(json.dumps(scenario | {"pangu": scenario["pangu"] | pangu | {"dataset": {"fill": round(fill, 4)}}}))
+
+
+@pytest.mark.parametrize("seed", range(len(POLICIES)))
+def test_place_and_a_run_agree_on_room(seed: int) -> None:
+    scenario = draw_scenario(seed)
+    racks = scenario["cluster"]["racks"]
+    fill = Random(f"fill {seed}").uniform(0.6, 0.9)
+    for _ in range(8):
+        try:
+            level = survey_of(load_filled(scenario, fill)).levels["rack"]
+            break
+        except ScenarioError:
+            # The policy cannot place so much.
+            fill *= 0.9
+
+    def is_repaired(rack: int) -> bool:
+        fault = {"kind": "machine-loss", "at": "1m", "target": {"rack": f"r{rack}", "mode": "all"}}
+        metrics = build(load_filled(scenario | {"faults": [fault]}, fill)).run().metrics
+        return metrics["pangu.replicas_missing_count"] == 0
+
+    if level.rebuild == "no room":
+        assert not all(map(is_repaired, reversed(range(racks))))
+    elif level.rebuild not in ("no legal place", "data is lost"):
+        assert is_repaired(racks - 1)
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_a_rebalanced_run_reaches_the_limit_at_the_usable_capacity(seed: int) -> None:
+    scenario = draw_scenario(seed)
+    rebalance = {"kind": "threshold", "threshold": "2%"}
+    survey = survey_of(load_filled(scenario, 0.2, rebalance=rebalance))
+    fill = survey.usable_at_limit_tb / survey.usable_tb * survey.max_fill_ratio
+    metrics = build(load_filled(scenario, fill, rebalance=rebalance)).run().metrics
+    # A disk has only 150 chunks, and where the rule limits the moves, the estimate assumes the best ones.
+    assert metrics["pangu.used_max_disk_ratio"] == pytest.approx(FILL_LIMIT, abs=0.05)
+
+
+def test_capacity_counts_the_rebalancer() -> None:
+    """Servers stay within 2 points of the mean, of 3.2 TB, or of 2.8 TB without a large rack."""
+    loaded = load(CASES / "capacity-ignores-rebalancer.yaml", ["duration=1m"])
+    survey = survey_of(loaded)
+    expected_tb = 3.2 * 0.98 / 3, 3.2 * 0.83 / 3, 2.8 * 0.83 / 3
+    assert (survey.usable_tb, survey.usable_at_limit_tb, survey.usable_with_reserve_tb) == pytest.approx(
+        expected_tb, rel=0.005
+    )
+    assert build(loaded).run().metrics["pangu.usable_at_limit_bytes"] == pytest.approx(survey.usable_at_limit_tb * 1e12)
+    assert {risk.rebuild for risk in assess_risks(loaded).levels} == {"yes"}
+
+
+@pytest.mark.parametrize(("placement", "rebalance"), [("pangu", "threshold"), ("crush", "none")])
+def test_growth_moves_what_the_run_moves(placement: str, rebalance: str) -> None:
+    settings = [f"pangu.placement={placement}", f"pangu.rebalance={rebalance}", "sample_every=1h"]
+    metrics = build(load(CASES / "growth-moves-nothing.yaml", settings)).run().metrics
+    assert metrics["pangu.growth_moved_ratio"] >= 1 / 7 - 1e-9
+    assert metrics["pangu.growth_moved_ratio"] == pytest.approx(metrics["pangu.balance_moved_bytes"] / 840e9, abs=0.01)
+
+
+def test_growth_of_one_zone_moves_only_its_replicas() -> None:
+    """A third rack in one of three zones takes a third of that zone's third."""
+    scenario = {
+        "name": "zones",
+        "duration": "1m",
+        "cluster": {"zones": 3, "racks": 6, "machines_per_rack": 1},
+        "pangu": {},
+    }
+    assert survey_of(load_filled(scenario, 0.001)).grown.moved_ratio == pytest.approx(1 / 9, rel=0.01)
+
+
+def test_repair_skips_full_servers() -> None:
+    loaded = load(CASES / "no-room-but-rebuilt.yaml", ["sample_every=1h"])
+    for rack in (survey_of(loaded).levels["rack"], assess_risks(loaded).levels[-1]):
+        assert (rack.rebuild, rack.rebuilt_fill_ratio) == ("above the fill limit", 1.0)
+    metrics = build(loaded).run().metrics
+    assert metrics["pangu.replicas_missing_count"] == 0
+    assert metrics["pangu.used_max_disk_ratio"] == pytest.approx(1.0, abs=0.005)
+
+
+@pytest.mark.parametrize("model", ["explicit", "batched"])
+def test_the_fullest_disk_of_an_idle_run_is_that_of_its_layout(model: str) -> None:
+    scenario = draw_scenario(0) | {"duration": "10s", "sample_every": "5s"}
+    metrics = build(load_filled(scenario, 0.3, model=model, placement="rendezvous", survey={})).run().metrics
+    assert (
+        metrics["pangu.used_max_disk_ratio"] == metrics["pangu.layout_max_disk_ratio"] > metrics["pangu.used_max_ratio"]
+    )
