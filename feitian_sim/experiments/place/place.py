@@ -35,7 +35,6 @@ from feitian_sim.kernel.diagnostic import (
     format_warnings,
     read_diagnostics,
 )
-from feitian_sim.kernel.distributions import Constant
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.pangu.lint import chunk_count
@@ -45,6 +44,7 @@ from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.pangu.redundancy import Replication
+from feitian_sim.pangu.survey.bundles import bundle_files
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.levels import Level as Level
@@ -58,9 +58,6 @@ from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, roles
 
 PLACEMENT = "pangu.placement"
 _DEPEND_ON_FILL = "loss probabilities, copysets, scatter width and imbalance"
-#: Above so many replicas or pieces, small files are placed in bundles: under fixed groups, and under other policies.
-_MAX_GROUPED_PIECES = 2_000_000
-_MAX_PIECES = 50_000_000
 #: The keys on which a survey depends, with everything below them.
 _LAYOUT_KEYS = (
     PLACEMENT, "pangu.dataset", "pangu.replicas", "pangu.redundancy", "pangu.chunk_size", "pangu.survey", "operations",
@@ -186,24 +183,8 @@ def _config_of(loaded: Loaded) -> PanguConfig:
 
 
 def _bundle_files(loaded: Loaded) -> PanguConfig:
-    """Return the configuration to survey: where equal small files are too many, one file stands for several.
-
-    That changes no bytes, and under fixed groups no probability of a loss, so it starts earlier there.
-    """
-    config = _config_of(loaded)
-    assert config.dataset is not None
-    if not isinstance(config.dataset.file_size, Constant):
-        return config
-    file_bytes = max(1, config.dataset.file_size.value)
     policy = loaded.create_policy(PLACEMENT)
-    max_pieces = _MAX_GROUPED_PIECES if policy is not None and policy.has_fixed_groups else _MAX_PIECES
-    pieces = config.scheme.groups_for(chunk_count(config)) * config.scheme.width
-    files = min(-(-pieces // max_pieces), config.chunk_size * config.stripe_chunks // file_bytes)
-    if files <= 1:
-        return config
-    file_size = config.dataset.file_size.model_copy(update={"value": files * file_bytes})
-    dataset = config.dataset.model_copy(update={"file_size": file_size})
-    return config.model_copy(update={"dataset": dataset, "allocation_unit": files * config.allocation_unit})
+    return bundle_files(_config_of(loaded), has_fixed_groups=policy is not None and policy.has_fixed_groups)
 
 
 def survey_of(loaded: Loaded) -> Survey:

@@ -15,6 +15,7 @@ from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
+from feitian_sim.pangu.survey.bundles import bundle_files
 from feitian_sim.runtime.lint import dotted
 from feitian_sim.runtime.option_lint import changed_keys
 from feitian_sim.scenario.lint.loads import load_names
@@ -83,9 +84,11 @@ def _dataset_bytes(scenario: Scenario, tables: int | None, is_assessed: bool = F
     groups = scheme.groups_for(chunk_count(scenario.pangu))
     if tables is None:
         return groups * scheme.width * _EXPLICIT_PIECE_BYTES
-    # A survey places every chunk.
-    if scenario.pangu.survey is None or is_assessed:
-        groups //= choose_weight(scenario.pangu, scenario.cluster, is_assessed=is_assessed)
+    weight = choose_weight(scenario.pangu, scenario.cluster, is_assessed=is_assessed)
+    groups //= weight
+    if scenario.pangu.survey is not None and not is_assessed:
+        # A survey places every chunk or bundle.
+        groups = max(groups, scheme.groups_for(chunk_count(bundle_files(scenario.pangu, has_fixed_groups=False))))
     # A record with ticket, state and padding, lengths and disks; and the index.
     return round(tables * groups * (6 + 4 * scheme.data_count + scheme.width * ((2 if disks < 1 << 16 else 4) + 4.25)))
 

@@ -52,6 +52,7 @@ from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.spread import with_spread
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.pangu.survey.bundles import warn_of_bundles
 from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.components import create_replacements
 from feitian_sim.scenario.lint.batched_limits import check_memory, left_out, list_simulated, simulated_loads
@@ -241,6 +242,8 @@ class BatchedRuns:
         cell = self._observed
         yield from self.requests.warnings if self.requests else ()
         yield from self._disk_latencies.list_warnings() if self._disk_latencies else ()
+        if self.layout.weight > 1:
+            yield from warn_of_bundles(self._config, has_fixed_groups=self.layout.policy.has_fixed_groups)
         if cell.had_no_quorum:
             yield create_warning(
                 "batched-quorum-lost",

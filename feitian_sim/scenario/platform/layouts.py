@@ -16,8 +16,11 @@ from feitian_sim.kernel import Fact, Simulation
 from feitian_sim.pangu.batched.table.full_layout import FullLayout
 from feitian_sim.pangu.batched.table.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.facts import BurstSurveyed
+from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.rebalance import Rebalancer
+from feitian_sim.pangu.survey.bundles import bundle_files
 from feitian_sim.scenario.load import Loaded
 
 #: The policies that take part in placing the dataset.
@@ -83,6 +86,15 @@ def place_dataset(
     return placed.layout, placed.survey
 
 
+def _scale_losses(survey: tuple[Fact, ...], chunks_per_bundle: float) -> tuple[Fact, ...]:
+    return tuple(
+        replace(fact, expected_chunks=fact.expected_chunks * chunks_per_bundle)
+        if isinstance(fact, BurstSurveyed)
+        else fact
+        for fact in survey
+    )
+
+
 def _place(
     streams: Simulation,
     datacenter: DataCenter,
@@ -97,9 +109,14 @@ def _place(
     if weight == 1 or config.survey is None:
         layout = laid_out(streams, datacenter, policy, config, weight)
         return _Placed(layout, weight, surveyed(streams, layout, datacenter.config, config, rebalancer))
-    if earlier is None:
+    bundled = bundle_files(config, has_fixed_groups=policy.has_fixed_groups)
+    if earlier is None or (earlier.weight == 1 and bundled is not config):
         own_streams = Simulation(streams.seed, streams.run_number)
-        earlier = _place(own_streams, datacenter, deepcopy(policy), rebalancer, config, weight=1, earlier=None)
+        earlier = _place(own_streams, datacenter, deepcopy(policy), rebalancer, bundled, weight=1, earlier=None)
+        earlier = replace(earlier, survey=_scale_losses(earlier.survey, chunk_count(config) / chunk_count(bundled)))
+    if bundled is not config:
+        # Bundles are a sample too, so the rows count the losses of the run.
+        return _Placed(laid_out(streams, datacenter, policy, config, weight), weight, earlier.survey)
     full = earlier.layout.full or FullLayout(disks=earlier.layout.disks, lengths=earlier.layout.lengths)
     layout = laid_out(streams, datacenter, policy, config, weight)
     return _Placed(replace(layout, full=full), weight, earlier.survey)
