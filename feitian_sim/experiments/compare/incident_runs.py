@@ -83,12 +83,14 @@ def probe_incidents(study: Study, context: Context) -> Steps[tuple[Study, dict[P
 
 def _run_probe(loaded: Loaded, _folder: Path, _notify: Callable[[str], None]) -> dict[str, Any]:
     done = run_once(loaded, 0, ProgressReporter(None, 1, PROBE_S), may_refine=False)
+    metrics = done.record.metrics
     is_growth = bool(loaded.scenario.operations)
     # The facts give the time even if a small sample withholds the metric.
     copied_s = done.tables.column("pangu.move_batch" if is_growth else "pangu.repair", "time_s")
     probe = Probe(
         copying_s=float(copied_s.max(initial=START_S)) - START_S,
-        is_endless=is_unfinished(done.record.metrics, BALANCING if is_growth else AT_RISK),
+        is_endless=is_unfinished(metrics, "pangu.balance_moved_bytes" if is_growth else AT_RISK)
+        or bool(metrics.get("pangu.under_replicated_chunks_count")),
     )
     return asdict(probe)
 

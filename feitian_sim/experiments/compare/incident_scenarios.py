@@ -60,7 +60,7 @@ def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> S
     for point, variant in study.variants.items():
         assert point.incident is not None
         # The report shows the survey of the first incident. The losses share one, but growth would need its own.
-        is_surveyed = point.incident is not Incident.GROWTH or point.incident is incidents[0]
+        is_surveyed = point.incident is not Incident.GROWTH or point.incident is incidents[0] or _needs_survey(variant)
         try:
             variants[point] = _derive(variant, point.incident, is_surveyed=is_surveyed)
         except ScenarioProblems as error:
@@ -68,6 +68,10 @@ def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> S
             if any(variant.create_policy(key) is None for key in ("pangu.placement", "pangu.rebalance")):
                 raise
             reasons[point] = error.problems[0].message
+    for point, variant in variants.items():
+        if point.incident is not incidents[0]:
+            # They would repeat those of the first incident, with other numbers for the rack that has yet to join.
+            variants[point] = replace(variant, warnings=())
     warnings = [warning for variant in study.variants.values() for warning in _warn_of_changes(variant)]
     base = reload(study.base, *_list_metric_settings(study.base.scenario), lint=False)
     return refuse(replace(study, base=base, variants=variants), reasons).with_warnings(*warnings)
@@ -98,6 +102,8 @@ def _list_axes(written: Loaded, given: Axes) -> Axes:
     """Return the axes without the faults and operations, which the incidents replace."""
     if key := next(filter(is_event_key, given), None):
         raise ScenarioError(f"the standard incidents replace all faults and operations: leave out the axis {key}")
+    if not (given or written.scenario.sweep or written.scenario.variants or written.scenario.conditions):
+        return {}
     axes = {key: values for key, values in axes_of(written, given).items() if not is_event_key(key) and key != INCIDENT}
     fragments = written.scenario.conditions
     names = tuple(name for name in axes.pop(CONDITION, ()) if not any(map(is_event_key, fragments.get(name, ()))))
@@ -141,6 +147,12 @@ def _list_table_settings(scenario: Scenario, incident: Incident) -> list[str]:
     if pangu.max_pieces or weight <= choose_weight(pangu, cluster):
         return []
     return [f"pangu.max_pieces={-(-piece_count(scenario) // weight)}"]
+
+
+def _needs_survey(variant: Loaded) -> bool:
+    """Return whether the scenario shows a metric of the survey, or has an expectation on one."""
+    names = tuple(metric.id for metric in variant.metrics if "pangu.survey" in metric.needs)
+    return any(line.startswith(names) for line in (*variant.scenario.show, *variant.scenario.expect))
 
 
 def _list_other_systems(scenario: Scenario) -> list[str]:

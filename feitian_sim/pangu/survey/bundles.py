@@ -30,6 +30,13 @@ def bundle_files(config: PanguConfig, *, has_fixed_groups: bool) -> PanguConfig:
     return config.model_copy(update={"dataset": dataset, "allocation_unit": files * config.allocation_unit})
 
 
+def count_bundled(config: PanguConfig, bundled: PanguConfig) -> int:
+    """Return the files of ``config`` for which each file of ``bundled``, from :func:`bundle_files`, stands."""
+    if bundled is config or config.dataset is None or bundled.dataset is None:
+        return 1
+    return round(bundled.dataset.file_size.expected() / max(1, config.dataset.file_size.expected()))
+
+
 def warn_of_bundles(config: PanguConfig, *, has_fixed_groups: bool) -> list[Diagnostic]:
     """Return a warning if bundles change the risk that the survey of a weighted run finds."""
     if config.survey is None or has_fixed_groups or bundle_files(config, has_fixed_groups=False) is config:

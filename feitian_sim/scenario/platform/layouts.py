@@ -17,10 +17,9 @@ from feitian_sim.pangu.batched.table.full_layout import FullLayout
 from feitian_sim.pangu.batched.table.layout import Layout, laid_out, surveyed
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import BurstSurveyed
-from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.placement.policy import PlacementPolicy
 from feitian_sim.pangu.rebalance import Rebalancer
-from feitian_sim.pangu.survey.bundles import bundle_files
+from feitian_sim.pangu.survey.bundles import bundle_files, count_bundled
 from feitian_sim.scenario.load import Loaded
 
 #: The policies that take part in placing the dataset.
@@ -113,7 +112,7 @@ def _place(
     if earlier is None or (earlier.weight == 1 and bundled is not config):
         own_streams = Simulation(streams.seed, streams.run_number)
         earlier = _place(own_streams, datacenter, deepcopy(policy), rebalancer, bundled, weight=1, earlier=None)
-        earlier = replace(earlier, survey=_scale_losses(earlier.survey, chunk_count(config) / chunk_count(bundled)))
+        earlier = replace(earlier, survey=_scale_losses(earlier.survey, count_bundled(config, bundled)))
     if bundled is not config:
         # Bundles are a sample too, so the rows count the losses of the run.
         return _Placed(laid_out(streams, datacenter, policy, config, weight), weight, earlier.survey)

@@ -19,9 +19,11 @@ from feitian_sim.experiments.studies.incidents import AT_RISK, BALANCING, create
 from feitian_sim.experiments.studies.request import StudyRequest
 from feitian_sim.experiments.studies.result import Execution
 from feitian_sim.experiments.studies.runner import run_study
-from feitian_sim.experiments.studies.study import Study, points_of
+from feitian_sim.experiments.studies.study import Incident, Study, points_of
 from feitian_sim.kernel import SECOND, ScenarioError
+from feitian_sim.pangu.survey import bundles
 from feitian_sim.scenario import load
+from feitian_sim.scenario.platform.wiring import build
 
 SCENARIO = {
     "name": "tiny",
@@ -81,6 +83,21 @@ def test_a_misspelled_policy_is_an_error_and_no_refusal(tmp_path: Path) -> None:
         _prepare(tmp_path, "disk", sweep={"pangu.placement": ["pangu", "copyzet"]})
 
 
+def test_incidents_need_no_variants_and_keep_expectations_on_the_layout(tmp_path: Path) -> None:
+    study = _prepare(tmp_path, "growth,disk", expect=["pangu.burst_loss_ratio < 1"])
+    assert [point.incident for point in study.points] == [Incident.DISK, Incident.GROWTH]
+
+
+def test_a_survey_of_bundles_counts_real_chunks(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(bundles, "_MAX_PIECES", 3000)
+    dataset = {"bytes": "6GB", "file_size": "1MB"}
+    pangu = {"model": "batched", "dataset": dataset, "max_pieces": 4000, "survey": {"bursts": [3]}}
+    ran = build(load(_create_request(tmp_path, pangu=pangu).scenario)).run(may_refine=False)
+    # Each of 6,000 chunks is on one of the 20 sets of three servers.
+    assert ran.metrics["pangu.burst_lost_chunks"] == pytest.approx(6000 / 20)
+    assert "files-bundled" in [warning.code for warning in ran.diagnostics]
+
+
 def test_a_loss_hits_the_largest_unit_of_its_kind(tmp_path: Path) -> None:
     kinds = [
         {"name": "small", "racks": 1, "machine": {"disks": 1, "disk": {"capacity": "10GB"}}},
@@ -122,7 +139,7 @@ def test_runs_last_until_the_end_and_can_be_repeated(tmp_path: Path, monkeypatch
     result = run_study(request, Execution(tmp_path))
     machine, rack, growth = (record.metrics for record in result.records)
     # The other machine of the rack receives half of the data, one copy at a time. A fourth rack takes a quarter.
-    assert machine[AT_RISK] == pytest.approx(3e9 / 1e6, rel=0.25)
+    assert machine["pangu.restore_after_detection_s"] == pytest.approx(3e9 / 1e6, rel=0.15)
     assert growth["pangu.balance_moved_bytes"] == pytest.approx(18e9 / 4, rel=0.1)
     assert [is_unfinished(machine), is_unfinished(rack), is_unfinished(growth, BALANCING)] == [False, True, False]
     assert {point.variant for point in result.study.rejected} == {"wide"}
