@@ -29,7 +29,7 @@ SCENARIO = {
     "name": "tiny",
     "duration": "5s",
     "cluster": {"racks": 3, "machines_per_rack": 2, "machine": {"disks": 1, "disk": {"capacity": "10GB"}}},
-    "pangu": {"dataset": {"bytes": "6GB"}, "spread": {"rack": 1}, "repair": {"rate": "1MB/s"}, "survey": {"bursts": [1]}},
+    "pangu": {"dataset": {"bytes": "6GB"}, "replicas": 5, "repair": {"rate": "1MB/s"}, "survey": {"bursts": [1]}},
 }
 
 
@@ -132,15 +132,17 @@ def test_growth_replaces_the_faults_and_has_one_throttle(tmp_path: Path) -> None
     assert "incident-left-out" in [warning.code for warning in study.diagnostics]
 
 
+@pytest.mark.slow
 def test_runs_last_until_the_end_and_can_be_repeated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     # As if a load delayed the end.
     monkeypatch.setattr(incident_runs, "choose_window_s", lambda probed_s: 0.7 * probed_s)
     request = _create_request(tmp_path, "machine,rack,growth", variants={"wide": {"pangu.replicas": 8}, "today": {}})
     result = run_study(request, Execution(tmp_path))
     machine, rack, growth = (record.metrics for record in result.records)
-    # The other machine of the rack receives half of the data, one copy at a time. A fourth rack takes a quarter.
-    assert machine["pangu.restore_after_detection_s"] == pytest.approx(3e9 / 1e6, rel=0.15)
-    assert growth["pangu.balance_moved_bytes"] == pytest.approx(18e9 / 4, rel=0.1)
+    # Five machines receive one copy at a time. A fourth rack takes a quarter. Two racks cannot hold five copies.
+    assert machine["pangu.repaired_bytes"] == pytest.approx(30e9 / 6, rel=0.1)
+    assert machine[AT_RISK] > machine["pangu.repaired_bytes"] / 5e6
+    assert growth["pangu.balance_moved_bytes"] == pytest.approx(30e9 / 4, rel=0.1)
     assert [is_unfinished(machine), is_unfinished(rack), is_unfinished(growth, BALANCING)] == [False, True, False]
     assert {point.variant for point in result.study.rejected} == {"wide"}
     assert not result.failures
@@ -153,8 +155,7 @@ def test_runs_last_until_the_end_and_can_be_repeated(tmp_path: Path, monkeypatch
     assert verify(resumed.directory).ok
 
 
-@pytest.mark.filterwarnings("ignore")
-def test_python_takes_fragments_and_incidents(tmp_path: Path) -> None:
-    variants: dict[str, Any] = {"today": {}, "two copies": {"pangu": {"replicas": 2}}}
-    results = feitian_sim.compare(SCENARIO, variants=variants, incidents=["disk"], runs=1, output=tmp_path)
-    assert Results(results.directory).manifest["axes"] == {"variant": list(variants), "incident": ["disk"]}
+def test_python_names_each_refused_variant_if_none_is_left(tmp_path: Path) -> None:
+    variants = {"seven": {"pangu.replicas": 7}, "eight": {"pangu.replicas": 8}}
+    with pytest.raises(ScenarioError, match=r"(?s)no variant can be simulated.*seven: .*eight: "):
+        feitian_sim.compare(SCENARIO, variants=variants, incidents=["disk"], output=tmp_path)
