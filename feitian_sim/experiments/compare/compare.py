@@ -229,7 +229,7 @@ def _add_configuration(comparison: Comparison, variants: Mapping[str, Loaded]) -
         subject
         for part in comparison.parts.values() or [comparison]
         for subject in list_unmeasured([scenarios[label] for label in part.labels if label in scenarios])
-        if comparison.is_choice
+        if comparison.is_choice and part.compares_layouts
     ]
     if len(variants) < len(comparison.finished):
         unmeasured.append("redundancy and hardware, since a stored scenario could not be loaded")
