@@ -68,7 +68,7 @@ def test_a_dict_of_numpy_values_is_the_same_scenario_as_the_file() -> None:
     results = feitian_sim.run(given, seed=np.int64(3), overrides=pd.Series({"pangu.replicas": 3.0}))
     assert invoke(["run", "cell.yaml", "--seed", "3", "--no-figures", "-o", "other"]) == 0
     assert [folder.name for folder in Path("other").glob("cell-*")] == [results.directory.name]
-    assert "is lost with its data" in repr(results)
+    assert "are lost with their data" in repr(results)
     assert "machine-loss" in feitian_sim.why(results, fact="pangu.server_dead:0").answer.splitlines()[0]
     with pytest.raises(ScenarioError, match=r"name exactly one.*for example: \w+='"):
         feitian_sim.why(results)
