@@ -124,7 +124,7 @@ class ComparisonResults(_Plotted):
     """Results of ``compare``: every metric of every variant, with its difference to the baseline."""
 
     def __init__(self, directory: str | Path) -> None:
-        super().__init__(directory, "comparison.json", "comparison.csv")
+        super().__init__(directory, "comparison.json", "comparison.csv", "overview.csv")
 
     @cached_property
     def document(self) -> dict[str, Any]:
