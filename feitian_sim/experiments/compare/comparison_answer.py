@@ -128,7 +128,7 @@ def answer_of(comparison: Comparison) -> Answer:
 
 def _list_unproven(comparison: Comparison, stated: Sequence[Goal]) -> list[Goal]:
     """Return the other goals whose means differ much, those of loads first, if the runs are too few for any test."""
-    if count_pairs(comparison) >= MIN_RUNS:
+    if comparison.selected or count_pairs(comparison) >= MIN_RUNS:
         return []
     gaps = [find_mean_gap(comparison, goal) for goal in comparison.goals if goal.better and goal not in stated]
     large = [gap for gap in gaps if gap.pairs and gap.size >= LARGE]
