@@ -377,10 +377,12 @@ class Assessment:
         spares = self._spares
         yield from self._warnings
         if simulated_loads(scenario):
-            message = "for the nines, loads slow repairs only by their mean use of the disks"
+            message = "the nines assume steady client traffic: peaks, which slow repairs more, are left out"
             yield _create_note("mean-load", message)
         if self.fill_ratio < LOW_FILL:
-            message = f"losses hold for this fill only: the disks are less than {100 * LOW_FILL:g} % full (pangu.dataset)"
+            message = (
+                f"the disks are less than {100 * LOW_FILL:g} % full, and fuller ones lose more data: see pangu.dataset"
+            )
             yield _create_note("low-fill", message)
         if scenario.operations and spares.count < _FEW_SPARES:
             yield _create_note(

@@ -58,7 +58,11 @@ def group_diagnostics(basis: Iterable[Basis], outcomes: Mapping[Path, Any]) -> l
             elif isinstance(outcome, dict):
                 of_documents.setdefault(variant, {})[number] = read_diagnostics(outcome)
     is_named = len(of_runs | of_documents) > 1
-    return [*_group(of_runs, is_named=is_named), *_group(of_documents, is_named=is_named)]
+    grouped = list(_group(of_runs, is_named=is_named))
+    # An assessment does not repeat a note of the runs in its own words.
+    noted = {(note.severity, note.code, note.subject) for note in grouped if note.severity is Severity.NOTE}
+    assessed = _group(of_documents, is_named=is_named)
+    return grouped + [other for other in assessed if (other.severity, other.code, other.subject) not in noted]
 
 
 def _group(variants: Mapping[Basis, Mapping[int, Sequence[Diagnostic]]], *, is_named: bool) -> Iterator[Diagnostic]:

@@ -13,6 +13,7 @@ from feitian_sim.experiments.durability.methods import FEWEST_EFFECTIVE, NAMES
 from feitian_sim.experiments.durability.study import Durability
 from feitian_sim.experiments.results.statistics import lowest
 from feitian_sim.experiments.studies.study import Point
+from feitian_sim.kernel.diagnostic import read_diagnostics
 from feitian_sim.kernel.number_format import choose_scale, counted, format_quantity, format_seconds
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.intervals import format_interval
@@ -82,7 +83,10 @@ def describe_answer(document: Part) -> Iterator[str]:
         subject = _name(variant) if document["axes"] else "The cluster"
         yield f"{subject} has {_describe_nines(variant)}."
         yield f"With full disks, it costs {_describe_cost(variant)}."
-    if fills := [variant["figures"][_FILL]["value"] for variant in variants if _FILL in variant["figures"]]:
+    if any(diagnostic.code == "low-fill" for variant in variants for diagnostic in read_diagnostics(variant)):
+        # The note says that the fill matters.
+        yield "Losses are only for the failures in the scenario."
+    elif fills := [variant["figures"][_FILL]["value"] for variant in variants if _FILL in variant["figures"]]:
         span = " to ".join(dict.fromkeys(_round(100 * fill) for fill in (min(fills), max(fills))))
         yield f"Losses are for disks that are {span} % full, and only for the failures in the scenario."
 
@@ -177,11 +181,14 @@ def _tabulate_main(document: Part) -> Table:
         for metric in _list_measured(document)
         if metric["name"] not in _DETAILS
     ]
+    legend = "At 9 nines, a billionth of the data is lost a year."
+    if is_single:
+        legend += " Parentheses show 95 % confidence intervals."
     return Table(
         columns=[", ".join(document["axes"]), *(variant["label"] if document["axes"] else "" for variant in variants)],
         rows=rows,
         numeric=range(1, len(variants) + 1),
-        legend="At 9 nines, a billionth of the data is lost a year. Parentheses show 95 % confidence intervals.",
+        legend=legend,
     )
 
 

@@ -105,10 +105,10 @@ def test_usable_means_the_same_in_place_and_in_durability(tmp_path: Path):
     assert surveyed.usable_ratio == pytest.approx(1 / 3, rel=0.01)
     for name, value in (("usable_ratio", surveyed.usable_ratio), ("fill_ratio", surveyed.fill_ratio)):
         assert figures[f"durability.{name}"]["value"] == pytest.approx(value, rel=1e-4)
-    assert (
-        list(describe_answer(document))[-1]
-        == "Losses are for disks that are 0.005 % full, and only for the failures in the scenario."
-    )
+    # Only the note speaks of the low fill.
+    assert list(describe_answer(document))[-1] == "Losses are only for the failures in the scenario."
+    document["variants"][0]["diagnostics"] = []
+    assert "disks that are 0.005 % full" in list(describe_answer(document))[-1]
 
 
 def test_no_loss_exceeds_the_dataset():
