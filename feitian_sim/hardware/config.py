@@ -188,6 +188,11 @@ class MachineList(StrictModel):
         description="Machines taken from the list, at equal distances, so that kinds keep their shares (count); default: "
         "all. Source: set by the experiment.",
     )
+    description: str | None = Field(
+        default=None,
+        description="Which part of a real cluster the list has, for the report of a plan (text); default none. Source: "
+        "written by `feitian import`.",
+    )
 
 
 class AddedMachines(StrictModel):

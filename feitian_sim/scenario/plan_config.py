@@ -130,6 +130,20 @@ class PlanConfig(StrictModel):
         "unit); default: the permanent loss of the largest machine. Source: the usual N+1 rule.",
         examples=[[{"kind": "machine-loss", "at": "1m", "target": {"machine": "r0/m0"}}]],
     )
+    examples: tuple[str, ...] = Field(
+        default=(),
+        description="Values of this scenario that are only examples, each as KEY=VALUE (no unit). They set nothing: the "
+        "report names those that the scenario still has; default none. Source: written by `feitian import`.",
+        examples=[["cluster.costs.machine_usd=6000"]],
+    )
+
+    @field_validator("examples")
+    @classmethod
+    def _check_examples(cls, settings: tuple[str, ...]) -> tuple[str, ...]:
+        for setting in settings:
+            if "=" not in setting:
+                raise ValueError(f"write KEY=VALUE, such as cluster.costs.machine_usd=6000; found {setting!r}")
+        return settings
 
     @field_validator("incident", "keep", mode="before")
     @classmethod

@@ -42,9 +42,10 @@ def test_the_recommendation_comes_first_and_the_table_has_a_row_for_each_variant
     # 1.695 PB x 1.4^3 = 4.65 PB; 31 x 283 TB x 0.8 x 9/12 = 5.26 PB.
     assert "hold 4.65 PB of data, with room for 5.26 PB" in lines[1]
     assert "The purchase is not enough with twice the failure rate or with growth of 50% a year." in lines
+    assert lines[2] == "Required: disks at most 80 % full, durability.nines >= 11, pangu.read_latency_s.p99 <= 200ms."
     rows = read_cells(EXAMPLE)
-    assert [row["result"] for row in rows] == ["recommended", "enough", "not enough"]
-    assert [row["time at risk"] for row in rows] == ["55.6 h", "52.9 h", "11.1 h"]
+    assert [row["result"] for row in rows] == ["recommended", "enough", "misses 11 nines"]
+    assert [row["time at risk"] for row in rows] == ["55.6 h", "52.9 h", "21.8 h"]
     assert (rows[0]["nines"], rows[0]["deciding requirement"]) == ("11.30 (11.07 to 11.53)", EXAMPLE.requirements[2])
 
 
@@ -52,7 +53,7 @@ def test_without_an_accepted_variant_the_nearest_candidate_and_its_limit_are_nam
     first, nearest = describe_decision(changed(variants=(COPIES,), schedule=(), sensitivity=())).answer.split("\n", 1)
     assert first == "No purchase of up to 100 machines meets every requirement."
     for part in (
-        "replicas-3 with 100 machines",
+        "replicas-3 with 100 new machines",
         'misses "durability.nines >= 11" with 8.30',
         "pangu.repair.bandwidth",
     ):
@@ -119,7 +120,7 @@ def test_a_page_without_figures_has_the_same_sentences_and_escapes_them() -> Non
     page = format_html(document)
     assert "<i>" not in page
     assert "&lt;i&gt;a." in page
-    for line in (describe_decision(document).answer, bare.reason, *document.assumptions):
+    for line in (*describe_decision(document).answer.splitlines(), bare.reason, *document.assumptions):
         assert line in unescape(page)
 
 

@@ -76,7 +76,8 @@ def example_decision() -> Decision:
             Variant(
                 name="replicas-3",
                 accepted=False,
-                candidate=copies[1],
+                candidate=copies[0],
+                nearest=copies[1],
                 binding=copies[1].findings[1],
                 reason="No purchase of up to 100 machines meets durability.nines >= 11.",
                 evaluated=copies,

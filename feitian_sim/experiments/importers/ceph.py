@@ -389,6 +389,14 @@ def _account_for_disks(
     others = [disk for number, disk in disks.items() if number not in located]
     reasons = _totals(others, lambda disk: disk.unused or f"of class {disk.device_class} and outside this rule or class")
     result.ignored += [f"OSDs that are {reason}: {text}." for reason, text in reasons.items()]
+    classes = some(sorted({disk.device_class for disk in kept}))
+    result.coverage = (
+        f"The import covers {len(kept):,} of the {len(disks):,} disks in the dump: "
+        f"{size(sum(disk.capacity for disk in kept))} of class {classes}."
+    )
+    if others:
+        left_out = _totals(others, lambda disk: disk.unused or f"of class {disk.device_class}")
+        result.coverage += f" Left out: {some(f'{text} ({reason})' for reason, text in left_out.items())}."
     hosts = {location.get("host") for location in located.values()}
     if empty := [b.name for b in buckets.values() if b.kind == "host" and "~" not in b.name and b.name not in hosts]:
         result.ignored.append(f"Hosts without such disks: {some(empty)}.")

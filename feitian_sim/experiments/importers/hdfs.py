@@ -77,6 +77,9 @@ def import_hdfs(paths: Sequence[Path], disks: int | None = None) -> Imported:
     live = states.pop("", [])
     if not live:
         raise ScenarioError(f"{paths[0]}: Live datanodes: none has the Decommission Status Normal and a capacity")
+    result.coverage = f"The import covers all disks of {len(live):,} of the {len(nodes):,} datanodes in the dump."
+    if states:
+        result.coverage += f" Left out: {some(f'{len(group):,} ({state})' for state, group in states.items())}."
     for state, group in states.items():
         total = size(sum(node.bytes("Configured Capacity") for node in group))
         result.ignored.append(f"Datanodes in the state '{state}', with {total}: {some(node.name for node in group)}.")

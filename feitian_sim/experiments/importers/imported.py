@@ -39,6 +39,8 @@ class Imported:
     plan: str = ""
     #: The rows of the machine list, all with the same columns.
     machines: list[dict[str, str]] = field(default_factory=list)
+    #: Which part of the dump the machine list has, in sentences; empty if that is not stated.
+    coverage: str = ""
     #: Why the real cluster has replicas that share a machine, which the scenario has not; empty if it has none.
     shared_replicas: str = ""
     read: list[str] = field(default_factory=list)
@@ -62,7 +64,10 @@ class Imported:
             files[f"{Path(name).stem}.plan.yaml"] = f"{comment}\nextends: {json.dumps(f'./{name}')}\n{self.plan}"
         if self.machines:
             listed = f"{Path(name).stem}.machines.csv"
-            scenario = scenario | {"cluster": {"machine_list": {"file": listed}} | scenario.get("cluster", {})}
+            machine_list = {"file": listed}
+            if self.coverage:
+                machine_list["description"] = " ".join(_wrapped(self.coverage))
+            scenario = scenario | {"cluster": {"machine_list": machine_list} | scenario.get("cluster", {})}
             rows = io.StringIO()
             writer = csv.DictWriter(rows, list(self.machines[0]), lineterminator="\n")
             writer.writeheader()

@@ -50,6 +50,14 @@ plan:
   fill_limit: 80%
   buy: {{unit: machine}}  # like the last one in the list
   keep: []  # what must not change: redundancy, placement, spread, repair
+  examples:  # these set nothing: the report names those that you have not replaced
+    - cluster.costs.machine_usd=6000
+    - cluster.costs.raw_tb_usd=18
+    - cluster.costs.kwh_usd=0.08
+    - plan.growth.data={growth:.0%}/year
+    - faults[0].rate=1%/year
+    - faults[1].rate=2%/year
+{rates}
 load:  # as it is today
 {loads}
 expect:  # in every year; the data must also fit
@@ -304,19 +312,23 @@ def _write_plan(result: Imported, usage: Usage, scheme: Redundancy, hosts: Seque
     accesses = sum(requests.count * pieces[op] for op, requests in mix.items())
     keys = {"read": "name: serving, read_size", "write": "name: writing, file_size"}
     loads = []
+    rates = []
     for op, requests in mix.items():
         rate = per_disk * disks * requests.count / accesses
         per_s = np.format_float_positional(rate, 6, fractional=False, trim="-")
+        rates.append(per_s)
         arrival = f"{{kind: poisson, rate: {per_s}/s}}"
         loads.append(f"  - {{kind: {op}, {keys[op]}: {format_size(requests.mean_bytes)}, arrival: {arrival}}}")
         if op == "write" and (missing_bytes_per_s := growth_bytes_per_s - rate * requests.mean_bytes) > 0:
             per_s = np.format_float_positional(missing_bytes_per_s / _MIB, 6, fractional=False, trim="-")
+            rates.append(per_s)
             loads.append(
                 f"  - {{kind: write, name: growing, file_size: 1MiB, arrival: {{kind: poisson, rate: {per_s}/s}}}}"
             )
             result.assumed.append("These writes are less than the plan's growth, so the load growing writes the rest.")
     latencies = (f"  - pangu.repair_{op}_latency_s.p99 < 200ms  # while a lost machine is rebuilt" for op in mix)
-    return _PLAN.format(growth=_GROWTH, loads="\n".join(loads), latencies="\n".join(latencies))
+    examples = (f"    - load[{index}].arrival.rate={per_s}/s" for index, per_s in enumerate(rates))
+    return _PLAN.format(growth=_GROWTH, rates="\n".join(examples), loads="\n".join(loads), latencies="\n".join(latencies))
 
 
 def _fill_cell(host: Host) -> str:

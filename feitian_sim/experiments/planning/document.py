@@ -90,6 +90,28 @@ class Candidate(_Part):
     screened: tuple[str, ...] = ()
     """The fields above that come from corrected formulas, and not from simulations."""
 
+    @property
+    def unmet(self) -> list[Finding]:
+        """The findings that are missed or uncertain, in the order of the stages."""
+        return [finding for finding in self.findings if finding.verdict != "met"]
+
+    @property
+    def holds_data(self) -> bool:
+        """Whether no requirement on capacity is unmet."""
+        return all(finding.stage != "capacity" for finding in self.unmet)
+
+
+class Trial(_Part):
+    """A purchase whose durability or incident was simulated, with the data and the load at the end of a year."""
+
+    name: str
+    """The name of the policy."""
+    kind: str = ""
+    """The kind of machine to buy; empty if the plan has only one."""
+    is_today: bool = False
+    year: float
+    candidate: Candidate
+
 
 class PriceStep(_Part):
     """What one requirement adds to the purchase that the requirements before it need."""
@@ -157,7 +179,14 @@ class Variant(_Part):
     """The kind of machine to buy; empty if the plan has only one."""
     accepted: bool
     candidate: Candidate | None
-    """The smallest purchase that meets every requirement or, if the variant is rejected, the nearest candidate."""
+    """The smallest purchase that meets every requirement or, if none was found, the smallest that holds the data.
+
+    If none holds the data either, it is the nearest candidate, without a price.
+    """
+    nearest: Candidate | None = None
+    """The candidate that came nearest to the requirements, if the variant is rejected."""
+    capacity_only: Candidate | None = None
+    """Of today's policy: the smallest purchase that holds the data, if the accepted one is larger."""
     binding: Finding | None = None
     """What one unit less does not meet (None if nothing needs to be bought), or what the nearest candidate misses."""
     reason: str = ""
@@ -173,7 +202,7 @@ class Variant(_Part):
     screened: bool = False
     """Whether the purchase is only predicted. Such a variant is never accepted."""
     is_lower_bound: bool = False
-    """Whether the predicted purchase leaves out a requirement that has no valid formula, or is beyond the range."""
+    """Whether the predicted purchase leaves out a requirement that has no valid formula."""
     migration: Migration | None = None
     price_steps: tuple[PriceStep, ...] = ()
 
@@ -228,6 +257,12 @@ class Decision(_Part):
     requirements: tuple[str, ...]
     variants: tuple[Variant, ...]
     """The chosen variant, the others by price, then the rejected ones, nearest first."""
+    trials: tuple[Trial, ...] = ()
+    """Every simulated candidate, also of the policies that are not among the variants."""
+    coverage: str = ""
+    """Which part of a real cluster the machine list has, in sentences."""
+    examples: tuple[str, ...] = ()
+    """Those of ``plan.examples`` that the user has not replaced, as ``KEY=VALUE``."""
     risks: Risks | None = None
     repair_effect: RepairEffect | None = None
     schedule: tuple[Year, ...] = ()

@@ -138,6 +138,11 @@ class Evaluation:
         """Whether all requirements that were checked so far are met."""
         return overall(self.checks) is Result.MET
 
+    @property
+    def holds_data(self) -> bool:
+        """Whether the requirements on capacity are met."""
+        return overall(check for check in self.checks if stage_of(check.expectation) == "capacity") is Result.MET
+
     def finding(self, check: RequirementCheck, *, screened: bool = False) -> Finding:
         """Return one of the checks as a part of the document."""
         line = check.expectation
@@ -371,7 +376,7 @@ class Evaluator:
         """Return an evaluation as a part of the document; with ``predicting``, with formulas for missing figures."""
         room = self.room(evaluation.units, is_refined=False)
         price = purchase.price(self.today, evaluation.units)
-        findings = tuple(map(evaluation.finding, evaluation.checks))
+        findings = tuple(evaluation.finding(check, screened=not evaluation.stages) for check in evaluation.checks)
         stages = [finding.stage for finding in findings if finding.verdict != "met"][:1] or ["incident", "durability"]
         resource, key = next((evaluation.limits[stage] for stage in stages if stage in evaluation.limits), ("", ""))
         predicted: dict[str, Any] = {}

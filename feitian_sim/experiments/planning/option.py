@@ -16,10 +16,12 @@ from feitian_sim.experiments.planning.document import (
     MAX_PRICE_FACTOR,
     MIGRATION_ENDS,
     MIGRATION_FITS,
+    Candidate,
     Finding,
     Migration,
     PriceStep,
     Stage,
+    Trial,
     Variant,
 )
 from feitian_sim.experiments.planning.evaluation import SIMULATED, Evaluation, Evaluator, stage_of
@@ -163,19 +165,34 @@ class Option:
         return self._result.nearest
 
     @property
+    def holding_units(self) -> int | None:
+        """The smallest purchase that was seen to hold the data; None if none was."""
+        return min((units for units, known in self.evaluator.evaluations.items() if known.holds_data), default=None)
+
+    @property
+    def _row_units(self) -> int:
+        """The purchase in the table. The nearest candidate of a failed search only says where that search ended."""
+        return self.units if self.is_accepted or self.holding_units is None else self.holding_units
+
+    @property
+    def is_rejected(self) -> bool:
+        """Whether it is a stated policy whose search has failed, and not merely ended before the data fits."""
+        needed = self.evaluator.plan.buy.max if self.holding_units is None else self.holding_units
+        return not self.is_accepted and self.parent is None and self._searched_to >= needed
+
+    @property
     def _is_predicted(self) -> bool:
-        is_exhausted = self._searched_to >= self.evaluator.plan.buy.max
-        return not self.is_accepted and (self.parent is not None or not is_exhausted)
+        return not (self.is_accepted or self.is_rejected)
 
     @property
     def basis(self) -> Basis:
         """The simulations of its purchase."""
-        return Basis(self.name, ()) if self._is_predicted else self.evaluator.create_basis(self.name, self.units)
+        return Basis(self.name, ()) if self._is_predicted else self.evaluator.create_basis(self.name, self._row_units)
 
     @property
     def diagnostics(self) -> list[Diagnostic]:
         """Those of its search and of the evaluation of its purchase, without those of the tasks."""
-        diagnostics = [] if self._is_predicted else list(self.evaluator.evaluations[self.units].diagnostics)
+        diagnostics = [] if self._is_predicted else list(self.evaluator.evaluations[self._row_units].diagnostics)
         if self._result is not None and not self._result.is_monotonic:
             message = "a larger purchase missed a requirement that a smaller one met, so buying more may not be safe"
             diagnostics.append(create_warning("not-monotonic", message))
@@ -212,7 +229,7 @@ class Option:
         if confirm and not (yield from evaluator.evaluate(units, confirm=True)).is_met:
             self._searched_to = last = evaluator.plan.buy.max
             self._result = yield from find_purchase(evaluator, range(units, last + 1), confirm=True)
-        yield from evaluator.evaluate(self.units, complete=True)
+        yield from evaluator.evaluate(self._row_units, complete=True)
 
     # Prediction
 
@@ -346,36 +363,73 @@ class Option:
 
     # The row of the table
 
-    def variant(self, *, names_kind: bool, first_units: int | None = None) -> Variant:
-        """Return the policy as a part of the document. Its migration follows a purchase of ``first_units``, or all."""
+    def list_trials(self, evaluator: Evaluator, *, names_kind: bool) -> list[Trial]:
+        """Return the purchases that an evaluator of this policy has simulated, by size."""
+        return [
+            Trial(
+                name=self.name,
+                kind=self.kind if names_kind else "",
+                is_today=self.is_today,
+                year=evaluator.years,
+                candidate=evaluator.candidate(known),
+            )
+            for _, known in sorted(evaluator.evaluations.items())
+            if known.stages.intersection(SIMULATED)
+        ]
+
+    def _predict_row(self, wanted: int) -> Evaluation:
+        """Return the predicted purchase or, if that is beyond the range, the one that holds the data."""
+        evaluator = self.evaluator
+        max_units = evaluator.plan.buy.max
+        if wanted <= max_units:
+            return Evaluation(wanted, self._measure(wanted).usable_bytes, stages=set())
+        if self.fitting > max_units:
+            return evaluator.capacity(max_units)
+        checks = list(checks_of(evaluator.requirements(*SIMULATED), evaluator.predict_valid(self.fitting)))
+        return Evaluation(self.fitting, self._measure(self.fitting).usable_bytes, checks, stages=set())
+
+    def _create_row(self, evaluation: Evaluation) -> Candidate:
+        if evaluation.holds_data:
+            return self.evaluator.candidate(evaluation, predicting=bool(evaluation.usable_bytes))
+        return self.evaluator.candidate(evaluation).model_copy(update={"purchase_usd": None, "yearly_usd": None})
+
+    def variant(self, *, names_kind: bool, first_units: int | None = None, replaced: Option | None = None) -> Variant:
+        """Return the policy as a part of the document. Its migration follows a purchase of ``first_units``, or all.
+
+        ``replaced``: today's policy with the same kind of machine, if this one is chosen in its place.
+        """
         evaluator = self.evaluator
         buy = self.evaluator.plan.buy
         is_lower_bound = False
-        reason = ""
         if self._is_predicted:
             wanted = self._find_predicted(evaluator.predict_valid)
-            units = min(wanted, buy.max)
-            known = evaluator.predict_valid(units)
-            is_lower_bound = wanted > units or any(
+            evaluation = self._predict_row(wanted)
+            known = evaluator.predict_valid(evaluation.units)
+            is_lower_bound = evaluation.is_met and any(
                 line.metric not in known for line in evaluator.requirements(*SIMULATED)
             )
-            evaluation = Evaluation(units, self._measure(units).usable_bytes, stages=set())
             binding = self._predict_binding(wanted)
         else:
-            evaluation = evaluator.evaluations[self.units]
+            evaluation = evaluator.evaluations[self._row_units]
             binding = self._binding()
-        if not (self.is_accepted or self._is_predicted):
+        reason = ""
+        if self.is_rejected and self._searched_to >= buy.max:
             reason = f"No purchase of up to {counted(buy.max, buy.unit)} (plan.buy.max) is enough."
         elif self.is_abandoned and not self.is_accepted:
             reason = (
                 f"It needs more than {counted(self._searched_to, buy.unit)}, which is over {MAX_PRICE_FACTOR} times "
                 "the best price."
             )
+        capacity_only = None
+        if self.is_today and self.is_accepted and self.holding_units is not None and self.holding_units < self.units:
+            capacity_only = self._create_row(evaluator.evaluations[self.holding_units])
         return Variant(
             name=self.name,
             overrides=self.change.settings,
             accepted=self.is_accepted,
-            candidate=evaluator.candidate(evaluation, predicting=bool(evaluation.usable_bytes)),
+            candidate=self._create_row(evaluation),
+            nearest=evaluator.candidate(evaluator.evaluations[self.units]) if self.is_rejected else None,
+            capacity_only=capacity_only,
             binding=binding,
             reason=reason,
             kind=self.kind if names_kind else "",
@@ -386,7 +440,7 @@ class Option:
             excluded=self.is_excluded,
             screened=self._is_predicted,
             migration=self._estimate_migration(evaluation.units if first_units is None else first_units),
-            price_steps=tuple(self._price_steps()) if self.is_accepted else (),
+            price_steps=tuple(self._explain_price(replaced)) if self.is_accepted else (),
         )
 
     def _binding(self) -> Finding | None:
@@ -412,12 +466,34 @@ class Option:
         fits = Finding(requirement=FITS, metric="plan.usable_bytes", stage="capacity", verdict="missed", screened=True)
         return fits if units else None
 
-    def _price_steps(self) -> Iterator[PriceStep]:
+    def _explain_price(self, replaced: Option | None) -> list[PriceStep]:
+        """Return what each requirement adds. One that rules out today's policy also pays for the change of policy."""
+        steps = list(self._price_steps(self.units))
+        if replaced is None or (holding := replaced.holding_units) is None:
+            return steps
+        checks = replaced.evaluator.evaluations[holding].checks
+        simulated = {line.text for line in self.evaluator.requirements(*SIMULATED)}
+        extra_units = sum(step.add_units for step in steps if step.requirement not in simulated) - holding
+        if extra_units < 0 or overall(checks) is Result.MET:
+            return steps
+        explained = [step for step in replaced._price_steps(holding) if step.requirement not in simulated]
+        for step in steps:
+            if step.requirement == tightest(checks).expectation.text:
+                added = step.add_units + extra_units
+                limit = "; ".join(filter(None, (f"today's policy, which has to change to {self.name}", step.limit)))
+                explained.append(
+                    PriceStep(requirement=step.requirement, add_units=added, add_usd=added * self._unit_usd, limit=limit)
+                )
+            elif step.requirement in simulated:
+                explained.append(step)
+        return explained
+
+    def _price_steps(self, bought: int) -> Iterator[PriceStep]:
         """Yield what each requirement adds: the next purchase after the largest one that was seen to miss it."""
         evaluator = self.evaluator
         total = 0
-        known = {units: at for units, at in evaluator.evaluations.items() if units < self.units}
-        if self.units:
+        known = {units: at for units, at in evaluator.evaluations.items() if units < bought}
+        if bought:
             # The search starts at a bound, below which it evaluates nothing.
             first = min(evaluator.evaluations) - 1
             known |= {first: evaluator.capacity(first)} if first >= 0 else {}

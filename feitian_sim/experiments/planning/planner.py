@@ -2,9 +2,9 @@
 
 Today's :mod:`.risks` come first. Today's policy, the user's variants and their :mod:`.alternatives` are screened by
 corrected formulas, and those that may be cheaper than the best so far are searched by simulation (:mod:`.evaluation`).
-Today's policy and the user's variants are searched up to three times that price. The cheapest is confirmed
-with more samples, and divided among the years. The results folder has ``decision.json``, the recommended scenarios, and
-every simulation under ``runs``.
+Today's policy and the user's variants are searched up to three times that price, and today's policy at least up to the
+purchase that holds the data. The cheapest is confirmed with more samples, and divided among the years. The results
+folder has ``decision.json``, the recommended scenarios, and every simulation under ``runs``.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from feitian_sim.experiments.planning.document import (
     RepairEffect,
     Sensitivity,
     Stage,
+    Trial,
     Year,
 )
 from feitian_sim.experiments.planning.evaluation import SIMULATED, Evaluator, stage_of, together
@@ -126,7 +127,8 @@ def _check_inputs(study: Study) -> None:
         ]:
             raise ScenarioProblems(problems)
         check_plannable(today.scenario)
-        # Both raise for wrong input, which must not wait for the end of the search.
+        # These raise for wrong input, which must not wait for the end of the search.
+        purchase.check_kind(today)
         purchase.check_writes(today)
         for kind in alternatives.list_kinds(today):
             purchase.price(_with(today, kind.settings), 1)
@@ -150,6 +152,15 @@ def _with(loaded: Loaded, settings: Sequence[str]) -> Loaded:
     return load(loaded.origin, (*loaded.overrides, *settings), scenario.seed, scenario.runs, loaded.data_dirs, lint=False)
 
 
+def _find_examples(loaded: Loaded) -> Iterator[str]:
+    """Yield those of ``plan.examples`` that still hold: setting them changes nothing."""
+    for setting in purchase.plan_of(loaded).examples:
+        # The user may have removed the load or the fault.
+        with suppress(ScenarioError):
+            if _with(loaded, [setting]).run_hash == loaded.run_hash:
+                yield setting
+
+
 class _Planner:
     """One execution of a plan in its results folder."""
 
@@ -161,6 +172,7 @@ class _Planner:
         self.diagnostics: list[Diagnostic] = []
         #: The tasks behind the rows of the table and the years of the schedule.
         self.basis: list[Basis] = []
+        self._earlier_trials: list[Trial] = []
         self._risks = assess_risks(study.base)
         self._show(describe_risks(self._risks))
         self._room_today = purchase.capacity(study.base, units=0, years=0)
@@ -177,6 +189,11 @@ class _Planner:
         self.alternatives = [option for stated in self.stated for option in self._alternatives_of(stated)]
         if not any(option.is_today for option in self.stated):
             self.stated.append(replace(self._option(study.base, own), is_today=True, is_excluded=True))
+
+    @property
+    def _names_kind(self) -> bool:
+        kinds = {option.kind for option in self.stated}
+        return len(kinds) > 1 or any(option.evaluator.plan.buy.kind is not None for option in self.stated)
 
     @staticmethod
     def _scheme_name(loaded: Loaded) -> str:
@@ -223,6 +240,9 @@ class _Planner:
     def decide(self) -> Steps[Decision]:
         """Search the finalists and the stated variants, and examine the cheapest."""
         self._show_provisional()
+        for option in self.stated:
+            if option.is_today:
+                yield from find_purchase(option.evaluator, range(option.evaluator.plan.buy.max + 1), stages=())
         required = [stage for stage in SIMULATED if self.stated[0].evaluator.requirements(stage)]
         if len(required) > 1:
             # The incident costs the most, so it waits until durability has decided which policy is the cheapest.
@@ -255,8 +275,20 @@ class _Planner:
         rows = self._rows()
         self.basis[:0] = (option.basis for option in rows)
         self.diagnostics += (_add_scope(diagnostic, option.name) for option in rows for diagnostic in option.diagnostics)
+        trials = [
+            trial
+            for option in dict.fromkeys((*rows, *self.alternatives))
+            for trial in option.list_trials(option.evaluator, names_kind=self._names_kind)
+        ]
+        machine_list = self._base.scenario.cluster.machine_list
         return self._decision(
-            rows, evaluations=len(self._context.outcomes), left_out=tuple(self._describe_left_out()), **chosen
+            rows,
+            trials=(*trials, *self._earlier_trials),
+            coverage=(machine_list and machine_list.description) or "",
+            examples=tuple(_find_examples(self._base)),
+            evaluations=len(self._context.outcomes),
+            left_out=tuple(self._describe_left_out()),
+            **chosen,
         )
 
     def _search_stated(self, best: Option | None) -> Iterator[Steps[None]]:
@@ -265,6 +297,8 @@ class _Planner:
             max_units = option.evaluator.plan.buy.max
             if best is not None and option.evaluator.requirements(*SIMULATED):
                 max_units = option.count_affordable(best)
+            if option.is_today and option.holding_units is not None:
+                max_units = max(max_units, option.holding_units)
             option.is_abandoned = max_units < option.evaluator.plan.buy.max
             if option.is_open(max_units):
                 yield option.search(max_units)
@@ -317,7 +351,9 @@ class _Planner:
             decision = self._decision(self._rows())
             lines = ["Provisional purchases, from formulas:"]
             for variant in decision.variants:
-                if candidate := variant.candidate:
+                if (candidate := variant.candidate) is None or candidate.unmet:
+                    lines.append(f"  {variant.name} is not enough with any purchase within plan.buy.max.")
+                else:
                     bound = "at least " if variant.is_lower_bound else ""
                     bought = counted(candidate.units, f"{variant.kind} {decision.unit}".lstrip())
                     lines.append(
@@ -341,10 +377,11 @@ class _Planner:
         today = rows[0].today
         section = rows[0].evaluator.plan
         kinds = ", ".join(fault.kind for fault in section.incident)
-        names_kind = len({option.kind for option in self.stated}) > 1 or section.buy.kind is not None
         first_units = more["schedule"][1].add_units if "schedule" in more else None
-        variants = [rows[0].variant(names_kind=names_kind, first_units=first_units)]
-        variants += (option.variant(names_kind=names_kind) for option in rows[1:])
+        allowed = (option for option in rows[1:] if option.is_today and not option.is_excluded)
+        replaced = next((option for option in allowed if option.kind == rows[0].kind), None)
+        variants = [rows[0].variant(names_kind=self._names_kind, first_units=first_units, replaced=replaced)]
+        variants += (option.variant(names_kind=self._names_kind) for option in rows[1:])
         return Decision(
             scenario=today.scenario.name,
             horizon_years=section.years,
@@ -443,6 +480,7 @@ class _Planner:
             total = own if own >= before else (yield from _size_of_year(evaluator, before, units))
             evaluation = yield from evaluator.evaluate(total)
             if evaluator is not final:
+                self._earlier_trials += chosen.list_trials(evaluator, names_kind=self._names_kind)
                 self.basis.append(evaluator.create_basis(f"the cluster of year {evaluator.years:g}", total))
             for diagnostic in evaluation.diagnostics:
                 if (diagnostic.code, diagnostic.subject) not in at_horizon:

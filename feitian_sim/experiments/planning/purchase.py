@@ -260,6 +260,16 @@ def _measure_layout(sampled: Loaded, run: int, needed_bytes: int) -> Capacity:
     )
 
 
+def check_kind(loaded: Loaded) -> None:
+    """Raise ScenarioError if the kind of machine to buy is unknown, or has no disks."""
+    kind = kind_to_add(loaded.scenario.cluster, plan_of(loaded).buy.kind)
+    if not kind.machine.disk_count:
+        raise ScenarioError(
+            f"{loaded.path}: plan.buy.kind: machines of the kind {kind.name!r} have no disks, so they can store nothing: "
+            "name a kind with disks, or give this one some in cluster.machines"
+        )
+
+
 def check_writes(loaded: Loaded) -> None:
     """Raise ScenarioError if the write loads keep more data than there is, or write less than it grows."""
     loads = [(index, writer) for index, writer in enumerate(loaded.scenario.load) if isinstance(writer, WriteLoad)]

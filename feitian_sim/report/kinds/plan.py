@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, NamedTuple
 from feitian_sim.experiments.planning.document import (
     DECISION_FILE,
     FITS,
-    MAX_PRICE_FACTOR,
     MIGRATION_ENDS,
     MIGRATION_FITS,
     OUTAGE_LOSS_RATIO,
@@ -22,12 +21,14 @@ from feitian_sim.experiments.planning.document import (
     Migration,
     RepairEffect,
     Sensitivity,
+    Trial,
     Variant,
     read_decision,
 )
 from feitian_sim.experiments.planning.formulas import AT_RISK, NINES
 from feitian_sim.experiments.planning.risks import describe_risks
 from feitian_sim.kernel.number_format import counted, format_number, format_quantity, format_row, format_seconds
+from feitian_sim.kernel.phrases import join_words
 from feitian_sim.report.build import check_finished
 from feitian_sim.report.intervals import format_estimate, format_nines
 from feitian_sim.report.model import Link, Priority, Report, Row, Section, Table, Text
@@ -45,6 +46,15 @@ _BUILT_IN = {
 }
 _VERBS = {"met": "meets", "missed": "misses", "uncertain": "may miss", "unevaluated": "was not evaluated against"}
 _RESULTS = {"met": "met", "missed": "missed", "uncertain": "uncertain", "unevaluated": "not evaluated"}
+#: The inputs that can be examples, by the start of their keys.
+_INPUTS = {
+    "cluster.costs.machine_usd": "the price of a machine",
+    "cluster.costs.raw_tb_usd": "the price of disks",
+    "cluster.costs.kwh_usd": "the price of power",
+    "plan.growth": "the growth",
+    "faults[": "failure rates",
+    "load[": "request rates",
+}
 
 
 class _Column(NamedTuple):
@@ -73,6 +83,7 @@ def describe_decision(decision: Decision) -> Report:
             metrics=[*required, *(decision.repair_effect.after if decision.repair_effect else ())],
         ),
         tabulate_policies(decision, is_detailed=False),
+        Text(title="What the plan is based on", sentences=list(_describe_inputs(decision))),
     ]
     if risks := decision.risks:
         is_unsafe = any(
@@ -85,6 +96,7 @@ def describe_decision(decision: Decision) -> Report:
         Text(title="Rejected policies", sentences=list(_explain_rejections(decision)), priority=Priority.OPTIONAL),
         tabulate_policies(decision, is_detailed=True),
         *_tabulate_prices(decision),
+        _tabulate_trials(decision),
         Text(title="Other policies", sentences=list(_explain_omissions(decision)), priority=Priority.DETAIL),
         Text(title="Migration", sentences=list(_explain_migration(decision)), priority=Priority.DETAIL),
         Text(
@@ -117,9 +129,10 @@ def _recommend(decision: Decision) -> Iterator[str]:
     chosen = decision.chosen
     if chosen is None or chosen.candidate is None:
         yield f"No purchase of up to {counted(decision.max_units, decision.unit)} meets every requirement."
-        if (nearest := _find_nearest(decision)) and nearest.candidate:
-            yield f"The nearest is {nearest.name} with {_format_purchase(decision, nearest, nearest.candidate)}."
-            yield from _explain_miss(nearest, "It")
+        yield _describe_requirements(decision)
+        if (variant := _find_nearest(decision)) and (nearest := variant.nearest):
+            yield f"The nearest is {_name_policy(variant)} with {counted(nearest.units, f'new {decision.unit}')}."
+            yield from _explain_miss(variant, "It")
         return
     best = chosen.candidate
     policy = f" and use {chosen.name}"
@@ -132,6 +145,7 @@ def _recommend(decision: Decision) -> Iterator[str]:
     cost = f", at {format_number(best.yearly_usd)} USD a year" if best.yearly_usd else ""
     horizon = _format_years(decision.horizon_years)
     yield f"After {horizon}, {counted(best.machines, 'machine')} will hold {demand} of data{room}{cost}."
+    yield _describe_requirements(decision)
     if chosen.binding:
         yield f"A smaller purchase {_describe_finding(chosen.binding)}."
     yield from _describe_first_order(decision, best)
@@ -148,6 +162,23 @@ def _recommend(decision: Decision) -> Iterator[str]:
         cases = (case for case in decision.sensitivity if case.verdict == verdict)
         if changes := " or with ".join(map(_name_case, cases)):
             yield f"The {'purchase' if best.units else 'cluster'} {words} with {changes}."
+
+
+def _describe_requirements(decision: Decision) -> str:
+    fits = f"disks at most {format_quantity(decision.fill_limit, 'ratio')} full"
+    stated = (requirement for requirement in decision.requirements if requirement not in _BUILT_IN)
+    return f"Required: {', '.join([fits, *stated])}."
+
+
+def _describe_inputs(decision: Decision) -> Iterator[str]:
+    if decision.coverage:
+        yield decision.coverage
+    names = [
+        next((name for start, name in _INPUTS.items() if setting.startswith(start)), setting)
+        for setting in decision.examples
+    ]
+    if names:
+        yield f"Only examples, to be replaced with your own: {join_words(list(dict.fromkeys(names)))}."
 
 
 def _find_nearest(decision: Decision) -> Variant | None:
@@ -171,13 +202,20 @@ def _describe_keeping(decision: Decision, best: Candidate) -> Iterator[str]:
     today = next((variant for variant in decision.variants if variant.is_today), None)
     if today is None or today.candidate is None or today is decision.chosen:
         return
-    if today.screened:
-        outcome = f"costs over {MAX_PRICE_FACTOR} times as much" if best.units else "needs a purchase"
-    elif today.accepted:
-        outcome = f"needs {_format_purchase(decision, today, today.candidate)}"
-    else:
-        outcome = f"is not enough with up to {counted(decision.max_units, f'new {decision.unit}')}"
-    yield f"Keeping today's policy ({today.name}) {outcome}."
+    holding = today.capacity_only or today.candidate
+    if not holding.holds_data:
+        limit = counted(decision.max_units, f"new {decision.unit}")
+        yield f"Today's policy ({today.name}) does not hold the data with up to {limit}."
+    elif holding.unmet:
+        yield (
+            f"Today's policy ({today.name}) holds the data with {_format_purchase(decision, today, holding)}, "
+            f"but {_describe_findings(holding.unmet)}."
+        )
+        extra_usd = (best.purchase_usd or 0) - (holding.purchase_usd or 0)
+        if extra_usd > 0 and not today.excluded:
+            yield f"Meeting all requirements adds {format_number(extra_usd)} USD to that price."
+    if today.accepted:
+        yield f"Keeping today's policy ({today.name}) needs {_format_purchase(decision, today, today.candidate)}."
 
 
 def _describe_migration(migration: Migration) -> str:
@@ -210,7 +248,7 @@ def tabulate_policies(decision: Decision, *, is_detailed: bool) -> Table:
             _Column("yearly_usd", "cluster, USD a year", is_detail=True),
             _Column("usable_bytes", "room for data", "B", (_USABLE,), is_detail=True),
             _Column("nines", "nines", metrics=(NINES,)),
-            _Column("outage_nines", "nines with outages", metrics=(NINES,)),
+            _Column("outage_nines", "nines with a yearly outage", metrics=(NINES,), is_detail=True),
             _Column("time_at_risk_s", "time at risk", "s", (AT_RISK,)),
             _Column("p99_s", "p99 latency", "s", tuple(_P99S)),
         )
@@ -218,14 +256,14 @@ def tabulate_policies(decision: Decision, *, is_detailed: bool) -> Table:
     ]
     cells = {"policy": [_name_policy(variant) for variant, _ in policies]}
     cells |= {column.title: list(_format_column(column, policies, has_intervals=is_detailed)) for column in columns}
-    migrations = [variant.migration for variant, _ in policies]
+    migrations = [variant.migration if candidate.holds_data else None for variant, candidate in policies]
     if is_detailed and any(migrations):
         cells["data to migrate"] = format_row([moved.written_bytes if moved else None for moved in migrations], "B")
         cells["least time to migrate"] = format_row(
             [moved.min_duration_s if moved else None for moved in migrations], "s"
         )
     numeric = range(1, len(cells))
-    cells["result"] = [_name_result(decision, variant) for variant, _ in policies]
+    cells["result"] = [_name_result(decision, variant, candidate) for variant, candidate in policies]
     if is_detailed:
         cells["deciding requirement"] = [
             variant.binding.requirement if variant.binding else "-" for variant, _ in policies
@@ -236,16 +274,24 @@ def tabulate_policies(decision: Decision, *, is_detailed: bool) -> Table:
         columns=list(cells),
         rows=[Row(row, metrics) for row in zip(*cells.values(), strict=True)],
         numeric=numeric,
-        legend="" if is_detailed else " ".join(_explain_columns(decision)),
+        legend=" ".join(_explain_outages(decision) if is_detailed else _explain_columns(decision)),
         priority=Priority.DETAIL if is_detailed else Priority.MAIN,
     )
 
 
 def _list_rows(decision: Decision) -> list[tuple[Variant, Candidate]]:
-    return [(variant, variant.candidate) for variant in decision.variants if variant.candidate]
+    return [
+        (variant, candidate)
+        for variant in decision.variants
+        for candidate in (variant.candidate, variant.capacity_only)
+        if candidate
+    ]
 
 
 def _get_estimate(candidate: Candidate, column: _Column) -> Estimate | None:
+    if not candidate.holds_data:
+        # Its size is only where the search ended.
+        return None
     value: Estimate | float | None = getattr(candidate, column.field)
     return value if value is None or isinstance(value, Estimate) else Estimate(value=value)
 
@@ -273,14 +319,43 @@ def _format_column(
             yield f"~{text}" if variant.screened or column.field in candidate.screened else text
 
 
-def _name_result(decision: Decision, variant: Variant) -> str:
+def _name_result(decision: Decision, variant: Variant, candidate: Candidate) -> str:
+    if candidate.unmet:
+        return _name_misses(candidate)
     if variant is decision.chosen:
         return "recommended"
     if variant.screened:
         return "estimated"
     if variant.accepted:
         return "enough, but not asked for" if variant.excluded else "enough"
-    return "uncertain" if variant.binding and variant.binding.verdict == "uncertain" else "not enough"
+    return "not enough"
+
+
+def _name_misses(candidate: Candidate) -> str:
+    return ", ".join(
+        f"{_VERBS[finding.verdict]} {_BUILT_IN.get(finding.requirement) or _shorten(finding)}"
+        for finding in candidate.unmet
+    )
+
+
+def _shorten(finding: Finding) -> str:
+    """Return a requirement in words that can be wrapped in a narrow column, if its metric has a column."""
+    if finding.limit is not None and finding.metric == NINES:
+        return f"{finding.limit:g} nines"
+    if finding.limit is not None and finding.metric == AT_RISK:
+        return f"{format_seconds(finding.limit)} at risk"
+    if finding.limit is not None and finding.metric.endswith("_latency_s.p99"):
+        return f"a p99 of {format_seconds(finding.limit)}"
+    return finding.requirement
+
+
+def _explain_outages(decision: Decision) -> Iterator[str]:
+    if any(candidate.outage_nines is not None for _, candidate in _list_rows(decision)):
+        yield (
+            "The nines with a yearly outage are for information, and no requirement applies to them. They add to the "
+            f"scenario's failures a power outage that destroys {format_quantity(OUTAGE_LOSS_RATIO, 'ratio')} of the "
+            "machines at once."
+        )
 
 
 def _explain_columns(decision: Decision) -> Iterator[str]:
@@ -288,9 +363,7 @@ def _explain_columns(decision: Decision) -> Iterator[str]:
     if any(setting.startswith("pangu.redundancy=rs-") for variant in decision.variants for setting in variant.overrides):
         yield "rs-K-M is an erasure code of K data and M parity pieces."
     if any(candidate.nines for candidate in candidates):
-        yield "Nines measure durability: at 9, a billionth of the data is lost a year."
-    if any(candidate.outage_nines is not None for candidate in candidates):
-        yield f"Power outages destroy {format_quantity(OUTAGE_LOSS_RATIO, 'ratio')} of the machines once a year."
+        yield "Nines measure durability under the scenario's failures: at 9, a billionth of the data is lost a year."
     if any(candidate.time_at_risk_s is not None for candidate in candidates):
         yield f"The time at risk lasts from {decision.incident} until redundancy is back."
     if any(candidate.p99_s for candidate in candidates):
@@ -322,6 +395,32 @@ def _tabulate_schedule(decision: Decision) -> Table:
     )
 
 
+def _tabulate_trials(decision: Decision) -> Table:
+    candidates = [trial.candidate for trial in decision.trials]
+    times = format_row([candidate.time_at_risk_s if candidate.is_restored else None for candidate in candidates], "s")
+    cells = {
+        "policy": [_name_policy(trial) for trial in decision.trials],
+        "year": [f"{trial.year:g}" for trial in decision.trials],
+        f"new {decision.unit}s": [format_number(candidate.units) for candidate in candidates],
+        "nines": [format_nines(candidate.nines.value, None) if candidate.nines else "-" for candidate in candidates],
+        "time at risk": [
+            time if candidate.is_restored else "no end" for time, candidate in zip(times, candidates, strict=True)
+        ],
+        "p99 latency": format_row([candidate.p99_s.value if candidate.p99_s else None for candidate in candidates], "s"),
+        "result": [
+            "enough" if candidate.verdict == "met" else _name_misses(candidate) or "partly simulated"
+            for candidate in candidates
+        ],
+    }
+    return Table(
+        title="Every simulated candidate",
+        columns=list(cells),
+        rows=[Row(row) for row in zip(*cells.values(), strict=True)],
+        numeric=range(1, len(cells) - 1),
+        priority=Priority.DETAIL,
+    )
+
+
 def _tabulate_prices(decision: Decision) -> Iterator[Table]:
     for variant in decision.variants:
         steps = variant.price_steps
@@ -345,8 +444,8 @@ def _explain_rejections(decision: Decision) -> Iterator[str]:
     for variant in decision.variants:
         if variant.accepted or variant.screened or variant is _find_nearest(decision):
             continue
-        if variant.candidate and variant.binding:
-            bought = counted(variant.candidate.units, f"new {decision.unit}")
+        if variant.nearest and variant.binding:
+            bought = counted(variant.nearest.units, f"new {decision.unit}")
             yield " ".join(_explain_miss(variant, f"With {bought}, {_name_policy(variant)}"))
         else:
             yield f"{_name_policy(variant)} is rejected. {variant.reason}"
@@ -356,7 +455,7 @@ def _explain_miss(variant: Variant, subject: str) -> Iterator[str]:
     if variant.binding is None:
         return
     yield f"{subject} {_describe_finding(variant.binding)}."
-    candidate = variant.candidate
+    candidate = variant.nearest
     if candidate and candidate.bottleneck and variant.binding.stage != "capacity":
         setting = f" ({candidate.bottleneck_key})" if candidate.bottleneck_key else ""
         yield f"Its tightest limit: {candidate.bottleneck}{setting}."
@@ -366,7 +465,7 @@ def _explain_omissions(decision: Decision) -> Iterator[str]:
     if decision.policies > 1:
         yield f"{decision.policies} policies were estimated by formula, and the most promising ones were simulated."
     for variant in decision.variants:
-        if variant.screened and variant.reason:
+        if variant.candidate and variant.reason:
             yield f"The search gave up on {_name_policy(variant)}. {variant.reason}"
     yield from decision.left_out
 
@@ -398,7 +497,7 @@ def _describe_checks(decision: Decision) -> Iterator[str]:
             yield f"After {_format_years(year.year)}, the cluster {outcome}."
     if decision.confirmation:
         yield _describe_case(decision, decision.confirmation)
-    yield f"The search took {counted(decision.evaluations, 'simulation')}. {DECISION_FILE} lists every candidate."
+    yield f"The search took {counted(decision.evaluations, 'simulation')}."
 
 
 def _list_assumptions(decision: Decision) -> Iterator[str]:
@@ -413,6 +512,8 @@ def _list_assumptions(decision: Decision) -> Iterator[str]:
         f"{format_quantity(decision.load_growth, 'ratio')}."
     )
     yield from decision.assumptions
+    if decision.examples:
+        yield f"These values are only examples: {', '.join(decision.examples)}."
     if decision.orders:
         yield "The times of rebalancing are calculated, not simulated."
     if any(candidate.outage_nines is not None for candidate in candidates):
@@ -458,7 +559,7 @@ def _name_case(case: Sensitivity) -> str:
     return f"{case.change} (by formula)" if case.screened else case.change
 
 
-def _name_policy(variant: Variant) -> str:
+def _name_policy(variant: Variant | Trial) -> str:
     name = f"{variant.name} (today)" if variant.is_today else variant.name
     return f"{name} on machines of kind {variant.kind}" if variant.kind else name
 

@@ -183,6 +183,7 @@ def test_nothing_in_the_range_exits_with_1_and_the_nearest_candidate(
     code = invoke([*arguments, "--no-figures"])
     (variant,) = json.loads(capsys.readouterr().out)["variants"]
     assert (code, variant["candidate"]["units"], variant["binding"]["requirement"]) == (1, 2, FITS)
+    assert variant["candidate"]["purchase_usd"] is None
 
 
 def test_default_clients_do_not_limit_the_grown_load(small: Path) -> None:
@@ -263,6 +264,7 @@ def test_a_plan_buys_no_machines_for_nines_that_a_policy_gives(tmp_path: Path) -
     assert not chosen.candidate.screened
     assert "rs-4-2" in chosen.name or chosen.migration.written_bytes >= 120e12
     capacity, nines = today.price_steps
+    assert (today.capacity_only.units, today.capacity_only.unmet[0].metric) == (6, "durability.nines")
     assert (capacity.add_units, capacity.add_units + nines.add_units) == (6, today.candidate.units)
     assert "pangu.repair.per_cluster" in nines.limit
     assert all(year.findings[-1].estimate.low >= 10.3 for year in decision.schedule[1:])
