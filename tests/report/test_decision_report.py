@@ -110,7 +110,7 @@ def test_a_binding_latency_is_drawn_against_the_purchase() -> None:
     assert isinstance(drawn, Drawing)
     assert [(row[2], row[4]) for row in drawn.rows] == [(17, 0.26), (19, 0.21), (20, 0.19)]
     assert {"recommended", "limit: 200 ms"} <= {label.get_text() for label in drawn.legends[0].texts}
-    assert "read latency p99" in " ".join(drawn.axes[0].get_ylabel().split())
+    assert "read latency, p99" in " ".join(drawn.axes[0].get_ylabel().split())
     assert not isinstance(decision.binding(changed(variants=(NARROW,))), Drawing)
 
 

@@ -11,6 +11,7 @@ from feitian_sim.experiments.studies.incidents import (
     START_S,
     count_overwritten_files,
     create_loss,
+    list_rebalancer_settings,
     list_time_settings,
 )
 from feitian_sim.experiments.studies.labels import is_event_key
@@ -22,7 +23,6 @@ from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.batched.shortfalls import count_incident_pieces
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.loads.config import WriteLoad
-from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.pangu.throttle import ThrottleConfig
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
@@ -34,8 +34,6 @@ from feitian_sim.scenario.source.overrides import format_replacement
 
 #: The samples of a run: enough for the curve of its recovery.
 SAMPLES = 60
-#: What fills the new rack under a policy that would leave it empty.
-_GROWTH_REBALANCER = {"kind": "threshold", "threshold": "2%"}
 #: The keys of a load that refer to the scenario's own timeline.
 _SCHEDULE_KEYS = ("start", "stop", "limit", "ramp", "stages", "crowds")
 
@@ -211,7 +209,7 @@ def _list_rebalance_settings(variant: Loaded) -> list[str]:
         # Backfills have the limits of repair, of which there is none in this incident.
         limits = variant.scenario.pangu.compute_rebalance_limits(rebalancer or ThrottleConfig())
         return [format_replacement(f"pangu.repair.{key}", value) for key, value in limits.model_dump(mode="json").items()]
-    return [format_replacement("pangu.rebalance", _GROWTH_REBALANCER)] if isinstance(rebalancer, NoRebalance) else []
+    return list_rebalancer_settings(variant)
 
 
 def _warn_of_changes(variant: Loaded) -> list[Diagnostic]:

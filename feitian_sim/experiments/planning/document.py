@@ -218,7 +218,7 @@ class Year(_Part):
     usable_bytes: float
     purchase_usd: float | None = None
     rebalance_s: float | None = None
-    """An estimate from bytes and limits, not a simulation."""
+    """The simulated time until the new machines are filled, without clients; None if it is unknown."""
     verdict: Verdict = "unevaluated"
     findings: tuple[Finding, ...] = ()
     """How the cluster does at the end of the year, simulated as at the horizon."""

@@ -432,11 +432,10 @@ class Evaluator:
         evaluation.checks += [RequirementCheck(line, Result.UNCERTAIN, None, None) for line in self.requirements(stage)]
 
     def _durability(self, evaluation: Evaluation, precision: float, cycles: int, runs: int) -> Steps[None]:
-        pieces = max(_ASSESSED_PIECES, _PER_DISK * int(self.formulas.size(evaluation.units).disks.sum()))
         effort = (
             f"durability.precision={precision}",
             f"durability.cycles={cycles}",
-            *self._unless_stated(max_pieces=pieces),
+            *self.list_small_table_settings(evaluation.units),
         )
         loaded = self.grown(evaluation.units, *effort)
         assert loaded.scenario.pangu is not None
@@ -578,6 +577,11 @@ class Evaluator:
             assert grown.scenario.pangu is not None
             count = max(count, round(sum(rates.values()) * _HEARTBEATS * grown.scenario.pangu.heartbeat.every / SECOND))
         return min(count, int(PanguConfig.model_fields["request_budget"].default))
+
+    def list_small_table_settings(self, units: int) -> list[str]:
+        """Return the overrides for the fewest weighted rows that fill the disks of a purchase evenly, unless stated."""
+        disks = int(self.formulas.size(units).disks.sum())
+        return self._unless_stated(max_pieces=max(_ASSESSED_PIECES, _PER_DISK * disks))
 
     def _unless_stated(self, **sizes: int) -> list[str]:
         pangu = self.today.scenario.pangu

@@ -355,8 +355,13 @@ class Option:
         room = self.parent._measure(0)
         return stored_bytes * max(0.0, 1 - room.usable_bytes / (room.even_bytes or math.inf))
 
+    @property
+    def needs_migration(self) -> bool:
+        """Whether today's data must be converted to this policy."""
+        return self._migration_bytes > 0
+
     def _estimate_migration(self, units: int) -> Migration | None:
-        if not self._migration_bytes:
+        if not self.needs_migration:
             return None
         evaluator = self.evaluator
         return evaluator.estimate_reencoding(units) or estimate_moves(evaluator.formulas, units, self._migration_bytes)

@@ -33,6 +33,7 @@ from feitian_sim.experiments.planning.document import (
 from feitian_sim.experiments.planning.evaluation import SIMULATED, Evaluator, stage_of, together
 from feitian_sim.experiments.planning.migration import is_reencoded
 from feitian_sim.experiments.planning.option import Option, find_purchase
+from feitian_sim.experiments.planning.rebalancing import simulate_rebalancing
 from feitian_sim.experiments.planning.requirements import Result, overall
 from feitian_sim.experiments.planning.risks import assess_risks, describe_risks
 from feitian_sim.experiments.planning.screening import Screen, checks_of
@@ -55,6 +56,7 @@ from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.lint.model_support import check_plannable
 from feitian_sim.scenario.lint.plugin_limits import find_unassessed, find_unbatched
 from feitian_sim.scenario.resolved import resolved_data, resolved_yaml
+from feitian_sim.scenario.source.overrides import format_replacement
 
 RECOMMENDED = "recommended"
 #: Faster growth is this many times the stated one, or else this share in a year.
@@ -485,6 +487,7 @@ class _Planner:
             for diagnostic in evaluation.diagnostics:
                 if (diagnostic.code, diagnostic.subject) not in at_horizon:
                     self.diagnostics.append(_add_scope(diagnostic, f"year {evaluator.years:g}"))
+            rebalance_s = yield from self._rebalance(chosen, years[-1].year, before, total)
             years.append(
                 Year(
                     year=evaluator.years,
@@ -493,13 +496,25 @@ class _Planner:
                     demand_bytes=purchase.data_bytes(today, evaluator.years),
                     usable_bytes=evaluation.usable_bytes,
                     purchase_usd=purchase.price(today, total - before).purchase_usd,
-                    rebalance_s=purchase.rebalance_s(today, before, total, round(years[-1].demand_bytes)),
+                    rebalance_s=rebalance_s,
                     verdict=evaluator.verdict(evaluation),
                     findings=tuple(map(evaluation.finding, evaluation.checks)),
                 )
             )
             before = total
         return tuple(years)
+
+    def _rebalance(self, chosen: Option, year: float, before: int, after: int) -> Steps[float | None]:
+        """Return the seconds of rebalancing for the order after ``year`` years, or warn that they are unknown."""
+        policy = chosen.today
+        if not year and chosen.needs_migration:
+            # The migration follows this order, and the new policy may not even fit today's machines.
+            policy = _with(self._base, [format_replacement("plan.buy", chosen.evaluator.plan.buy.model_dump())])
+        result = yield from simulate_rebalancing(Evaluator(policy, self._context.folder, at_year=year), before, after)
+        if isinstance(result, str):
+            self._warn("no-rebalancing-time", f"the time of rebalancing in year {year + 1:g} is unknown: {result}")
+            return None
+        return result
 
     def _worse_assumptions(self, evaluator: Evaluator) -> dict[str, list[str]]:
         scenario = evaluator.today.scenario

@@ -18,14 +18,13 @@ from feitian_sim.hardware.added_machines import kind_to_add
 from feitian_sim.hardware.config import AddedMachines, ClusterConfig
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError, SimulatedError
 from feitian_sim.kernel.number_format import counted
-from feitian_sim.kernel.units import bytes_per_s, format_frequency, rounded_size
+from feitian_sim.kernel.units import format_frequency, rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.pangu.survey.domain_losses import compute_lost_ratio
 from feitian_sim.pangu.survey.levels import Level
 from feitian_sim.pangu.survey.measures import price_usd, usd_per_year
 from feitian_sim.pangu.survey.survey import assign_disks, survey_levels
-from feitian_sim.pangu.throttle import Throttle, ThrottleConfig
 from feitian_sim.runtime.lint import ScenarioProblems, dotted
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plan_config import PlanConfig
@@ -329,31 +328,6 @@ def assumptions(loaded: Loaded) -> tuple[str, ...]:
     if fixed := [f"load[{index}]" for index, each in enumerate(loaded.scenario.load) if not _open_rate(each)]:
         found.append(f"Loads without an arrival rate do not grow: {', '.join(fixed)}.")
     return tuple(found)
-
-
-def rebalance_s(loaded: Loaded, before: int, after: int, data: int) -> float:
-    """Estimate the seconds in which the machines between two purchases are filled.
-
-    The limits are those of the rebalancer, or of repair if the placement backfills.
-    """
-    cluster = loaded.scenario.cluster
-    pangu = _pangu(loaded)
-    machine = kind_to_add(cluster, plan_of(loaded).buy.kind).machine
-    earlier = _machines(loaded, before)
-    new = _machines(loaded, after - before)
-    share = new * machine.capacity_bytes / (cluster.capacity_bytes + (earlier + new) * machine.capacity_bytes)
-    moved = round(data / pangu.scheme.data_share_ratio * share)
-    if not moved:
-        return 0.0
-    limits: ThrottleConfig = pangu.repair
-    if (placement := loaded.create_policy("pangu.placement")) is None or not placement.backfills:
-        limits = pangu.compute_rebalance_limits(loaded.create_policy("pangu.rebalance") or ThrottleConfig())
-    today = [(kind.machine, kind.count) for kind in cluster.kinds if kind.machine.disk_count]
-    throttle = Throttle.for_kinds(limits, [*today, (machine, earlier + new)])
-    slots = min(int(throttle.server_slots[:-new].sum()), int(throttle.server_slots[-new:].sum()), throttle.cluster_slots)
-    copy_s = pangu.chunk_size / bytes_per_s(int(throttle.rates_bps.min()))
-    copy_s += pangu.repair.compute_dispatch_ns(pangu.chunk_size) / SECOND
-    return moved / min(slots * pangu.chunk_size / copy_s, new * bytes_per_s(machine.nic))
 
 
 def _machines(loaded: Loaded, units: int) -> int:

@@ -18,7 +18,10 @@ from feitian_sim.kernel import SECOND, YEAR
 from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.pangu.loads.config import WriteLoad
+from feitian_sim.pangu.rebalance.none import NoRebalance
+from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.source.overrides import format_replacement
 
 #: When a standard incident happens.
 START_S = 60
@@ -33,6 +36,8 @@ BALANCING = "pangu.balancing_s"
 #: The run under load is this much longer than the probe's repair, and has at least this length.
 _SLACK = 1.75
 _MIN_WINDOW_S = 600
+#: What fills new machines under a policy that would leave them empty.
+_GROWTH_REBALANCER = {"kind": "threshold", "threshold": "2%"}
 #: The share of the data that a write load overwrites in turn. It comes on top of the dataset, so it is small.
 _OVERWRITTEN = 0.01
 #: The most files of such a load if no other reads them. They are all stored again between two windows of a run.
@@ -56,6 +61,16 @@ def create_loss(cluster: ClusterConfig, incident: Incident) -> dict[str, Any]:
         return {"kind": "disk-fail", "at": _START, "target": {"disk": largest}, "replace_after": None}
     target = {"rack": largest, "mode": "all"} if incident is Incident.RACK else {"machine": largest}
     return {"kind": "machine-loss", "at": _START, "target": target}
+
+
+def list_rebalancer_settings(loaded: Loaded) -> list[str]:
+    """Return the override that adds a rebalancer, if neither the placement nor a stated one fills new machines."""
+    placement = loaded.create_policy("pangu.placement")
+    if (placement is not None and placement.backfills) or not isinstance(
+        loaded.create_policy("pangu.rebalance"), NoRebalance
+    ):
+        return []
+    return [format_replacement("pangu.rebalance", _GROWTH_REBALANCER)]
 
 
 def choose_window_s(probed_s: float) -> float:

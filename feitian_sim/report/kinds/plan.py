@@ -375,11 +375,15 @@ def _explain_columns(decision: Decision) -> Iterator[str]:
 def _tabulate_schedule(decision: Decision) -> Table:
     years = decision.schedule if decision.orders else ()
     sizes = format_row([size for year in years for size in (year.demand_bytes, year.usable_bytes or None)], "B")
+    times = format_row([year.rebalance_s if year.add_units else None for year in years], "s")
     cells = {
         "year": [f"{year.year:g}" if year.year else "today" for year in years],
         f"new {decision.unit}s": [format_number(year.add_units or None) for year in years],
         "price, USD": [format_number(year.purchase_usd or None) for year in years],
-        "rebalancing": format_row([year.rebalance_s or None for year in years], "s"),
+        "rebalancing": [
+            "unknown" if year.add_units and year.rebalance_s is None else time
+            for year, time in zip(years, times, strict=True)
+        ],
         "machines": [format_number(year.machines) for year in years],
         "data": sizes[::2],
         "room for": sizes[1::2],
@@ -515,7 +519,10 @@ def _list_assumptions(decision: Decision) -> Iterator[str]:
     if decision.examples:
         yield f"These values are only examples: {', '.join(decision.examples)}."
     if decision.orders:
-        yield "The times of rebalancing are calculated, not simulated."
+        yield (
+            "Rebalancing is simulated once for each order, without client load, which would slow it. A policy that moves "
+            "no data by itself gets the rebalancer threshold at 2 %. An order before a migration has today's policy."
+        )
     if any(candidate.outage_nines is not None for candidate in candidates):
         yield "The losses in a power outage follow Shvachko et al. (MSST 2010) and Cidon et al. (ATC 2013)."
 

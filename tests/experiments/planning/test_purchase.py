@@ -11,7 +11,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.durability.assessment import checked_horizon_ns
 from feitian_sim.experiments.durability.figures import METRICS
 from feitian_sim.experiments.place.place import survey_of
-from feitian_sim.experiments.planning.purchase import assumptions, capacity, data_bytes, grown, price, rebalance_s
+from feitian_sim.experiments.planning.purchase import assumptions, capacity, data_bytes, grown, price
 from feitian_sim.kernel import SECOND, YEAR, ScenarioError
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.expectations import STUDY_UNITS
@@ -104,11 +104,6 @@ def test_capacity_is_that_of_place_and_of_the_hand(read):
     assert found.usable_bytes == pytest.approx(placed.usable_with_reserve_tb * TB, rel=0.005)
     assert capacity(read("plan.growth={_replace: true}"), 0).time_to_fill_limit_s == math.inf
     assert capacity(read("pangu.dataset.bytes=25TB"), 0).time_to_fill_limit_s == 0
-
-
-def test_the_time_to_rebalance(read):
-    # Two of twelve machines take their share of 30 TB, at 50 MB/s on each of four disks.
-    assert rebalance_s(read(), 0, 2, 10 * TB) == pytest.approx(12_500)
 
 
 @pytest.mark.slow
