@@ -98,6 +98,8 @@ class Point:
     @property
     def name(self) -> str:
         """The point in a sentence, where bare numbers and commas would be ambiguous: ``timeout=2s replicas=3``."""
+        if self.incident and self.variant:
+            return f"{self.choice.name} ({self.condition})"
         if len(self.values) == 1 and (self.values[0][0] in (VARIANT, CONDITION) or not self.label[:1].isdigit()):
             return self.label
         keys = [key.rpartition(".")[2] for key, _ in self.values]
