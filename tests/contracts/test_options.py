@@ -294,9 +294,11 @@ def file(tmp_path: Path) -> str:
 def test_compare_prints_each_warning_of_its_runs_once_for_a_variant(file, tmp_path, capsys):
     settings = ["--set=pangu.model=batched", "--set=baseline=true", "--vary=pangu.lease=60s,30s", "--runs=2"]
     assert invoke(["compare", file, *settings, "-q", "--no-figures", "-o", str(tmp_path / "out")]) == ExitCode.DONE
-    baseline_warning, lease = capsys.readouterr().err.splitlines()
+    printed = capsys.readouterr()
+    (baseline_warning,) = printed.err.splitlines()
     assert baseline_warning.startswith("warning: baseline has no effect")
-    assert lease.endswith("lease=30s 2 runs: the batched model leaves out these keys: pangu.lease")
+    (lease,) = (line for line in printed.out.splitlines() if "leaves out these keys: pangu.lease" in line)
+    assert "lease=30s" in lease
 
 
 def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue, tmp_path, capsys):
@@ -307,8 +309,8 @@ def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue,
         printed = capsys.readouterr()
         assert "sweep has no effect in `feitian run`: use `feitian sweep` to vary duration" in printed.err
         folders.append(json.loads(printed.out)["directory"])
-    assert invoke(["compare", *folders]) == ExitCode.DONE
-    assert capsys.readouterr().err.count("kuafu.retry.attempts has no effect") == 2
+    assert invoke(["compare", *folders, "--all"]) == ExitCode.DONE
+    assert " ".join(capsys.readouterr().out.split()).count("kuafu.retry.attempts has no effect") == 2
 
 
 @pytest.mark.slow

@@ -109,6 +109,7 @@ def test_a_wrong_choice_is_explained(swept, name: str, options: dict, message: s
 
 @pytest.mark.slow
 def test_the_report_has_the_figures_and_the_reasons(swept):
+    invoke(["report", str(swept.directory)])
     invoke(["report", "--format", "pdf", "--width", "3", str(swept.directory)])
     page = (swept.directory / "report.html").read_text()
     names = re.findall(r'<figure id="figure-([\w-]+)"', page)

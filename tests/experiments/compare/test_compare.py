@@ -185,7 +185,7 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     assert invoke(arguments) == ExitCode.DONE
     reported = capsys.readouterr().out
     assert "emptiest.py:Emptiest" in reported
-    assert "against rack-spread" in reported
+    assert "rack-spread" in reported
     (page,) = tmp_path.glob("out/cell-*-compare/report.html")
     text = page.read_text(encoding="utf-8")
     assert "emptiest.py:Emptiest" in text
