@@ -82,7 +82,9 @@ def estimate_curve(
     for _ in range(_BISECTIONS):
         middle = (low + best) / 2
         allowed_bytes = np.minimum(ceilings, middle) * capacity_bytes
-        keeps_rule = tree.sum_legal_bytes(limits, allowed_bytes, piece_bytes) >= legal_bytes * (1 - _ROUNDING)
+        keeps_rule = tree.sum_legal_bytes(limits, allowed_bytes.astype(float), piece_bytes) >= legal_bytes * (
+            1 - _ROUNDING
+        )
         if keeps_rule and np.bincount(pools, allowed_bytes - held_bytes * (1 - _ROUNDING)).min() >= 0:
             best = middle
         else:

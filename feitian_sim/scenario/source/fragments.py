@@ -8,7 +8,8 @@ from collections.abc import Sequence
 
 from pydantic import BaseModel
 
-from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems
+from feitian_sim.kernel.problem import Position, Problem
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario.source.overrides import apply, format_replacement
 from feitian_sim.scenario.source.yaml_nodes import Source
 
@@ -33,7 +34,9 @@ def expand_fragments(source: Source, overrides: Sequence[str], model: type[BaseM
         apply(current, expanded, model)
         section = SECTIONS[key]
         fragments = current.data.get(section)
-        names = list(fragments) if isinstance(fragments, dict) else []
+        if not isinstance(fragments, dict):
+            fragments = {}
+        names = list(fragments)
         if name not in names or not isinstance(fragments[name], dict):
             known = f"the {section} are {', '.join(map(str, names))}" if names else f"define it under {section}"
             raise ScenarioProblems([Problem(Position(f"--set {key}"), f"there is no {key} {name!r}: {known}", key)])
