@@ -143,7 +143,7 @@ def suggestion(name: str, candidates: Iterable[str]) -> str:
     return text + (f" (allowed: {shortened(names)})" if names else "")
 
 
-def shortened(names: Sequence[str], limit: int = 40) -> str:
+def shortened(names: Sequence[str], limit: int = 50) -> str:
     """Join names with commas, replacing those beyond ``limit`` with their count."""
     shown = ", ".join(names[:limit])
     return shown if len(names) <= limit else f"{shown}, ... {len(names) - limit} more"

@@ -60,7 +60,7 @@ def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pyte
         # Each run needs a folder of its own: a finished one would be reused, since no source file changes.
         for folder in ("first", "second"):
             assert invoke(["run", first["scenario"], "-o", str(tmp_path / folder)]) == ExitCode.FAILED
-            assert f"{first['invariant']} (" in capsys.readouterr().err
+            assert f"{first['invariant']} (" in " ".join(capsys.readouterr().out.split())
     assert ran.hits
     # Without the bug the same scenario holds.
     assert invoke(["run", first["scenario"], "-o", str(tmp_path / "run"), "-q"]) == ExitCode.DONE

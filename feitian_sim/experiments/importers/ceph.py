@@ -29,6 +29,7 @@ from feitian_sim.experiments.importers.dump import Field, read_json, read_text
 from feitian_sim.experiments.importers.imported import Imported
 from feitian_sim.experiments.importers.layout import Host, Requests, Usage, size, some, storage_scenario
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.number_format import counted
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 
 _COMMANDS = "`ceph report` or `ceph osd df tree`"
@@ -391,7 +392,7 @@ def _account_for_disks(
     result.ignored += [f"OSDs that are {reason}: {text}." for reason, text in reasons.items()]
     classes = some(sorted({disk.device_class for disk in kept}))
     result.coverage = (
-        f"The import covers {len(kept):,} of the {len(disks):,} disks in the dump: "
+        f"The import covers {len(kept):,} of the {counted(len(disks), 'disk')} in the dump: "
         f"{size(sum(disk.capacity for disk in kept))} of class {classes}."
     )
     if others:

@@ -183,8 +183,9 @@ def _config_of(loaded: Loaded) -> PanguConfig:
 
 
 def _bundle_files(loaded: Loaded) -> PanguConfig:
+    config = _config_of(loaded)
     policy = loaded.create_policy(PLACEMENT)
-    return bundle_files(_config_of(loaded), has_fixed_groups=policy is not None and policy.has_fixed_groups)
+    return bundle_files(config, has_fixed_groups=policy is not None and policy.has_fixed_groups)
 
 
 def survey_of(loaded: Loaded) -> Survey:
