@@ -36,7 +36,7 @@ LIMITATIONS = (
     Limitation(
         "zone-placement",
         f"{_COMPLETION} odps.statement_s.*",
-        "real jobs may be faster: the scheduler does not try to keep a job within one zone",
+        "real jobs may be faster: the scheduler does not try to keep a job in one zone",
         lambda run: len(run.scenario.cluster.zone_names) > 1 and run.value("hardware.cross_zone_bytes") > 0,
         factor=_weigh_zones,
     ),

@@ -52,6 +52,7 @@ def test_the_measured_fill_is_the_stated_one(file: Path, model: str, settings: l
     assert table.set_index("metric").value["pangu.fill_ratio"] == pytest.approx(expected, abs=0.002)
 
 
+@pytest.mark.slow
 def test_repair_time_falls_as_one_over_the_size_at_equal_fill(file: Path) -> None:
     file.write_text("""
 name: size-sweep
@@ -109,6 +110,7 @@ def test_a_plan_keeps_the_data_of_today(file: Path) -> None:
 
 
 @pytest.mark.parametrize("study", ["place", "compare"])
+@pytest.mark.slow
 def test_a_study_of_redundancies_names_the_amounts_of_data(file: Path, study: str) -> None:
     with pytest.warns(feitian_sim.ScenarioWarning, match="different amounts of data.*112 ?GB.*224 ?GB"):
         getattr(feitian_sim, study)(file, vary={"pangu.redundancy": ["replicas-3", "rs-4-2"]})

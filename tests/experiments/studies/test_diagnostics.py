@@ -105,6 +105,7 @@ def test_a_plan_has_the_notes_of_a_run_of_its_recommendation(tmp_path: Path) -> 
         ("kind=machine-loss", "data-lost", "lost for good: {} of 4,096 chunks"),
     ],
 )
+@pytest.mark.slow
 def test_lost_or_unreadable_data_comes_first(model: str, setting: str, code: str, phrase: str) -> None:
     result = build(load(UNAVAILABLE, [f"pangu.model={model}", f"faults[0].{setting}"])).run()
     chunks = round(result.metrics["pangu.chunks_unavailable_max_count"])

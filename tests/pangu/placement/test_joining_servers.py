@@ -39,6 +39,7 @@ def _count_sets(rows: np.ndarray) -> int:
 
 
 @pytest.mark.parametrize("settings", sorted({*_GROUPED, *((name,) for name in POLICIES)}), ids=" ".join)
+@pytest.mark.slow
 def test_later_machines_do_not_change_the_initial_layout(settings: tuple[str, ...]) -> None:
     growing = survey_of(_load(*settings))
     fixed = survey_of(_load(*settings, "operations=[]", "cluster.racks=12", "cluster.machines=[{name: old, racks: 12}]"))
