@@ -174,7 +174,7 @@ class RequestHardware:
         cell.on_dead.append(self._note_dead)
         self.note_cluster()
         self.note_cpus()
-        self._read_speeds()
+        self.note_speeds()
 
     def note_cluster(self) -> None:
         """Take over, after a change, how silent servers fail their calls and which of their pieces are still listed."""
@@ -250,16 +250,9 @@ class RequestHardware:
         self.traffic.machines["slowdown"][: len(servers)] = [machine.slow_factor for machine in servers]
 
     def note_speeds(self) -> None:
-        """Take over the speeds of disks and links if any has changed, and apply all changes to the requests in flight."""
-        if not np.array_equal(self._capacity, self._datacenter.network.links.capacity):
-            self._read_speeds()
-        review_legs(self._cell.table.arrays, self.traffic)
-
-    def _read_speeds(self) -> None:
+        """Take over the present speeds of disks and links."""
         traffic = self.traffic
         self._capacity = capacity = self._datacenter.network.links.capacity.copy()
-        transfer_ns = np.divide(self._request_bytes * SECOND, capacity, out=np.zeros(len(capacity)), where=capacity > 0)
-        self._service_ns = transfer_ns + self._seek_ns
         speed = capacity[self.mean.heads]
         traffic.disks["slowdown"] = np.divide(self._bandwidth, speed, out=np.zeros(len(speed)), where=speed > 0)
         traffic.links["capacity"] = capacity / SECOND / traffic.links["stream_slowdown"]
@@ -269,6 +262,7 @@ class RequestHardware:
         slowest = capacity[self._network_links].min(initial=np.inf, where=capacity[self._network_links] > 0)
         is_short = traffic.settings.link_piece_bytes * SECOND / slowest < _NEGLIGIBLE * traffic.positioning_ns[:, 0].min()
         traffic.settings.has_fast_calls = is_short and not traffic.settings.inline_bytes
+        review_legs(self._cell.table.arrays, traffic)
 
     def note_copies(self) -> None:
         """Take over the running copies, and the streams of jobs."""
@@ -339,7 +333,8 @@ class RequestHardware:
         self.mean.observe(span_ns, requests, work, traffic.links["flows"])
         self.mean.apply()
         self._busy_ns += weight * busy_ns
-        self._capacity_check.add_requests(busy_ns, service_ns=self._service_ns, weight=weight)
+        transfer_ns = np.divide(self._request_bytes * SECOND, capacity, out=np.zeros(len(capacity)), where=capacity > 0)
+        self._capacity_check.add_requests(busy_ns, service_ns=transfer_ns + self._seek_ns, weight=weight)
         self._backlogged_ns += (weight - 1.0) * plain_sum(busy_ns[self._find_backlogs()].tolist())
         self._serve()
         queued_ns = np.maximum(traffic.machines["free_ns"] - progress.now_ns, 0)
