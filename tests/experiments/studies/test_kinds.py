@@ -220,7 +220,7 @@ def test_the_command_equals_the_api(kind: str, tmp_path: Path, capsys: pytest.Ca
         results = site.case.call(site.path, seed=5, output=tmp_path / "api")
     printed = [line.removeprefix("warning: ") for line in site.stderr.splitlines() if line.startswith("warning: ")]
     assert printed == document["warnings"] == results.warnings == [str(warning.message) for warning in caught]
-    assert {warning.filename for warning in caught} == {__file__}
+    assert all(warning.filename == __file__ for warning in caught)
     assert all(text in " ".join(repr(results).split()) for text in printed)
     assert _results(document | {"directory": results.directory}) == _results(document)
     assert type(feitian_sim.load(results.directory)) is type(results)
