@@ -22,7 +22,7 @@ def describe_decisions(tables: Tables) -> Iterator[Action | str]:
         for ended in iterate_facts(tables, "dayu.rollout_ended", rollout=rollout, outcome=("rolled-back", "stopped")):
             verb = "stops" if ended.outcome == "stopped" else "has rolled back"
             reasons = format_list(ended.reason.split(", "))
-            yield Action(f"{verb} rollout {rollout}: {reasons}", ended.time_s, ended.time_s)
+            yield Action(f"{verb} rollout {rollout}. Reason: {reasons}", ended.time_s, ended.time_s)
         yield from _describe_skipped(tables, rollout)
     yield from describe_log_catch_ups("dayu", tables)
 

@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: flow-control
-question: A server that takes 20 ms for each request is flooded with large ones. What does it hold, and do others on the same machines notice?
+question: A server that takes 20 ms for each request gets 200 large ones at once from each caller, or 1. What does it hold, and does the latency of its neighbour change?
 description: >-
   The callers of both servers run on the same machines, and both servers on one, so they share proxies and connections.
-  Without credits the slow server's memory would grow by the whole flood. The second axis is the comparison: the flood
-  ends before it starts.
+  Without credits the slow server's memory would grow by the whole flood. With one outstanding request for each
+  caller there is no flood. The latency is that of the load `quick`.
 seed: 42
 duration: 30s
 warmup: 5s
@@ -35,7 +35,7 @@ load:
     stop: 30s
 
 sweep:
-  "load[1].start": [0s, 29900ms]
+  "load[1].outstanding": [200, 1]
 
 expect:
   - kuafu.server_held_bytes <= 17MiB

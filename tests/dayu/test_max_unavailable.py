@@ -99,4 +99,4 @@ def test_a_wait_for_a_quorum_says_why():
 def test_a_waiting_rollout_can_be_rolled_back():
     text = SMALL.replace("'1.1'}}]", "'1.1'}}, {kind: rollback, at: 80s}]")
     _, sentences = run_and_describe("dayu", text, _crash("r3/*"))
-    assert re.fullmatch(r"has rolled back rollout 1: .*operator.*", sentences[1])
+    assert re.fullmatch(r"has rolled back rollout 1\. Reason: .*operator.*", sentences[1])
