@@ -401,8 +401,10 @@ def _check_cluster_overlays(result: RunResult, overlays: Overlays) -> Iterator[F
         series = overlays["recovery"]["chunks"][0] if overlays["recovery"] else Series(np.zeros(1), np.zeros(1))
         shown = series.y[np.searchsorted(series.x, missing.index, side="right") - 1]
         is_stale = shown[-1] > missing.iloc[len(missing) * 9 // 10 - 1 :].max()
-        if (shown < missing).any() or series.y.max() != missing.max() or is_stale:
-            yield "the recovery overlay differs from the samples", f"peaks of {series.y.max():g} and {missing.max():g}"
+        # The curve also has the losses between two samples, whose peak the series of groups at risk records.
+        peak = max(missing.max(), tables.column("pangu.at_risk", "groups").max(initial=0))
+        if (shown < missing).any() or series.y.max() > peak or is_stale:
+            yield "the recovery overlay differs from the samples", f"peaks of {series.y.max():g} and {peak:g}"
     if used := result.metrics.get("fuxi.cpu_used_ratio"):
         usage, (series, _) = _read_frame(tables, "fuxi.usage"), overlays["utilization"]["cpu"]
         least, most = _Counter.integrate(series.x, [series.y]).bound(tables.warmup_s, tables.duration_s)
