@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import cache
-from itertools import islice
+from functools import cache, cached_property
+from itertools import filterfalse, islice, tee
 
 import numpy as np
 import numpy.typing as npt
@@ -30,7 +30,6 @@ class Plan:
         self.moves: list[Move] = []
         #: Bytes of the largest chunk.
         self.largest_bytes = max(1, int(situation.lengths.max(initial=0)))
-        self._smallest_bytes = int(situation.lengths.min(initial=self.largest_bytes, where=situation.lengths > 0))
         self._left_bytes = np.maximum(np.broadcast_to(budget_bytes, view.count), self.largest_bytes)
         self._chosen: dict[int, None] = {
             chunk: None for move in situation.moves for chunk in situation.members(move.chunk)
@@ -38,10 +37,15 @@ class Plan:
         #: Returns a server's movable chunks.
         self.chunks = cache(situation.chunks_on)
         self._holders = cache(situation.holders)
-        # By source: the chunks drawn so far, and the entries of ``chunks`` that the draws have swapped.
-        self._drawn: dict[int, tuple[list[int], dict[int, int]]] = {}
+        # By source: its chunks in random order. Each search reads a copy.
+        self._draws: dict[int, Iterator[int]] = {}
         # By source and target: the chunks that have not been examined yet; None once the search has failed.
         self._searches: dict[tuple[int, int], Iterator[int] | None] = {}
+
+    @cached_property
+    def _smallest_bytes(self) -> int:
+        lengths = self._situation.lengths
+        return int(lengths.min(initial=self.largest_bytes, where=lengths > 0))
 
     @property
     def mean(self) -> float:
@@ -72,19 +76,19 @@ class Plan:
         return servers
 
     def _shuffled(self, server: int) -> Iterator[int]:
-        """Yield a server's chunks that are not moving, in a random order that is fixed for this plan.
+        """Yield a server's chunks that are not moving, in a random order that is fixed for this plan."""
+        draw_chunks = self._situation.draw_chunks or self._draw_chunks
+        self._draws[server], chunks = tee(self._draws.get(server) or draw_chunks(server))
+        return filterfalse(self._chosen.__contains__, chunks)
 
-        A Fisher-Yates shuffle that draws only as far as it is read.
-        """
+    def _draw_chunks(self, server: int) -> Iterator[int]:
+        """Yield a server's chunks by a Fisher-Yates shuffle that draws only as far as it is read."""
         chunks = self.chunks(server)
-        drawn, swapped = self._drawn.setdefault(server, ([], {}))
+        swapped: dict[int, int] = {}
         for place in range(len(chunks)):
-            if place == len(drawn):
-                other = place + self._situation.stream.integer(len(chunks) - place)
-                drawn.append(chunks.item(swapped.get(other, other)))
-                swapped[other] = swapped.get(place, place)
-            if drawn[place] not in self._chosen:
-                yield drawn[place]
+            other = place + self._situation.stream.integer(len(chunks) - place)
+            yield chunks.item(swapped.get(other, other))
+            swapped[other] = swapped.get(place, place)
 
     def is_open(self, source: int, target: int) -> bool:
         """Whether a search for a move between the two servers has not failed yet."""
@@ -98,7 +102,9 @@ class Plan:
         """
         max_bytes = min(max_bytes, self.view.capacity_bytes.item(target) - self.view.used_bytes.item(target))
         has_budget = self.can_donate(source) and self.can_donate(target)
-        if max_bytes < self._smallest_bytes or not has_budget or not self.is_open(source, target):
+        if not has_budget or not self.is_open(source, target):
+            return None
+        if max_bytes < self.largest_bytes and max_bytes < self._smallest_bytes:
             return None
         pair, forbidden = (source, target), 0
         is_first = pair not in self._searches

@@ -9,7 +9,7 @@ their own concurrency and bandwidth limits. A server that is repairing takes par
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Annotated
 
@@ -90,6 +90,8 @@ class Situation:
     failed: FailedPairs = field(default_factory=FailedPairs)
     #: The slots and rates of the moves; None for those that the rebalancer states.
     throttle: Throttle | None = None
+    #: Yields ``chunks_on`` a server in random order, without the cost of listing them all; None if the model cannot.
+    draw_chunks: Callable[[int], Iterator[int]] | None = None
 
 
 class DiskBalance(StrictModel):

@@ -38,8 +38,20 @@ class ThresholdRebalance(Rebalancer):
     def plan(self, situation: Situation) -> list[Move]:
         """Pair up servers in HDFS's order, and plan moves for each pair until one of the two reaches the mean."""
         plan = Plan(situation, self.budget_bytes(situation))
-        mean, ratios = plan.mean, plan.ratios()
         ascending = plan.by_ratio()
+        mean = plan.mean
+        # Only a small chunk suits a server that is within one chunk of the mean. Searching for it is costly and gains
+        # little, so it waits until the other servers have nothing to exchange.
+        distant = [server for server in ascending if abs(plan.above_bytes(server, mean)) >= plan.largest_bytes]
+        self._pair_servers(plan, distant)
+        if not plan.moves:
+            self._pair_servers(plan, ascending)
+        return plan.moves
+
+    def _pair_servers(self, plan: Plan, ascending: list[int]) -> None:
+        """Add the moves between the servers ``ascending``, which are ordered from the emptiest to the fullest."""
+        mean = plan.mean
+        ratios = plan.ratios().tolist()
         descending = ascending[::-1]
         over = [server for server in descending if ratios[server] > mean + self.threshold]
         above = [server for server in descending if mean < ratios[server] <= mean + self.threshold]
@@ -53,7 +65,6 @@ class ThresholdRebalance(Rebalancer):
                         break
                     if plan.is_open(source, target):
                         _exchange(plan, source, target, mean)
-        return plan.moves
 
 
 def _exchange(plan: Plan, source: int, target: int, mean: float) -> None:

@@ -8,7 +8,8 @@ import numpy as np
 import pytest
 
 from feitian_sim.experiments.answer.simulated_share import simulated_sentences
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.pangu.batched.copies import moves
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform.batched import BatchedRuns
 from feitian_sim.scenario.platform.wiring import build
@@ -79,6 +80,20 @@ def test_movable_rows_are_the_whole_ones_of_a_server_despite_stale_index_entries
     for server in range(20):
         expected = np.flatnonzero((servers == server).any(axis=1) & (servers >= 0).all(axis=1))
         assert table.list_movable(server).tolist() == expected.tolist()
+
+
+def test_a_kept_sample_yields_each_movable_row_once_after_the_table_has_changed(monkeypatch):
+    monkeypatch.setattr(moves, "_KEPT_ROWS", 10)
+    monkeypatch.setattr(moves, "_SAMPLED_ROWS", 2)
+    table = BatchedRuns(loaded(WEIGHTED, cluster=HUNDRED)).layout.table
+    sampler = moves.RowSampler(table, Simulation(1).stream("test"))
+    before = table.list_movable(0).tolist()
+    assert next(sampler.draw(0)) in before
+    for disk in range(0, 40, 3):
+        table.destroy(disk, table.on_disk(disk).copy())
+    drawn = list(sampler.draw(0))
+    assert 20 < len(drawn) < len(before)
+    assert drawn != sorted(drawn) == table.list_movable(0).tolist()
 
 
 def test_placement_groups_get_equal_shares_of_at_least_four_rows():

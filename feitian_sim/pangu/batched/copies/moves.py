@@ -14,7 +14,7 @@ from functools import cache
 import numpy as np
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import DAY, Simulation, Timer, Unfinished
+from feitian_sim.kernel import DAY, Simulation, Stream, Timer, Unfinished
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.allocation import BATCH
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
@@ -33,6 +33,11 @@ from feitian_sim.pangu.placement.spread import SpreadRule
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 from feitian_sim.pangu.rebalance.planner import RENEWAL, Planner
 from feitian_sim.pangu.throttle import Throttle
+
+#: How many sampled rows are checked at once; about what a plan takes from one server.
+_SAMPLED_ROWS = 16
+#: How many are kept for later plans. This bounds the memory, and how long a new row cannot be drawn.
+_KEPT_ROWS = 1024
 
 
 class _Lane:
@@ -216,6 +221,33 @@ class Drains(_Lane):
             yield Unfinished(ServerDrained.kind, self.roster.mode(server), "", self.roster.since_ns(server), 1)
 
 
+class RowSampler:
+    """Draws the movable rows of servers. A sample lasts for many plans, so that their cost follows their moves."""
+
+    def __init__(self, table: GroupTable, stream: Stream) -> None:
+        self._table = table
+        self._stream = stream
+        # By server: rows in random order that were movable when they were sampled, and have not been drawn since.
+        self._samples: dict[int, Ints] = {}
+
+    def draw(self, server: int) -> Iterator[int]:
+        """Yield each row that can be moved away from ``server`` once, in random order. The table must not change."""
+        drawn: list[int] = []
+        while True:
+            if not len(self._samples.get(server, ())):
+                others = np.setdiff1d(self._table.list_movable(server), drawn, assume_unique=True)
+                if not len(others):
+                    return
+                keys = self._stream.uniforms(len(others))
+                kept = np.flatnonzero(keys * len(others) < max(_KEPT_ROWS, len(drawn)))
+                self._samples[server] = others[kept[np.argsort(keys[kept], kind="stable")]]
+            sample = self._samples[server]
+            self._samples[server] = sample[_SAMPLED_ROWS:]
+            rows = self._table.filter_movable(server, sample[:_SAMPLED_ROWS]).tolist()
+            drawn += rows
+            yield from rows
+
+
 class Balancing(_Lane):
     """Requests moves from the rebalancer and passes them to the scheduler."""
 
@@ -240,6 +272,7 @@ class Balancing(_Lane):
         self._due_ns = 0
         # Bytes of the longest piece of each row, as of the last plan.
         self._lengths = np.zeros(0, dtype=np.int64)
+        self._sampler = RowSampler(table, sim.stream("pangu.rebalance"))
         scheduler.feeds[BALANCE] = self._feed
         scheduler.before_run.append(self._watch)
         self.wake()
@@ -348,6 +381,7 @@ class Balancing(_Lane):
             degraded=self._count_degraded(),
             stream=self._sim.stream("pangu.rebalance"),
             throttle=self._throttle,
+            draw_chunks=self._sampler.draw,
         )
 
 

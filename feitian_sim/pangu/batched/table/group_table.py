@@ -274,8 +274,12 @@ class GroupTable:
                 # Skipping the entries of pieces that have left is faster than compacting the index after each move.
                 parts.append(np.empty(table.entries[disk], dtype=np.int32))
                 index_loops.read_index(table, disk, parts[-1])
-        groups = np.sort(np.concatenate(parts))
-        return groups[: _keep_movable(table, server, groups)].astype(np.int64)
+        return self.filter_movable(server, np.sort(np.concatenate(parts)))
+
+    def filter_movable(self, server: int, groups: Ints | Numbers) -> Ints:
+        """Return those of ``groups`` that :meth:`list_movable` has, in their order and without adjacent repeats."""
+        numbers = groups.astype(np.int32)
+        return numbers[: _keep_movable(self.arrays, server, numbers)].astype(np.int64)
 
     def tidy(self) -> None:
         """Compact the per-disk index by removing entries for data that has left the disk."""
@@ -397,7 +401,7 @@ class GroupTable:
 
 @compiled(lambda table, _server, groups: len(groups) * group_width(table))
 def _keep_movable(table: Table, server: int, groups: Numbers) -> int:
-    """Move the sorted ``groups`` that are whole, idle and on ``server`` to the front, each once; return how many."""
+    """Move the ``groups`` that are whole, idle and on ``server`` to the front, but no adjacent repeat; count them."""
     count = 0
     for group in groups:
         is_here = False
