@@ -119,11 +119,16 @@ class Layout:
         """Bytes on each server of the view."""
         return self.bytes_on(self.rows, self.view.count)
 
+    def compute_piece_bytes(self) -> Ints:
+        """Return the space that each replica or piece takes, in the shape of ``rows``; read-only."""
+        pieces = self.lengths[:, None] if self.code is None else piece_lengths(self.lengths, self.code)
+        return np.broadcast_to(round_up(pieces, self.unit_bytes), self.rows.shape)
+
     def bytes_on(self, rows: Servers, count: int) -> Ints:
         """Bytes on each of ``count`` servers or disks, given the one of each piece in the shape of ``rows``."""
         # Sums of whole bytes below 2**53, so the floats of bincount are exact.
-        pieces = self.lengths[:, None] if self.code is None else piece_lengths(self.lengths, self.code)
-        pieces, used = np.broadcast_to(round_up(pieces, self.unit_bytes), rows.shape), np.zeros(count, dtype=np.int64)
+        pieces = self.compute_piece_bytes()
+        used = np.zeros(count, dtype=np.int64)
         for block in blocks(len(rows)):
             for column, sizes in zip(rows[block].T, pieces[block].T, strict=True):
                 used += np.bincount(column, weights=sizes, minlength=count).astype(np.int64)

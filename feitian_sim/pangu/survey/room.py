@@ -52,10 +52,12 @@ def try_repair(
     sample = damaged[stream.permutation(_ROWS) * len(damaged) // _ROWS]
     rows = np.where(is_lost[disk_rows[sample]], -1, layout.rows[sample]).astype(np.int64)
     rows = np.take_along_axis(rows, np.argsort(rows < 0, axis=1, kind="stable"), axis=1)
-    held_bytes = _scale_to_fit(layout.bytes_on(disk_rows, len(server_of)), room_bytes, stored_bytes)
+    placed_bytes = layout.bytes_on(disk_rows, len(server_of))
+    held_bytes = _scale_to_fit(placed_bytes, room_bytes, stored_bytes)
     size_bytes = held_bytes[is_lost].sum() / (rows < 0).sum()
-    # On average, half a piece of each disk stays empty.
-    unused_bytes = layout.used_bytes.sum() / layout.rows.size / 2
+    # A disk takes only whole pieces, so the remainder of its free space stays empty.
+    piece_bytes = max(1, int(np.median(layout.compute_piece_bytes()[sample])))
+    unused_bytes = (room_bytes - placed_bytes) % piece_bytes
     free_bytes = np.bincount(server_of, (room_bytes - held_bytes - unused_bytes).clip(0) * ~is_lost, view.count)
     # Rounding the running total keeps the room of each rack, even if a server has less than one sampled piece.
     slots = np.diff(np.round(np.cumsum(free_bytes) / size_bytes), prepend=0.0)

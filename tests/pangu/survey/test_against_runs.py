@@ -50,7 +50,8 @@ def load_filled(scenario: dict[str, Any], fill: float, **pangu: Any) -> Loaded:
     return load_text(json.dumps(scenario | {"pangu": scenario["pangu"] | pangu | {"dataset": {"fill": round(fill, 4)}}}))
 
 
-@pytest.mark.parametrize("seed", range(len(POLICIES)))
+# With seed 17, less than half a chunk of each disk is free after the repair.
+@pytest.mark.parametrize("seed", [*range(len(POLICIES)), 17])
 def test_place_and_a_run_agree_on_room(seed: int) -> None:
     scenario = draw_scenario(seed)
     racks = scenario["cluster"]["racks"]
