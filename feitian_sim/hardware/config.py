@@ -496,9 +496,14 @@ class ClusterConfig(StrictModel):
             return ()
         return tuple(row.disk_fills or (row.fill or 0.0,) * row.machine.disk_count for row in self.listed_rows)
 
+    @property
+    def unlisted_names(self) -> frozenset[str]:
+        """The full names of the servers of :attr:`listed_rows` that have no line in a machine list."""
+        return frozenset(f"{row.rack}/{row.name}" for row in self.listed_rows if not row.line)
+
     def keep_disk_fill(self) -> None:
-        """Start each disk at its listed fill, unless the list has none or machines were added to it."""
-        self._keeps_disk_fill = self.initial_fill is not None and all(row.line for row in self.listed_rows)
+        """Start each disk at its listed fill, if the list has one."""
+        self._keeps_disk_fill = self.initial_fill is not None
 
     @property
     def initial_used_bytes(self) -> tuple[int, ...] | None:

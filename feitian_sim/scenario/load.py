@@ -43,6 +43,7 @@ from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import PartialScenario, partial_scenario_of
 from feitian_sim.scenario.plugin_checks import list_likely_mistakes
 from feitian_sim.scenario.plugins import blaming, reload_classes
+from feitian_sim.scenario.roles import machines_added_later
 from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
 from feitian_sim.scenario.source.fragments import expand_fragments
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
@@ -442,6 +443,9 @@ def _apply_disk_fill(partial_scenario: PartialScenario) -> list[Problem]:
                 "keep that fill, or name a policy that you do not compare to place the data afresh"
             )
             return [partial_scenario.problem(key, message)]
+    if is_kept and cluster.unlisted_names:
+        # The list describes the start only if all other machines join later.
+        is_kept = cluster.unlisted_names.issubset(machines_added_later(partial_scenario.scenario))
     if is_kept:
         cluster.keep_disk_fill()
     return []

@@ -11,6 +11,7 @@ import pytest
 import feitian_sim
 from feitian_sim.experiments.compare import incident_runs
 from feitian_sim.experiments.compare.compare import Compare, parse_incidents
+from feitian_sim.experiments.compare.incident_scenarios import reload
 from feitian_sim.experiments.kinds import read_request
 from feitian_sim.experiments.replay.repetition import reload_scenarios, settings_of
 from feitian_sim.experiments.replay.verify import verify
@@ -130,6 +131,24 @@ def test_growth_replaces_the_faults_and_has_one_throttle(tmp_path: Path) -> None
     assert balanced.scenario.pangu.dataset == study.base.scenario.pangu.dataset
     assert not balanced.scenario.faults
     assert "incident-left-out" in [warning.code for warning in study.diagnostics]
+
+
+@pytest.mark.parametrize("placement", ["pangu", "crush"])
+def test_growth_starts_from_the_listed_fill_of_each_disk(tmp_path: Path, placement: str) -> None:
+    rows = [f"h{rack},r{rack},2,10GB,{'70% 30%' if rack == 0 else '40% 40%'}" for rack in range(6)]
+    (tmp_path / "machines.csv").write_text("\n".join(["name,rack,disks,disk_capacity,fill", *rows]))
+    study = _prepare(
+        tmp_path,
+        "disk,growth",
+        cluster={"machine_list": {"file": "machines.csv"}},
+        pangu={"placement": placement, "dataset": {"filled_by": placement, "file_size": "1MB"}},
+    )
+    _, growth = study.variants.values()
+    before_joining = reload(growth, "warmup=0s", "duration=2s", "sample_every=1s", "pangu.rebalance=none", lint=False)
+    assert build(before_joining).run().metrics["pangu.used_max_disk_ratio"] == pytest.approx(0.7, abs=0.005)
+    assert not reload(growth, "operations=[]", lint=False).scenario.cluster.initial_disk_fill
+    with pytest.raises(ScenarioError, match="r99"):
+        reload(growth, "operations[0].target.rack=r99")
 
 
 @pytest.mark.slow
