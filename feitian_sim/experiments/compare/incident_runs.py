@@ -18,12 +18,12 @@ from feitian_sim.experiments.studies.incidents import (
     AT_RISK,
     BALANCING,
     ENDLESS_WINDOW_S,
-    MAX_DOUBLINGS,
     PROBE_S,
     START_S,
     choose_window_s,
     is_unfinished,
     list_time_settings,
+    run_until_finished,
 )
 from feitian_sim.experiments.studies.result import Context, Steps
 from feitian_sim.experiments.studies.study import Incident, Point, Study
@@ -97,28 +97,38 @@ def _run_probe(loaded: Loaded, _folder: Path, _notify: Callable[[str], None]) ->
 
 def run_to_end(study: Study, probes: Mapping[Point, Probe], context: Context) -> Steps[tuple[Study, Outcomes]]:
     """Run all points. If a run ends before an incident that its probe has finished, repeat its point with longer runs."""
-    while True:
-        outcomes = yield from run_points(study, context)
-        windows_s = {}
-        for point, records in outcomes.by_point.items():
-            if point not in probes or probes[point].is_endless:
-                continue
-            window_s = study.variants[point].scenario.duration / SECOND - START_S
-            folders = [run_folder(study.folder_of(context.folder, point), record.run) for record in records]
-            metric = BALANCING if point.incident is Incident.GROWTH else AT_RISK
-            is_short = any(is_unfinished(record.metrics, metric) for record in records)
-            # A resumed study may find the longer runs already.
-            is_short |= any(_read_window_s(folder) > window_s for folder in folders)
-            if not is_short or window_s >= probes[point].window_s * 2**MAX_DOUBLINGS:
-                continue
-            windows_s[point] = 2 * window_s
-            for folder in folders:
-                if _read_window_s(folder) <= window_s:
+    attempts: list[Outcomes] = []
+
+    def get_window_s(point: Point) -> float:
+        return study.variants[point].scenario.duration / SECOND - START_S
+
+    def list_folders(point: Point) -> list[Path]:
+        records = attempts[-1].by_point.get(point, ())
+        return [run_folder(study.folder_of(context.folder, point), record.run) for record in records]
+
+    def is_short(point: Point) -> bool:
+        metric = BALANCING if point.incident is Incident.GROWTH else AT_RISK
+        if any(is_unfinished(record.metrics, metric) for record in attempts[-1].by_point.get(point, ())):
+            return True
+        # A resumed study may find the longer runs already.
+        return any(_read_window_s(folder) > get_window_s(point) for folder in list_folders(point))
+
+    def simulate(windows_s: Mapping[Point, float]) -> Steps[list[Point]]:
+        nonlocal study
+        extended = {point: window_s for point, window_s in windows_s.items() if window_s > get_window_s(point)}
+        for point in extended:
+            for folder in list_folders(point):
+                if _read_window_s(folder) <= get_window_s(point):
                     remove(context.folder, folder.relative_to(context.folder).as_posix())
                     del context.outcomes[folder]
-        if not windows_s:
-            return study, outcomes
-        study = _with_windows(study, windows_s)
+        study = _with_windows(study, extended)
+        attempts.append((yield from run_points(study, context)))
+        return list(filter(is_short, windows_s))
+
+    first_windows_s = {point: probe.window_s for point, probe in probes.items() if not probe.is_endless}
+    reached_windows_s = {point: get_window_s(point) for point in first_windows_s}
+    yield from run_until_finished(simulate, first_windows_s, reached_windows_s=reached_windows_s)
+    return study, attempts[-1]
 
 
 def _read_window_s(folder: Path) -> float:

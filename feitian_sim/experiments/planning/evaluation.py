@@ -40,13 +40,13 @@ from feitian_sim.experiments.runs.task import ScenarioSpec, Task
 from feitian_sim.experiments.studies.basis import Basis
 from feitian_sim.experiments.studies.incidents import (
     ENDLESS_WINDOW_S,
-    MAX_DOUBLINGS,
     PROBE_S,
     START_S,
     choose_window_s,
     create_loss,
     is_unfinished,
     list_time_settings,
+    run_until_finished,
 )
 from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.experiments.studies.study import Incident
@@ -488,15 +488,21 @@ class Evaluator:
         repair_s = runs[0].get(AT_RISK, 0.0)
         is_endless = math.isinf(upper_bound(repair_s))
         window_s = ENDLESS_WINDOW_S if is_endless else choose_window_s(repair_s)
+
+        def simulate(windows_s: Mapping[int, float]) -> Steps[list[int]]:
+            loaded = scenario(windows_s[evaluation.units])
+            # One run is enough to show that the window is too short.
+            for run_count in (1, self.runs):
+                tried = yield from self._simulate(loaded, run_count)
+                if isinstance(tried, str) or is_endless:
+                    break
+                if any(map(is_unfinished, tried)):
+                    return [evaluation.units]
+            return []
+
         # The scenario's faults may follow one another, and a load slows the repair.
-        for doubling in range(MAX_DOUBLINGS + 1):
-            evaluation.incident = scenario(max(faults_s, window_s) * 2**doubling)
-            runs = yield from self._simulate(evaluation.incident, 1)
-            if not isinstance(runs, str) and not is_unfinished(runs[0]):
-                runs = yield from self._simulate(evaluation.incident, self.runs)
-            if isinstance(runs, str) or is_endless or not any(map(is_unfinished, runs)):
-                break
-        assert evaluation.incident is not None, "the loop runs at least once"
+        windows_s = yield from run_until_finished(simulate, {evaluation.units: max(faults_s, window_s)})
+        evaluation.incident = scenario(windows_s[evaluation.units])
         # The wide interval of a few runs must not cost a machine.
         for count in (factor * self.runs for factor in _EFFORTS if factor >= effort):
             runs = yield from self._simulate(evaluation.incident, count, evaluation)

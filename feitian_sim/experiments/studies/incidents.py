@@ -8,9 +8,10 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Callable, Collection, Mapping
+from typing import Any, TypeVar
 
+from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.experiments.studies.study import Incident
 from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.hardware.config import ClusterConfig
@@ -23,12 +24,14 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.overrides import format_replacement
 
+_Case = TypeVar("_Case")
+
 #: When a standard incident happens.
 START_S = 60
 _START = format_duration(START_S * SECOND)
 #: How long a probe waits for the end.
 PROBE_S = 10 * YEAR // SECOND
-MAX_DOUBLINGS = 4
+_MAX_DOUBLINGS = 4
 #: The time under load if the probe never ends.
 ENDLESS_WINDOW_S = 86_400
 AT_RISK = "pangu.time_at_risk_s"
@@ -87,6 +90,27 @@ def list_time_settings(window_s: float, *, samples: int, start_s: int = START_S)
 def is_unfinished(metrics: Mapping[str, float], duration_metric: str = AT_RISK) -> bool:
     """Return whether a run ended before the work that ``duration_metric`` times."""
     return isinstance(metrics.get(duration_metric), AtLeast)
+
+
+def run_until_finished(
+    simulate: Callable[[Mapping[_Case, float]], Steps[Collection[_Case]]],
+    first_windows_s: Mapping[_Case, float],
+    *,
+    reached_windows_s: Mapping[_Case, float] | None = None,
+) -> Steps[dict[_Case, float]]:
+    """Simulate some cases, and double the window of each whose runs end too early, up to a limit. Return the windows.
+
+    ``simulate`` gets the seconds to simulate after the incident of each case, and returns the cases that need more.
+    ``reached_windows_s`` continues from the result of an earlier call.
+    """
+    windows_s = dict(reached_windows_s or first_windows_s)
+    while True:
+        unfinished = yield from simulate(windows_s)
+        extended = [case for case in unfinished if windows_s[case] < first_windows_s[case] * 2**_MAX_DOUBLINGS]
+        if not extended:
+            return windows_s
+        for case in extended:
+            windows_s[case] *= 2
 
 
 def count_overwritten_files(scenario: Scenario, writer: WriteLoad, data_bytes: int) -> int:
