@@ -13,7 +13,7 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.experiments.durability.methods import NAMES
+from feitian_sim.experiments.durability.figures import format_method
 from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import RING, Drawing, FigureBuilder, Omitted, Panel
 from feitian_sim.report.plots import Plotter
@@ -119,7 +119,8 @@ def methods(document: Part) -> Drawing | Omitted:
     with paper_style():
         panel = builder.panel("methods", _PLAIN, _PLAIN, "")
         panel.axes.axvline(1, color=BASELINE_GREY, linewidth=0.7)
-        for place, (method, name) in enumerate(NAMES.items()):
+        for place, method in enumerate(variants[0]["methods"]):
+            name = format_method(method)
             series_style: dict[str, Any] = {
                 "color": CYCLE[place].colour,
                 "marker": MARKERS[place],

@@ -9,7 +9,9 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.experiments.durability.repairs import average_runs, measure_repairs
 from feitian_sim.kernel import SECOND, YEAR, Simulation
+from feitian_sim.pangu.durability.config import Method
 from feitian_sim.pangu.durability.estimates import Estimate, Losses
+from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES
 from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.measures import usable_tb, usd_per_year
 
@@ -155,3 +157,19 @@ def run_figures(assessment: Assessment) -> dict[str, Estimate]:
         found["durability.unavailable_s"] = _capped(found["durability.unavailable_s"], YEAR_S)
     fill = Estimate.exact(assessment.fill_ratio)
     return {**found, "durability.fill_ratio": fill, "durability.usable_ratio": usable, "durability.usd_per_tb_year": usd}
+
+
+def format_method(method: Method | None) -> str:
+    """Return what a report calls the method behind a metric."""
+    return "none" if method is None else NAMES[method]
+
+
+def describe_methods(runs: str) -> str:
+    """Return how the methods estimate losses, and when one is rejected. ``runs`` describes the simulated runs."""
+    return (
+        f"Plain simulation counts the losses of {runs}. Counting multiplies the rate of incidents by the "
+        "probability of a loss, counted over the table of the placement. Failure biasing follows single groups with "
+        "further failures made likely, and weighs each cycle by its likelihood ratio. A result is rejected if its "
+        f"effective sample is below {FEWEST_EFFECTIVE:g}, or if it differs by more than three standard errors from a "
+        "closed form or another method."
+    )

@@ -9,7 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.experiments.durability.methods import FEWEST_EFFECTIVE, NAMES
+from feitian_sim.experiments.durability.figures import describe_methods, format_method
 from feitian_sim.experiments.durability.study import Durability
 from feitian_sim.experiments.results.statistics import lowest
 from feitian_sim.experiments.studies.study import Point
@@ -198,7 +198,7 @@ def tabulate_estimates(document: Part) -> Table:
     rows = [
         Row((metric["label"], *format_cells(metric, variants)), [metric["name"]]) for metric in _list_measured(document)
     ]
-    rows.append(Row(("method", *(NAMES.get(variant["method"], "none") for variant in variants))))
+    rows.append(Row(("method", *(format_method(variant["method"]) for variant in variants))))
     return Table(
         title="All estimates, with 95 % intervals",
         columns=["", *(variant["label"] for variant in variants)],
@@ -245,18 +245,14 @@ def _tabulate_methods(document: Part) -> Table:
                 use += f", but leaves out {result['left_out']}"
             if result["effective_samples"] is not None:
                 samples = f"{result['effective_samples']:,.0f}"
-            rows.append(Row((NAMES[method], *(column[index] for column in columns), samples, use)))
+            rows.append(Row((format_method(method), *(column[index] for column in columns), samples, use)))
     runs = f"{counted(document['runs'], 'simulated run')} of {format_seconds(document['variants'][0]['horizon_s'])}"
     return Table(
         title="The three methods",
         columns=("method", *(metric["label"] for metric in metrics), "effective samples", "result"),
         rows=rows,
         numeric=range(1, len(metrics) + 2),
-        legend=f"Plain simulation counts the losses of {runs}. Counting multiplies the rate of incidents by the "
-        "probability of a loss, counted over the table of the placement. Failure biasing follows single groups with "
-        "further failures made likely, and weighs each cycle by its likelihood ratio. A result is rejected if its "
-        f"effective sample is below {FEWEST_EFFECTIVE:g}, or if it differs by more than three standard errors from a "
-        "closed form or another method.",
+        legend=describe_methods(runs),
         priority=Priority.DETAIL,
     )
 
