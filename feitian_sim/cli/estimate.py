@@ -32,8 +32,7 @@ def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], d
     if as_json:
         print_json({"schema_version": 1, "scenario": loaded.scenario.name, **asdict(found)})
         return
-    has_axes = loaded.scenario.sweep or loaded.scenario.variants or loaded.scenario.conditions
-    points = len(points_of(axes_of(loaded, {}))) if has_axes else 1
+    points = len(points_of(axes_of(loaded, {}))) if loaded.scenario.has_axes else 1
     all_points = f"{counted(points * found.runs, 'run')}, {quantity(points * found.cpu_seconds, 's')}"
     print_table(
         ("what", "rough estimate"),

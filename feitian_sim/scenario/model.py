@@ -249,6 +249,11 @@ class Scenario(StrictModel):
         return self.pangu is not None and self.pangu.model == "batched"
 
     @property
+    def has_axes(self) -> bool:
+        """Whether the scenario itself says what to vary: in ``sweep``, ``variants`` or ``conditions``."""
+        return bool(self.sweep or self.variants or self.conditions)
+
+    @property
     def dataset_remedy(self) -> str:
         """What to add to a scenario without a dataset, for error messages."""
         if any(self.cluster.initial_used_bytes or ()):

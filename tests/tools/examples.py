@@ -54,10 +54,10 @@ def examples() -> dict[str, Path]:
 
 
 def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
-    """Run a scenario, its plan, or all variants of its sweep; returns the results folder and what is wrong with it."""
+    """Run a scenario, its plan, or all its variants; returns the results folder and what is wrong with it."""
     loaded = load(path)
     scenario = loaded.scenario
-    kind = "plan" if scenario.plan else "run" if not scenario.sweep else "compare" if scenario.runs > 1 else "sweep"
+    kind = "plan" if scenario.plan else "run" if not scenario.has_axes else "compare" if scenario.runs > 1 else "sweep"
     result = study(kind, path, output=output)
     directory, warnings = result.directory, result.warnings
     if kind == "plan":
@@ -77,7 +77,7 @@ def run_example(path: Path, output: Path) -> tuple[Path, list[str]]:
 
 
 def _variants(loaded: Loaded) -> list[Loaded]:
-    if not loaded.scenario.sweep:
+    if not loaded.scenario.has_axes:
         return [loaded]
     return [load(loaded.path, point.overrides) for point in points_of(axes_of(loaded, {}))]
 

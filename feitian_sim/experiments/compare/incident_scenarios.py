@@ -100,7 +100,7 @@ def _list_axes(written: Loaded, given: Axes) -> Axes:
     """Return the axes without the faults and operations, which the incidents replace."""
     if key := next(filter(is_event_key, given), None):
         raise ScenarioError(f"the standard incidents replace all faults and operations: leave out the axis {key}")
-    if not (given or written.scenario.sweep or written.scenario.variants or written.scenario.conditions):
+    if not (given or written.scenario.has_axes):
         return {}
     axes = {key: values for key, values in axes_of(written, given).items() if not is_event_key(key) and key != INCIDENT}
     fragments = written.scenario.conditions
