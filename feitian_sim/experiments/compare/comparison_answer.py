@@ -34,7 +34,7 @@ from feitian_sim.kernel.phrases import join_words
 if TYPE_CHECKING:
     from feitian_sim.experiments.compare.comparison import Comparison
 
-#: Maximum number of failed expectations, or of unsettled minor metrics, that a sentence lists.
+#: Maximum number of failed expectations, conditions, or unsettled minor metrics that a sentence lists.
 _MAX_LISTED = 2
 #: Minor differences are part of the conclusion while it states fewer differences than this.
 _MAX_GAPS = 3
@@ -154,7 +154,7 @@ def describe_hazards(comparison: Comparison) -> Iterator[str]:
         for label in comparison.finished
     }
     if labels := [label for label, fill in fills.items() if fill >= storage.NEARLY_FULL_RATIO]:
-        fullest = format_quantity(max(fills.values()), "ratio")
+        fullest = format_quantity(round(max(fills.values()), 3), "ratio")
         yield f"A disk is nearly full, at up to {fullest}, with {_locate(comparison, labels)}."
     if comparison.refused:
         yield f"The scenario was refused with {_locate(comparison, list(comparison.refused))}: see the warning below."
@@ -171,7 +171,10 @@ def _locate(comparison: Comparison, labels: Sequence[str]) -> str:
     clauses = []
     for conditions, names in groups.items():
         who = "every variant" if set(names) == all_names else join_words(names)
-        clauses.append(who if len(conditions) == len(comparison.conditions) else f"{who} ({'; '.join(conditions)})")
+        where = "; ".join(conditions)
+        if len(conditions) > _MAX_LISTED:
+            where = f"in {len(conditions)} of {len(comparison.conditions)} conditions"
+        clauses.append(who if len(conditions) == len(comparison.conditions) else f"{who} ({where})")
     return ", and with ".join(clauses)
 
 

@@ -89,7 +89,9 @@ def _classify_run(values: Mapping[str, float]) -> RepairOutcome:
 
 def saves_by_imbalance(metric: str, ours: Mapping[str, float], theirs: Mapping[str, float]) -> bool:
     """Whether a variant with the means ``ours`` is lower in a cost of rebalancing because it leaves that work undone."""
-    if metric not in _BALANCING_COSTS or ours.get(MOVED, 0.0) >= theirs.get(MOVED, 0.0):
+    # A policy can move more data than another, and still stop sooner and further from balance.
+    effort = BALANCING_TIME if metric == BALANCING_TIME else MOVED
+    if metric not in _BALANCING_COSTS or ours.get(effort, 0.0) >= theirs.get(effort, 0.0):
         return False
     if IMBALANCE not in ours or IMBALANCE not in theirs:
         return not ours.get(MOVED)

@@ -133,6 +133,9 @@ def _list_metric_rows(labels: Sequence[str], metric: Part) -> list[Row]:
     values = [measured(metric["variants"][label]) if label in metric["variants"] else None for label in labels]
     if reference := metric.get("reference"):
         values += [reference["values"].get(label) for label in labels]
+    if metric["unit"] == "ratio" and metric["better"] != "higher":
+        # Further digits near 100 % matter for an availability, but not for a fill or a risk.
+        values = [value and type(value)(float(f"{value:.3g}")) for value in values]
     heading, *numbers = format_labelled(metric["label"], values, metric["unit"])
     cells = [f"* {number}" if label in metric["best"] else number for label, number in zip(labels, numbers, strict=False)]
     rows = [Row([heading, *cells], [metric["name"]])]

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 PAGE_FILE = "report.html"
 #: A figure that is wider than this, in inches, has a row of the page to itself.
 _WIDE_IN = 5.25
-#: These stand beside the tables.
+#: These stand beside the tables, or below them if the first is wide.
 _MAIN_FIGURES = 2
 
 

@@ -8,6 +8,7 @@ from feitian_sim.kernel import FactTables
 from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded, create_warning
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_number
+from feitian_sim.kernel.phrases import format_list
 from feitian_sim.kernel.request_bins import binned_kinds
 from feitian_sim.kernel.request_latency import has_requests, loads_of
 from feitian_sim.kernel.shortfall import Refined, format_remedy, read_shortfalls
@@ -31,11 +32,11 @@ def diagnose_sample(tables: Tables) -> Iterator[Diagnostic]:
     for shortfall in read_shortfalls(tables):
         withheld = shortfall.metrics.split()
         if shortfall.load:
-            withheld.append(f"the statistics of the load {shortfall.load}")
+            withheld.insert(0, f"the statistics of the load {shortfall.load}")
         yield Diagnostic(
             code="shortfall",
             severity=Severity.WITHHELD,
-            message=f"{shortfall.reason}: {format_remedy(shortfall)}. Withheld: {', '.join(withheld)}",
+            message=f"{shortfall.reason}: {format_remedy(shortfall)}. Withheld: {format_list(withheld, max_items=2)}",
             subject=shortfall.load or shortfall.metrics,
             metrics=tuple(shortfall.metrics.split()),
         )

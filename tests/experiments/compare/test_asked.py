@@ -35,10 +35,12 @@ def compare(values: Mapping[str, Sequence[float]], labels: Sequence[str] = "ab",
     return Comparison(tuple(labels), labels[0], runs, units_of(declared()))
 
 
-def compare_under_conditions(values: Mapping[str, Sequence[float]], refused: str = "") -> Comparison:
-    """``values``: by metric, a and b after the loss of a disk, and then after that of a rack."""
+def compare_under_conditions(
+    values: Mapping[str, Sequence[float]], refused: str = "", variants: str = "ab"
+) -> Comparison:
+    """``values``: by metric, each variant after the loss of a disk, and then after that of a rack."""
     conditions = tuple(
-        Condition(name, {variant: f"{variant}, {name}" for variant in f"ab{refused}"}, f"a, {name}", name == "disk")
+        Condition(name, {variant: f"{variant}, {name}" for variant in variants + refused}, f"a, {name}", name == "disk")
         for name in ("disk", "rack")
     )
     names = {label: variant for condition in conditions for variant, label in condition.labels.items()}
@@ -90,9 +92,9 @@ def test_staying_unbalanced_wins_nothing(imbalance: float, best: tuple):
 @pytest.mark.parametrize(
     ("rack_s", "phrase", "recommended"),
     [
-        ((40, 80), "The order holds in all conditions.", ("a",)),
-        ((40, 40), "No condition clearly reverses the order.", ("a",)),
-        ((80, 40), "the order depends on the condition", ()),
+        ((40, 80), "lowest overall with a, and the order holds in all conditions", ("a",)),
+        ((40, 40), "no condition clearly reverses the order", ("a",)),
+        ((80, 40), "with a (disk) and with b (rack), so the order depends on the condition", ()),
     ],
 )
 def test_variants_are_ranked_within_conditions(rack_s: tuple, phrase: str, recommended: tuple):
@@ -104,19 +106,48 @@ def test_variants_are_ranked_within_conditions(rack_s: tuple, phrase: str, recom
     assert ["a, disk", "a, rack"] not in row["wins"]
 
 
+def test_the_answer_names_the_fastest_variant_although_others_swap_places():
+    values = {
+        TIME: (10, 20, 50, 40, 90, 60),
+        storage.REPAIR_TRAFFIC: (3e9, 1e9, 3e9, 9e9, 6e9, 9e9),
+        "pangu.usable_at_limit_bytes": (3e12, 4e12, 4e12) * 2,
+    }
+    comparison = replace(compare_under_conditions(values, variants="abc"), show=(TIME, storage.REPAIR_TRAFFIC))
+    assert comparison.answer.sentences == (
+        "No variant is best in everything.",
+        "Time at risk is lowest overall with a, while the order of the others depends on the condition: "
+        "10 s with a against 50 s with c (disk).",
+        "Cross-rack repair traffic is lowest overall with b (1 GB against 3 GB).",
+        "a has the lowest usable capacity.",
+    )
+
+
+def test_a_higher_risk_is_not_called_a_higher_tolerance():
+    sentences = compare_under_conditions({"pangu.rack_loss_ratio": (0, 0, 1) * 2}, variants="abc").answer.sentences
+    assert "c has the highest P(any loss), one rack." in sentences
+
+
+def test_stopping_far_from_balance_is_not_faster():
+    values = {storage.MOVED: (30e9, 21e9), storage.BALANCING_TIME: (66, 107), storage.IMBALANCE: (0.27, 0.07)}
+    comparison = compare(values)
+    assert not comparison.best(comparison.goal(storage.BALANCING_TIME))
+
+
 def test_a_failed_repair_a_full_disk_and_a_refusal_are_stated(tmp_path: Path):
     values = {
         TIME: (10, 20, AtLeast(30), 80),
         "pangu.under_replicated_chunks_count": (0, 0, 7, 0),
         "pangu.repair_limit_disk_space_ratio": (0, 0, 0.9, 0),
-        storage.FULLEST_DISK: (0.7, 0.7, 0.99, 0.8),
+        storage.FULLEST_DISK: (0.7, 0.7, 0.99935, 0.8),
         "pangu.usd_per_tb_year": (100,) * 4,
     }
     document = compare_under_conditions(values, refused="c").document({})
     assert not document["recommended"]
     lines = [" ".join(line.split()) for line in format_screen(describe_comparison(document, [])).splitlines()]
     assert "The repair runs out of disk space with a (rack)." in lines
-    assert "A disk is nearly full, at up to 99 %, with a (rack)." in lines
+    assert "A disk is nearly full, at up to 99.9 %, with a (rack)." in lines
+    assert not any("99.93" in line for line in lines)
+    assert "lowest with a (disk), but no variant leads in all conditions" in " ".join(lines)
     assert lines.index("Layout") < lines.index("Disk") < lines.index("fully repaired no room yes refused")
     write_overview(document, tmp_path)
     rows = csv.DictReader((tmp_path / "overview.csv").read_text(encoding="utf-8").splitlines())
