@@ -87,13 +87,15 @@ def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) ->
     derived = {}
     answered = dict.fromkeys(comparison.labels, 0.0)
     bursts = {run.folder: _read_bursts(run) for group in groups for run in group}
-    first_sizes = {next(iter(own)) for own in bursts.values() if own}
-    deciding = find_deciding_size([{size: burst.risk for size, burst in own.items()} for own in bursts.values()] or [{}])
+    # Not every condition has a survey.
+    risks = [{size: burst.risk for size, burst in own.items()} for own in bursts.values() if own]
+    first_sizes = {next(iter(by_size)) for by_size in risks}
+    deciding = find_deciding_size(risks or [{}])
     for group in groups:
         for run, clients in zip(group, measure_clients(group, has_throughput=bool(comparison.throughputs)), strict=True):
             values = runs[run.label][run.record.run]
             measurements = list(clients.measurements)
-            if deciding is not None and deciding not in first_sizes:
+            if deciding is not None and deciding not in first_sizes and bursts[run.folder]:
                 measurements += _measure_burst(comparison, deciding, bursts[run.folder][deciding])
             for measurement in measurements:
                 name = measurement.goal.metric

@@ -178,3 +178,12 @@ def test_python_names_each_refused_variant_if_none_is_left(tmp_path: Path) -> No
     variants = {"seven": {"pangu.replicas": 7}, "eight": {"pangu.replicas": 8}}
     with pytest.raises(ScenarioError, match=r"(?s)no variant can be simulated.*seven: .*eight: "):
         feitian_sim.compare(SCENARIO, variants=variants, incidents=["disk"], output=tmp_path)
+
+
+@pytest.mark.slow
+def test_the_table_has_the_risk_of_the_first_fatal_burst_although_growth_has_no_survey(tmp_path: Path) -> None:
+    variants = {"spread": {"pangu.placement": "rack-spread"}, "random": {"pangu.placement": "random"}}
+    request = _create_request(tmp_path, "disk,growth", pangu={"dataset": {"bytes": "12GB"}}, variants=variants)
+    table = (run_study(request, Execution(tmp_path)).directory / "overview.csv").read_text()
+    # Of the 20 triples of servers, 8 have one in each rack.
+    assert "risk of loss if 3 servers fail,ratio,0.4,1.0," in table
