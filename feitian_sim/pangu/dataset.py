@@ -143,8 +143,29 @@ def preloaded(policy: PlacementPolicy, view: ClusterView, config: PanguConfig, s
             return even
         raise PlacementImpossible(explain_overfull(view, config)) from error
     if not policy.has_fixed_groups:
+        rows = _fit_whole_pieces(placer, view, rows, sizes, stream)
         match_fill(policy, view, rows, sizes, stream)
     return rows
+
+
+def _fit_whole_pieces(policy: PlacementPolicy, view: ClusterView, rows: Servers, sizes: Ints, stream: Stream) -> Servers:
+    """Place ``rows`` again if they use the last bytes of a server, which are scattered over its disks in remainders."""
+    largest_bytes = int(sizes.max(initial=1))
+    if (sizes[:-1] == largest_bytes).all():
+        listed = view.disk_list
+        remainder_bytes = np.bincount(listed.server, listed.capacity_bytes % largest_bytes, view.count).astype(np.int64)
+    else:
+        remainder_bytes = (view.disks - 1).clip(0).astype(np.int64) * largest_bytes
+    reduced = view.copy()
+    reduced.used_bytes[:] = np.minimum(view.used_bytes + remainder_bytes, view.capacity_bytes)
+    added_bytes = sum(np.bincount(column, sizes, view.count) for column in rows.T)
+    if (reduced.used_bytes + added_bytes <= view.capacity_bytes).all():
+        return rows
+    try:
+        return chosen_many(policy, reduced, len(rows), rows.shape[1], stream, sizes)
+    except PlacementImpossible:
+        # Small pieces may still fit into the remainders.
+        return rows
 
 
 def _place_evenly(policy: PlacementPolicy, view: ClusterView, width: int, stream: Stream, sizes: Ints) -> Servers | None:

@@ -133,3 +133,21 @@ def test_the_fullest_disk_of_an_idle_run_is_that_of_its_layout(model: str) -> No
     assert (
         metrics["pangu.used_max_disk_ratio"] == metrics["pangu.layout_max_disk_ratio"] > metrics["pangu.used_max_ratio"]
     )
+
+
+@pytest.mark.parametrize("model", ["explicit", "batched"])
+@pytest.mark.parametrize("file_size", ["64MiB", "100MiB"])
+@pytest.mark.parametrize("placement", ["hdfs", "rack-spread"])
+def test_a_policy_that_fills_the_small_servers_continues_on_the_others(model, file_size, placement) -> None:
+    machines = [
+        {"name": "large", "racks": 4, "machine": {"disk": {"capacity": "2GB"}}},
+        {"name": "small", "racks": 1, "machine": {"disk": {"capacity": "400MB"}}},
+    ]
+    scenario = {
+        "name": "mixed",
+        "duration": "1s",
+        "cluster": {"racks": 5, "machines_per_rack": 2, "machine": {"disks": 4}, "machines": machines},
+        "pangu": {"model": model, "placement": placement, "dataset": {"fill": "50%", "file_size": file_size}},
+    }
+    # Five whole chunks take 84 % of a small disk.
+    assert 0.83 < build(load_text(json.dumps(scenario))).run().metrics["pangu.used_max_disk_ratio"] <= 1
