@@ -186,4 +186,4 @@ def test_the_table_has_the_risk_of_the_first_fatal_burst_although_growth_has_no_
     request = _create_request(tmp_path, "disk,growth", pangu={"dataset": {"bytes": "12GB"}}, variants=variants)
     table = (run_study(request, Execution(tmp_path)).directory / "overview.csv").read_text()
     # Of the 20 triples of servers, 8 have one in each rack.
-    assert "risk of loss if 3 servers fail,ratio,0.4,1.0," in table
+    assert "risk of loss if 3 servers fail,ratio,0.4,1," in table
