@@ -104,6 +104,9 @@ class MeanLoad:
         # The weight of the copies' class over that of the clients, and the share of the clients' bytes that are flows.
         self._class_ratio = 1.0
         self._flow_share = 1.0
+        # Whether windows have passed since the copies were last told their shares.
+        self._is_stale = False
+        cell.scheduler.before_run.append(self._prepare_copies)
 
     def expect(self, active: Sequence[Demand]) -> float:
         """Restart from loads that are spread evenly over the servers in service; return the disks' mean utilisation."""
@@ -125,7 +128,7 @@ class MeanLoad:
             clients = self._cell.scheduler.copies.clients
             clients["flow_bytes"] = _sum_in_order(shares * [demand.piece_bytes for demand in active])
             clients["seek_streams"] = _sum_in_order(shares * streams)
-        self.apply()
+        self._cell.scheduler.set_available(self._update_shares())
         return _sum_in_order(work[BUSY_NS, self.heads]) / len(self.heads)
 
     def _spread_evenly(self, active: Sequence[Demand]) -> Floats:
@@ -157,6 +160,7 @@ class MeanLoad:
 
     def note_change(self) -> None:
         """Keep the present estimate only as a prior, since the cluster has changed."""
+        self._catch_up()
         self._decay(_PRIOR / np.maximum(self._requests / self._peers, _PRIOR))
 
     def _decay(self, kept_ratios: Floats) -> None:
@@ -176,6 +180,19 @@ class MeanLoad:
         self._paced_ns = kept_ratio * self._paced_ns + total_ns
         self._span_ns = kept_ratio * self._span_ns + span_ns
         self._flows[:] = flows
+        self._is_stale = True
+        if self._cell.scheduler.open_count or self._cell.jobs is not None:
+            self._cell.scheduler.set_available(self._update_shares())
+
+    def _catch_up(self) -> None:
+        """Set the shares that were not needed while nothing was being copied."""
+        if self._is_stale:
+            self._cell.scheduler.speeds.set_available(self._update_shares())
+
+    def _prepare_copies(self) -> None:
+        if self._is_stale:
+            self._catch_up()
+            self._cell.scheduler.speeds.update_pools()
 
     def _estimate(self, rows: int | slice) -> Floats:
         """Return these rows of the work in a nanosecond."""
@@ -187,8 +204,9 @@ class MeanLoad:
         """The utilisation of each disk and link by requests."""
         return np.minimum(self._estimate(BUSY_NS), 1.0)
 
-    def apply(self) -> None:
-        """Set the share of each link that copies get from now on."""
+    def _update_shares(self) -> Floats:
+        """Describe the clients' load to the copy loop, and return the share of each link that it leaves to copies."""
+        self._is_stale = False
         clients = self._cell.scheduler.copies.clients
         work = self._estimate(slice(None))
         if not self._network.sharing:
@@ -210,4 +228,5 @@ class MeanLoad:
         clients["message_wait_ns"] = np.minimum(clients["flow_ratio"], 1.0) * self._residual_ns
         clients["owed_ratio"] = owed
         clients["copy_weight"] = weight
-        self._cell.scheduler.set_available(np.maximum((1.0 - busy) / (1.0 + interrupted * returns), floor))
+        shares: Floats = np.maximum((1.0 - busy) / (1.0 + interrupted * returns), floor)
+        return shares

@@ -141,7 +141,9 @@ class RequestHardware:
         self._disk_costs = DiskCosts(
             datacenter.sim, [disk.config for disk in cell.disks], find_synced_bytes(loads, config)
         )
+        # The state of the hardware when its speeds were last read.
         self._capacity = links.capacity.copy()
+        self._contended = dict(links.contended)
         self._bandwidth = np.array(
             [
                 (disk.config.head_bandwidth if disk.config.half_duplex else disk.config.read_bandwidth) / 8
@@ -174,6 +176,7 @@ class RequestHardware:
         cell.on_dead.append(self._note_dead)
         self.note_cluster()
         self.note_cpus()
+        self._read_speeds()
         self.note_speeds()
 
     def note_cluster(self) -> None:
@@ -250,19 +253,31 @@ class RequestHardware:
         self.traffic.machines["slowdown"][: len(servers)] = [machine.slow_factor for machine in servers]
 
     def note_speeds(self) -> None:
-        """Take over the present speeds of disks and links."""
+        """Take over the present speeds of disks and links, and apply all changes to the requests in flight."""
+        hardware = self._datacenter.network.links
+        if self._contended != hardware.contended or not np.array_equal(self._capacity, hardware.capacity):
+            self._read_speeds()
+        # The loop rescales a disk's capacity whenever its streams change, which accumulates rounding errors.
+        links = self.traffic.links
+        heads = self.mean.heads
+        links["capacity"][heads] = self._capacity[heads] / SECOND / links["stream_slowdown"][heads]
+        review_legs(self._cell.table.arrays, self.traffic)
+
+    def _read_speeds(self) -> None:
         traffic = self.traffic
+        self._contended = dict(self._datacenter.network.links.contended)
         self._capacity = capacity = self._datacenter.network.links.capacity.copy()
+        transfer_ns = np.divide(self._request_bytes * SECOND, capacity, out=np.zeros(len(capacity)), where=capacity > 0)
+        self._service_ns = transfer_ns + self._seek_ns
         speed = capacity[self.mean.heads]
         traffic.disks["slowdown"] = np.divide(self._bandwidth, speed, out=np.zeros(len(speed)), where=speed > 0)
         traffic.links["capacity"] = capacity / SECOND / traffic.links["stream_slowdown"]
         traffic.is_hung[:] = speed == 0
         traffic.links["queues_messages"] = traffic.links["is_nic"]
-        traffic.links["queues_messages"][list(self._datacenter.network.links.contended)] = True
+        traffic.links["queues_messages"][list(self._contended)] = True
         slowest = capacity[self._network_links].min(initial=np.inf, where=capacity[self._network_links] > 0)
         is_short = traffic.settings.link_piece_bytes * SECOND / slowest < _NEGLIGIBLE * traffic.positioning_ns[:, 0].min()
         traffic.settings.has_fast_calls = is_short and not traffic.settings.inline_bytes
-        review_legs(self._cell.table.arrays, traffic)
 
     def note_copies(self) -> None:
         """Take over the running copies, and the streams of jobs."""
@@ -316,11 +331,13 @@ class RequestHardware:
         traffic = self.traffic
         capacity = self._capacity
         count_flows(traffic)
-        carried = traffic.links["carried_bytes"]
+        # Each pass over a field of the wide records is slow, so the counters are read once.
+        carried = traffic.links["carried_bytes"].copy()
+        flows = traffic.links["flows"].copy()
         disks = traffic.disks
         progress = traffic.progress
         work_bytes = carried + traffic.links["seek_bytes"]
-        traffic.links["seek_bytes"] = 0
+        used = np.flatnonzero(work_bytes)
         work = np.zeros((len(WORK_ROWS), len(capacity)))
         # The queue of a solid-state disk takes time from both of its links.
         for links in (disks["read_link"], disks["write_link"]):
@@ -330,23 +347,23 @@ class RequestHardware:
         disks["bulk_accesses"] = 0
         busy_ns = np.divide(work_bytes * float(SECOND), capacity, out=work[BUSY_NS], where=capacity > 0)
         busy_ns += work[QUEUE_NS]
-        self.mean.observe(span_ns, requests, work, traffic.links["flows"])
-        self.mean.apply()
+        self.mean.observe(span_ns, requests, work, flows)
         self._busy_ns += weight * busy_ns
-        transfer_ns = np.divide(self._request_bytes * SECOND, capacity, out=np.zeros(len(capacity)), where=capacity > 0)
-        self._capacity_check.add_requests(busy_ns, service_ns=transfer_ns + self._seek_ns, weight=weight)
-        self._backlogged_ns += (weight - 1.0) * plain_sum(busy_ns[self._find_backlogs()].tolist())
+        self._capacity_check.add_requests(busy_ns, service_ns=self._service_ns, weight=weight)
+        self._backlogged_ns += (weight - 1.0) * plain_sum(busy_ns[self._find_backlogs(flows)].tolist())
         self._serve()
         queued_ns = np.maximum(traffic.machines["free_ns"] - progress.now_ns, 0)
         self.proxy_busy_s += weight * (traffic.machines["work_ns"] + self._proxy_queued_ns - queued_ns) / SECOND
         self._proxy_queued_ns = queued_ns
         traffic.machines["work_ns"] = 0
-        self._bytes += (weight * carried).astype(np.int64)
+        self._bytes[used] += (weight * carried[used]).astype(np.int64)
         self._disk_bytes += [int(weight * progress.read_bytes), int(weight * progress.written_bytes)]
         self._note_caches()
         self._disk_costs.add_window(traffic, requests, weight)
         self._meter_messages(weight * requests)
-        carried[:] = disks["work_ns"] = disks["accesses"] = progress.read_bytes = progress.written_bytes = 0
+        traffic.links["seek_bytes"][used] = 0
+        traffic.links["carried_bytes"][used] = 0
+        disks["work_ns"] = disks["accesses"] = progress.read_bytes = progress.written_bytes = 0
 
     def _meter_messages(self, requests: float) -> None:
         """Meter one round trip between two racks for each request, which is the least that it waits for."""
@@ -362,11 +379,12 @@ class RequestHardware:
         spare_ns = self._disk_costs.spare_ns
         return {self._cell.disks[number].name: spare_ns.item(number) / SECOND for number in np.flatnonzero(spare_ns)}
 
-    def _find_backlogs(self) -> Mask:
-        """Return a mask of the links at which many requests are queued now."""
-        links = self.traffic.links
+    def _find_backlogs(self, flows: Ints) -> Mask:
+        """Return a mask of the links at which many requests are queued now. ``flows``: their number on each."""
         disks = self.traffic.disks
-        queued = links["flows"] * (links["share"] < UNLIMITED)
+        used = np.flatnonzero(flows)
+        queued = np.zeros_like(flows)
+        queued[used] = flows[used] * (self.traffic.links["share"][used] < UNLIMITED)
         queued[disks["read_link"]] += disks["waiting"]
         has_backlog: Mask = queued >= _MIN_BACKLOG
         return has_backlog

@@ -38,7 +38,8 @@ class RequestProgress:
         requests = traffic.requests
         is_used = np.ones(len(traffic.legs), dtype=np.bool_)
         is_used[traffic.free_legs[: traffic.progress.free_legs]] = False
-        legs = traffic.legs[is_used & (traffic.legs["request"] >= 0)]
+        used = np.flatnonzero(is_used)
+        legs = traffic.legs.take(used[traffic.legs["request"][used] >= 0])
         is_syncing = (legs["state"] == ENDING) & legs["is_write"]
         # A write that waits for its syncs has moved all of its bytes.
         done_bytes = np.where(is_syncing, legs["size_bytes"], legs["counted_bytes"] * (legs["state"] == FLOWING))
