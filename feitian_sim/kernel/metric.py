@@ -91,6 +91,8 @@ class Durations:
     open_weights: Column | None = None
     #: How many of ``recurring`` belong to closed loads, which always have some operations open.
     closed_count: int = 0
+    #: Whether some of ``ended`` are known to be too short, so that every statistic is a lower bound.
+    is_shortened: bool = False
 
     def with_failures(self, lasted_s: Floats, times: Column) -> Durations:
         """Return a copy with requests that failed after ``lasted_s``, each counted as often as ``times`` specifies.
@@ -133,13 +135,13 @@ class Durations:
         """Return the longest duration; a lower bound if an unfinished operation could still exceed it."""
         ended = float(np.max(self.ended)) if len(self.ended) else -math.inf
         still = max((float(np.max(part)) for part in (self.open, self.recurring) if len(part)), default=-math.inf)
-        if len(self.open) or self.has_backlog:
+        if len(self.open) or self.has_backlog or self.is_shortened:
             return AtLeast(max(ended, still))
         return AtLeast(still, still) if still > ended else ended
 
     def mean(self) -> float:
         """Return the mean; if the longest durations are censored, the mean restricted to the observed time."""
-        if len(self) == self.ended_count:
+        if len(self) == self.ended_count and not self.is_shortened:
             return float(np.average(self.ended, weights=self.weights))
         values, repeats = np.concatenate([self.ended, self.open]), self._repeats()
         if repeats is None and len(values) > BLOCK_ROWS:
@@ -148,13 +150,15 @@ class Durations:
             values = np.clip(np.add.reduceat(values, cuts[:-1]) / repeats, values[cuts[:-1]], values[cuts[1:] - 1])
         values, times, weights, known = _weighted(values, self.recurring, repeats)
         found = float(np.sum(values * weights * times))
-        if len(self.open):
+        if len(self.open) or self.is_shortened:
             return AtLeast(found)
         return found if known == len(values) else self._censored(found)
 
     def quantile(self, share: float) -> float:
         """Return the linearly interpolated quantile; equals :func:`numpy.quantile` if all durations have ended."""
         found, is_known = _quantile(np.concatenate([self.ended, self.open]), self.recurring, self._repeats(), share)
+        if self.is_shortened:
+            return AtLeast(found)
         if len(self.open):
             # Each of ``open`` may still take longer than all the others.
             longest = float(self.longest())
@@ -174,7 +178,7 @@ class Durations:
             longer = np.full(len(self.open), 2 * float(self.longest()) + 1)
             highest, _ = _quantiles(np.concatenate([self.ended, longer]), self.recurring, self._repeats(), shares)
             is_known &= highest == found
-        return found, ~is_known
+        return found, ~is_known | self.is_shortened
 
     @property
     def has_backlog(self) -> bool:

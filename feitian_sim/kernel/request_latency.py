@@ -12,6 +12,7 @@ from feitian_sim.kernel.columns import among, peek, row_count, select
 from feitian_sim.kernel.intervals import Interval, merged
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
 from feitian_sim.kernel.request_bins import extent_s, request_count, weights, with_bins
+from feitian_sim.kernel.shortfall import mark_shortened
 from feitian_sim.kernel.unfinished import Unfinished
 
 #: For the definitions of latency metrics.
@@ -93,7 +94,7 @@ def request_latencies(
         selected, whole = (request_count(select(part, loads_of(part) == load)) for part in (chosen, ended))
         if selected and (count := round(request_count(rows(dropped, load=load)) * selected / whole)):
             found = found.with_failures(np.zeros(1), np.array([count]))
-    return found
+    return mark_shortened(found, tables, done["time_s"])
 
 
 def dropped_in_flight(tables: Tables) -> Mapping[str, Column]:

@@ -6,10 +6,11 @@ The affected metrics are withheld. That differs from a metric with nothing to me
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from feitian_sim.kernel.facts import Fact, fact
-from feitian_sim.kernel.metric import Tables, without_kind
+from feitian_sim.kernel.metric import Column, Durations, Tables, without_kind
 
 
 @fact("run.shortfall")
@@ -33,6 +34,22 @@ class Refined(Fact):
     key: str
     value: int
     reason: str
+
+
+@fact("run.shortened_backlog")
+class ShortenedBacklog(Fact):
+    """At the end of a run: requests have piled up since ``from_ns``, but only in the windows that were simulated.
+
+    The latencies of requests that ended since then are lower bounds.
+    """
+
+    from_ns: int
+
+
+def mark_shortened(latencies: Durations, tables: Tables, ends_s: Column) -> Durations:
+    """Return the latencies of requests that ended at ``ends_s``, as lower bounds if one met a shortened backlog."""
+    from_s = tables.column(ShortenedBacklog.kind, "from_s")
+    return replace(latencies, is_shortened=True) if len(from_s) and (ends_s > from_s[0]).any() else latencies
 
 
 def read_shortfalls(tables: Tables) -> tuple[Shortfall, ...]:

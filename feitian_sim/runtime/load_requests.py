@@ -16,6 +16,7 @@ from feitian_sim.kernel.columns import Columns, among, blocks, peek, row_count, 
 from feitian_sim.kernel.intervals import longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Tables, rows
 from feitian_sim.kernel.request_latency import dropped_in_flight, loads_of
+from feitian_sim.kernel.shortfall import mark_shortened
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.
@@ -257,6 +258,7 @@ class LoadRequests:
         waiting = self.lasted_s(in_flight)
         closed_count = int(np.sum(is_recurring & self.tables.are_closed(self.load[in_flight])))
         found = Durations(ended, waiting[~is_recurring], waiting[is_recurring], closed_count=closed_count)
+        found = mark_shortened(found, self.tables, self.end_s[chosen & self.answered])
         return found.repeated(self.weights(chosen & self.answered)).with_failures(
             self.lasted_s(failed), self.weights(failed)
         )

@@ -31,6 +31,7 @@ from feitian_sim.kernel.request_latency import (
     request_latencies,
     sum_within,
 )
+from feitian_sim.kernel.shortfall import mark_shortened
 from feitian_sim.pangu.facts import SERVICES
 from feitian_sim.pangu.metrics.recovery import (
     critical_group_s,
@@ -93,7 +94,9 @@ def latencies(done: Mapping[str, Column], tables: Tables, ends_as: str, *what: s
     """Return the latencies of the weighted rows ``done``, with unfinished operations as in :meth:`Tables.durations`."""
     ended = done["time_s"] - done["start_s"] if done and len(done["time_s"]) else None
     found = tables.durations(ended, ends_as, *what)
-    return found if found is None else found.repeated(weights(done))
+    if found is None or ended is None:
+        return found
+    return mark_shortened(found.repeated(weights(done)), tables, done["time_s"])
 
 
 def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:

@@ -17,6 +17,7 @@ from feitian_sim.experiments.results.summary import estimates, evaluated
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.kernel import EventRecorder, ScenarioError
+from feitian_sim.kernel.metric import AtLeast
 from feitian_sim.kernel.shortfall import Shortfall
 from feitian_sim.pangu.batched.shortfalls import MAX_PIECES, REPAIR_METRICS, REQUEST_BUDGET
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware
@@ -171,7 +172,7 @@ def test_the_effective_sample_counts_simulated_requests_and_is_infinite_for_all(
 
 
 @pytest.mark.slow
-def test_a_backlog_that_windows_shorten_withholds_the_tail():
+def test_a_backlog_that_windows_shorten_gives_lower_bounds_unless_it_drains():
     """One of 32 disks gets 20 reads a second, and serves 10."""
     settings = [
         "duration=120s",
@@ -183,9 +184,17 @@ def test_a_backlog_that_windows_shorten_withholds_the_tail():
     steady = build(load_text(SLOW_DISK, overrides=[*settings, "faults=[]"])).run()
     overloaded = build(load_text(SLOW_DISK, overrides=[*settings, "faults[0].factor=10"])).run()
     assert not any("backlog" in shortfall.reason for shortfall in steady.shortfalls)
-    assert any("backlog" in shortfall.reason for shortfall in overloaded.shortfalls)
-    assert "pangu.read_latency_s.p99" not in overloaded.metrics
-    assert "pangu.read_latency_s.p50" in overloaded.metrics
+    assert not isinstance(steady.metrics["pangu.read_latency_s.p99"], AtLeast)
+    assert not overloaded.shortfalls
+    assert any("r3/m0/d3" in warning and "lower bounds" in warning for warning in overloaded.warnings)
+    bound_s = overloaded.metrics["pangu.read_latency_s.p99"]
+    assert isinstance(bound_s, AtLeast)
+    whole = build(load_text(SLOW_DISK, overrides=[*settings, "faults[0].factor=10", "pangu.request_budget=100000"])).run()
+    assert bound_s < whole.metrics["pangu.read_latency_s.p99"]
+    drained = build(load_text(SLOW_DISK, overrides=[*settings, "faults[0].factor=10", "faults[0].duration=80s"])).run()
+    assert any("backlog" in shortfall.reason for shortfall in drained.shortfalls)
+    assert "pangu.read_latency_s.p99" not in drained.metrics
+    assert "pangu.read_latency_s.p50" in drained.metrics
 
 
 @pytest.mark.slow

@@ -117,7 +117,8 @@ class Run:
         shortfalls = self.result.shortfalls
         op, is_of_load, load = name.partition("s of load ")
         if is_of_load:
-            return is_load_withheld(shortfalls, load, op) or (quantity == "p99" and is_tail_withheld(shortfalls, op))
+            lacks_tail = is_tail_withheld(shortfalls, op) or self.result.tables.count("run.shortened_backlog") > 0
+            return is_load_withheld(shortfalls, load, op) or (quantity == "p99" and lacks_tail)
         return find_shortfall(shortfalls, _COPY_DURATIONS.get(name, name)) is not None
 
     def _measure_repair(self) -> Iterator[tuple[tuple[str, str], float]]:

@@ -19,17 +19,18 @@ from feitian_sim.hardware.network.topology import CORE, NIC, RACK, ZONE
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kuafu import KuafuConfig
-from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Mask, Numbers
+from feitian_sim.pangu.batched.arrays import Column, Floats, Ints, Numbers
 from feitian_sim.pangu.batched.capacity import CapacityCheck
 from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.copies.state import HEAD
 from feitian_sim.pangu.batched.requests.copy_list import list_copies
 from feitian_sim.pangu.batched.requests.legs import review_legs
 from feitian_sim.pangu.batched.requests.links import count_flows
-from feitian_sim.pangu.batched.requests.state import NEVER, UNLIMITED, CopyTransfer, Traffic
+from feitian_sim.pangu.batched.requests.state import NEVER, CopyTransfer, Traffic
 from feitian_sim.pangu.cache_model import SteadyCaches
 from feitian_sim.pangu.chunkserver.replica_reads import INLINE_BYTES
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.loads.batched.backlogs import Backlogs
 from feitian_sim.pangu.loads.batched.disk_costs import DiskCosts, find_synced_bytes
 from feitian_sim.pangu.loads.batched.mean_load import (
     ACCESSES,
@@ -46,8 +47,6 @@ from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 
 #: Calls do not wait for pieces of flows that take less than this share of a positioning.
 _NEGLIGIBLE = 0.01
-#: A queue of this many requests is a backlog. At 60 % utilisation, an M/M/1 queue is as long for 0.2 % of the time.
-_MIN_BACKLOG = 12
 
 
 def demands(loads: Mapping[str, ReadLoad | WriteLoad], config: PanguConfig, datacenter: DataCenter) -> list[Demand]:
@@ -155,8 +154,7 @@ class RequestHardware:
         self._busy_ns = np.zeros(len(links.capacity))
         self._bytes = np.zeros(len(links.capacity), dtype=np.int64)
         self._disk_bytes = np.zeros(2, dtype=np.int64)
-        # The part of that work which was extrapolated from windows in which its link had a backlog.
-        self._backlogged_ns = 0.0
+        self.backlogs = Backlogs(len(links.capacity))
         # The work of requests and copies that each link has served up to ``_served_until_ns``.
         self._served_ns = np.zeros(len(links.capacity))
         self._served_until_ns = 0
@@ -350,7 +348,7 @@ class RequestHardware:
         self.mean.observe(span_ns, requests, work, flows)
         self._busy_ns += weight * busy_ns
         self._capacity_check.add_requests(busy_ns, service_ns=self._service_ns, weight=weight)
-        self._backlogged_ns += (weight - 1.0) * plain_sum(busy_ns[self._find_backlogs(flows)].tolist())
+        self.backlogs.add_window(traffic, flows, busy_ns, weight=weight, from_ns=self._served_until_ns)
         self._serve()
         queued_ns = np.maximum(traffic.machines["free_ns"] - progress.now_ns, 0)
         self.proxy_busy_s += weight * (traffic.machines["work_ns"] + self._proxy_queued_ns - queued_ns) / SECOND
@@ -379,22 +377,9 @@ class RequestHardware:
         spare_ns = self._disk_costs.spare_ns
         return {self._cell.disks[number].name: spare_ns.item(number) / SECOND for number in np.flatnonzero(spare_ns)}
 
-    def _find_backlogs(self, flows: Ints) -> Mask:
-        """Return a mask of the links at which many requests are queued now. ``flows``: their number on each."""
-        disks = self.traffic.disks
-        used = np.flatnonzero(flows)
-        queued = np.zeros_like(flows)
-        queued[used] = flows[used] * (self.traffic.links["share"][used] < UNLIMITED)
-        queued[disks["read_link"]] += disks["waiting"]
-        has_backlog: Mask = queued >= _MIN_BACKLOG
-        return has_backlog
-
-    def compute_backlogged_ratio(self) -> float:
-        """Return the share of the requests' work that was extrapolated from links with a backlog.
-
-        A backlog grows with the loop's clock, so windows of weight w show about 1 / w of it and of its latency.
-        """
-        return self._backlogged_ns and self._backlogged_ns / plain_sum(self._busy_ns.tolist())
+    def sum_work_ns(self) -> float:
+        """Return the time that requests have taken of all links so far."""
+        return plain_sum(self._busy_ns.tolist())
 
     def _serve(self) -> None:
         """Count the work of each link as served, as far as it has had the time.

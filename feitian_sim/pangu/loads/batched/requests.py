@@ -28,7 +28,8 @@ from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel import LATE, MILLISECOND, SECOND, LoadComplete, Timer, Unfinished, portable_math
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.shortfall import Shortfall
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.kernel.shortfall import ShortenedBacklog, Shortfall
 from feitian_sim.kuafu import KuafuConfig
 from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.capacity import CapacityCheck
@@ -43,6 +44,7 @@ from feitian_sim.pangu.cache_model import SteadyCaches
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.facts import BelowMinimum, ClusterFull, Operation, PageCacheUse
+from feitian_sim.pangu.loads.batched.backlogs import Overload
 from feitian_sim.pangu.loads.batched.closed_loads import ClosedLoad
 from feitian_sim.pangu.loads.batched.mean_load import Demand
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, demands, find_queued
@@ -110,6 +112,7 @@ class Requests:
     ) -> None:
         self._sim = sim = datacenter.sim
         self._cell = cell
+        self._link_names = datacenter.network.links.names
         self._config = config
         self._busy_start_ns = busy_start_ns
         self._duration_ns = duration_ns
@@ -689,6 +692,7 @@ class Requests:
                 self._warn(
                     UNTESTED_LOAD, f"without the gain from deeper queues the loads would take {share}", tested, when
                 )
+        self._report_overload()
         self.utilization.emit()
         for number, load in enumerate(self._loads):
             rows = traffic.requests[traffic.requests["load"] == number]
@@ -711,24 +715,51 @@ class Requests:
         """At the end of the run, yield what its windows do not support."""
         if not self.has_skipped:
             return
-        if reason := self._find_transient() or self._find_unmoved_bytes(tables):
+        overload = self._find_overload()
+        if reason := self._find_transient(overload.queued_count if overload else 0) or self._find_unmoved_bytes(tables):
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics=REQUEST_METRICS)
             return
-        # The queues of closed loads do not grow, and disks that are overloaded on average have their own warning.
-        is_checked = not self._closed and self._max_offered <= TESTED_BUSY
-        if is_checked and self.hardware.compute_backlogged_ratio() > _MAX_TAIL_BIAS:
+        if self._decides_tail(
+            self.hardware.backlogs.sum_extrapolated_ns() - (overload.extrapolated_ns if overload else 0)
+        ):
             reason = "a disk or link is overloaded for a while, and the simulated windows shorten its backlog"
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics="pangu.*_latency_s.p99*")
         yield from find_small_samples(tables, self._loads)
 
-    def _find_transient(self) -> str:
-        """Name a load for whose steady state the windows were too short, in a sentence; empty if there is none."""
+    def _decides_tail(self, backlogged_ns: float) -> bool:
+        """Return whether so much work, extrapolated from backlogs, makes p99 depend on the length of the windows."""
+        # The queues of closed loads do not grow, and disks that are overloaded on average have their own warning.
+        is_checked = not self._closed and self._max_offered <= TESTED_BUSY
+        return is_checked and backlogged_ns > _MAX_TAIL_BIAS * self.hardware.sum_work_ns()
+
+    def _find_overload(self) -> Overload | None:
+        overload = self.hardware.backlogs.find_overload()
+        return overload if overload and self._decides_tail(overload.extrapolated_ns) else None
+
+    def _report_overload(self) -> None:
+        """Report a lasting overload as a result: it has no steady state that longer windows could reach."""
+        if (overload := self._find_overload()) is None:
+            return
+        self._sim.emit(ShortenedBacklog(overload.from_ns))
+        message = (
+            f"{self._link_names[overload.link]} gets more requests than it serves. Backlogs build up from "
+            f"{format_seconds(overload.from_ns / SECOND)} on, and the simulated windows shorten them, so latencies "
+            "from then on are lower bounds: lower the arrival rate, or spread the requests over more disks"
+        )
+        self.warnings.append(create_warning("lasting-overload", message))
+
+    def _find_transient(self, backlog_count: int) -> str:
+        """Name a load for whose steady state the windows were too short, in a sentence; empty if there is none.
+
+        ``backlog_count``: the requests that have not ended because of an overload.
+        """
         for number, load in enumerate(self._loads):
             if isinstance(load, ClosedLoad):
                 ratio = load.settling.stretched_ratio
             elif load.skipped and self._max_offered <= TESTED_BUSY:
                 # The windows have started these requests, and never ended them. Overloaded disks have their own warning.
-                ratio = np.count_nonzero(find_queued(self.hardware.traffic, number)) / max(1, load.simulated)
+                queued_count = np.count_nonzero(find_queued(self.hardware.traffic, number))
+                ratio = (queued_count - backlog_count) / max(1, load.simulated)
             else:
                 continue
             if ratio > _MAX_BIAS:
