@@ -24,10 +24,10 @@ cluster:
 pangu:
   model: batched
   share_layout: true
-  # With 2 million, too many reads time out before the loss is detected: each client must meet each silent server.
-  request_budget: 5000000
+  # Over 100,000 simulated reads before the loss, until its detection, and during its repair.
+  request_budget: 1500000
   # Enough rows for a lost rack; the default would also suit a single disk. The survey covers every chunk.
-  max_pieces: 4000000
+  max_pieces: 2000000
   replicas: 3
   chunk_size: 64MiB
   heartbeat: {timeout: 1m}

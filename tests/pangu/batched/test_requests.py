@@ -167,3 +167,17 @@ def test_a_read_of_20_ms_fails_at_its_deadline_or_after_its_attempts(client, exp
 def test_the_other_keys_of_the_client_policy_get_a_warning():
     ran = run([reads(1)], {"client": {"retry_budget": 0.1, "jitter": "full", "circuit_breaker": {}}}, duration="3s")
     assert all(f"pangu.client.{key}" in " ".join(ran.warnings) for key in ("retry_budget", "jitter", "circuit_breaker"))
+
+
+@pytest.mark.slow
+def test_windows_do_not_multiply_the_reads_that_wait_for_a_silent_server():
+    """A client calls the server for 6 s and then avoids it for 60 s, which makes five bursts in 300 s."""
+    ran = run(
+        [reads(500, "64KiB", max_in_flight=100_000)],
+        {"request_budget": 10_000, "heartbeat": {"timeout": "10m"}},
+        duration="320s",
+        sample_every="160s",
+        cluster={"racks": 12, "machines_per_rack": 1, "machine": {"disks": 4}, "clients": {"machines": 4}},
+        faults=[{"kind": "machine-loss", "at": "20s", "target": {"machine": "r3/m0"}}],
+    )
+    assert count(ran, above_s=0.5) == pytest.approx(5 * (6 - 0.5) * 500 / 12, rel=0.3)

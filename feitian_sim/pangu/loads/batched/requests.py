@@ -50,6 +50,7 @@ from feitian_sim.pangu.loads.batched.mean_load import Demand
 from feitian_sim.pangu.loads.batched.request_hardware import RequestHardware, demands, find_queued
 from feitian_sim.pangu.loads.batched.request_loads import BLOCK, Files, OpenLoad
 from feitian_sim.pangu.loads.batched.sample_size import find_small_samples
+from feitian_sim.pangu.loads.batched.skipped_calls import SkippedCalls, find_timeouts_ns
 from feitian_sim.pangu.loads.cache_demand import estimate_demand
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.pangu.placement.policy import full_servers
@@ -79,6 +80,8 @@ _MAX_BIAS = 0.1
 _MAX_TAIL_BIAS = 0.005
 #: The first segment after a change, well below the time in which a call to a silent server fails.
 _FIRST_SEGMENT_NS = SECOND
+#: Segments are not shortened for timeouts to fewer simulated requests than this.
+_MIN_WINDOW_REQUESTS = 20
 #: The list of running copies is renewed so often while one transfers, since it lacks those that have started since.
 _TICKS_PER_COPY = 8
 #: Up to this utilisation no queue builds up behind a copy, so the list is only a sample of what requests meet. It is
@@ -148,6 +151,7 @@ class Requests:
         self._incomplete = dict(enumerate(self._loads))
         quantum = datacenter.network.disk_piece_bytes
         self._costs = [max(1.0, (each.accesses + each.size_bytes / quantum) / _ACCESSES) for each in self._demands]
+        self._skipped_calls = SkippedCalls(cell, sim.stream("pangu.requests", "clients", "skipped calls"))
         for number, keys in enumerate(loads.values()):
             if caches is not None and getattr(keys, "over", "") == "dataset" and keys.traffic_class != "background":
                 self._demands[number] = replace(
@@ -387,11 +391,15 @@ class Requests:
             self._max_offered_in_repair = self._offered
 
     def _skip(self, active: list[int], gap_ns: int) -> None:
-        """Let the time before the present segment's window pass, in which files are only deleted and stored."""
+        """Let the time before the present segment's window pass, in which no request is simulated."""
         timers.skip(self.hardware.traffic, gap_ns)
         self._delete_files(self._done_ns + gap_ns, gap_ns)
         for number in active:
             self._loads[number].skip(self._done_ns, gap_ns)
+            if number in self._open and self._cell.silent:
+                demand = replace(self._demands[number], rate=self._loads[number].rate)
+                until_ns = self._done_ns + gap_ns
+                self._skipped_calls.draw(self.hardware.traffic, number, demand, from_ns=self._done_ns, until_ns=until_ns)
 
     def _has_transient(self, active: list[int]) -> bool:
         return any(not self._closed[number].settling.is_settled for number in active if number in self._closed)
@@ -528,6 +536,18 @@ class Requests:
         ]
         return min([_FIRST_SEGMENT_NS, *probes_ns])
 
+    def _list_silent_segments_ns(self) -> Iterator[int]:
+        """Yield the longest segment for each open load while servers are silent.
+
+        All clients try such a server again at about the same time, so timeouts come in bursts that last one timeout. A
+        window must not stand for longer than that, as far as the budget allows.
+        """
+        for number in self._active():
+            rate = self._loads[number].rate
+            timeout_ns = int(find_timeouts_ns(self.hardware.traffic, number).max(initial=0))
+            if number in self._open and rate and timeout_ns:
+                yield max(timeout_ns, int(_MIN_WINDOW_REQUESTS * SECOND / (rate * self._share())))
+
     def _note_copies(self) -> None:
         self.hardware.note_copies()
         self._noted_ns = self._sim.now
@@ -552,6 +572,8 @@ class Requests:
         # A closed load needs short segments to measure its rate.
         if (self._is_windowed and self._extra > _ACCESSES) or self._cell.silent or self._closed or self._repair_share:
             delays_ns.append(max(self._choose_first_segment_ns(), (self._sim.now - self._changed_ns) // 3))
+        if self._cell.silent and self._share() < 1.0:
+            delays_ns += self._list_silent_segments_ns()
         if copies_start or self._is_copying or self._noted_copies:
             tick_ns = int(min(self._copy_tick_ns() / self._share(), self._duration_ns))
             delays_ns.append(max(tick_ns, self._find_idle_ns(), self._find_sample_ns()))
@@ -719,9 +741,8 @@ class Requests:
         if reason := self._find_transient(overload.queued_count if overload else 0) or self._find_unmoved_bytes(tables):
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics=REQUEST_METRICS)
             return
-        if self._decides_tail(
-            self.hardware.backlogs.sum_extrapolated_ns() - (overload.extrapolated_ns if overload else 0)
-        ):
+        lasting_ns = overload.extrapolated_ns if overload else 0.0
+        if self._decides_tail(self.hardware.backlogs.sum_extrapolated_ns() - lasting_ns):
             reason = "a disk or link is overloaded for a while, and the simulated windows shorten its backlog"
             yield Shortfall(key=REQUEST_BUDGET, reason=reason, metrics="pangu.*_latency_s.p99*")
         yield from find_small_samples(tables, self._loads)
