@@ -8,6 +8,7 @@ from collections.abc import Mapping
 import numpy as np
 
 from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.batched.arrays import Ints
 from feitian_sim.pangu.batched.request_facts import OperationBin
 from feitian_sim.pangu.batched.requests.state import ENDING, FLOWING
 from feitian_sim.pangu.facts import Progress
@@ -21,8 +22,10 @@ class RequestProgress:
         self._sim = sim
         self._hardware = hardware
         self._ops = ops
-        # By load: the bytes of each request at the last sample, by its row and start time.
-        self._measured: dict[str, dict[tuple[int, int], int]] = {}
+        # By row of the requests, at the last sample.
+        self._loads: Ints = np.zeros(0, dtype=np.int64)
+        self._start_ns: Ints = np.zeros(0, dtype=np.int64)
+        self._moved_bytes: Ints = np.zeros(0, dtype=np.int64)
         # By load: the sizes of the requests that have failed since the last sample, and what failed ones have moved.
         self._failed_bytes: Counter[str] = Counter()
         self._abandoned_bytes: Counter[str] = Counter()
@@ -49,14 +52,18 @@ class RequestProgress:
         count = len(requests)
         share = np.bincount(rows, done_bytes, count) / np.maximum(np.bincount(rows, sizes, count), 1)
         moved_bytes = requests["size_bytes"] - requests["left_bytes"] + (share * requests["step_bytes"]).astype(np.int64)
+        loads = requests["load"].copy()
+        start_ns = requests["start_ns"].copy()
+        known = len(self._loads)
+        is_same = (loads[:known] == self._loads) & (start_ns[:known] == self._start_ns)
+        same = np.flatnonzero(is_same)
+        moved_bytes[same] = np.maximum(moved_bytes[same], self._moved_bytes[same])
         for number, (load, op) in enumerate(self._ops.items()):
-            own = np.flatnonzero(requests["load"] == number)
-            before = self._measured.get(load, {})
-            keys = zip(own.tolist(), requests["start_ns"][own].tolist(), strict=True)
-            self._measured[load] = {
-                key: max(size, before.pop(key, 0)) for key, size in zip(keys, moved_bytes[own].tolist(), strict=True)
-            }
-            # Those left in ``before`` have ended. Histograms do not say which of them failed, so this is an upper bound.
-            self._abandoned_bytes[load] += min(sum(before.values()), self._failed_bytes.pop(load, 0))
-            if (in_flight_bytes := sum(self._measured[load].values())) or self._abandoned_bytes[load]:
+            # Histograms do not say which of the ended requests failed, so this is an upper bound.
+            ended_bytes = int(self._moved_bytes[~is_same & (self._loads == number)].sum())
+            self._abandoned_bytes[load] += min(ended_bytes, self._failed_bytes.pop(load, 0))
+            if (in_flight_bytes := int(moved_bytes[loads == number].sum())) or self._abandoned_bytes[load]:
                 self._sim.emit(Progress(load, op, in_flight_bytes, self._abandoned_bytes[load]))
+        self._loads = loads
+        self._start_ns = start_ns
+        self._moved_bytes = moved_bytes
