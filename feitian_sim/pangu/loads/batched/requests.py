@@ -714,8 +714,8 @@ class Requests:
                 self._warn(
                     UNTESTED_LOAD, f"without the gain from deeper queues the loads would take {share}", tested, when
                 )
-        self._report_overload()
         self.utilization.emit()
+        self._report_overload()
         for number, load in enumerate(self._loads):
             rows = traffic.requests[traffic.requests["load"] == number]
             ages_ms = (traffic.progress.now_ns - rows["start_ns"] + rows["extra_ns"]) // MILLISECOND
