@@ -24,7 +24,7 @@ cluster:
 pangu:
   model: batched
   share_layout: true
-  # Over 100,000 simulated reads before the loss, until its detection, and during its repair.
+  # About 100,000 of these fall into the minute until the loss is detected.
   request_budget: 1500000
   # Enough rows for a lost rack; the default would also suit a single disk. The survey covers every chunk.
   max_pieces: 2000000
