@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
+from copy import deepcopy
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -72,11 +73,10 @@ class RunData:
     @cached_property
     def scenario(self) -> Mapping[str, Any]:
         """The resolved scenario as data."""
-        from ruamel.yaml import YAML
         from ruamel.yaml.error import YAMLError
 
         try:
-            loaded = YAML(typ="safe", pure=True).load(self.scenario_text)
+            loaded = deepcopy(_parse_yaml(self.scenario_text))
         except YAMLError:
             raise EnvironmentFailure(f"{self.folder}/scenario.resolved.yaml is damaged: run the scenario again") from None
         return loaded if isinstance(loaded, dict) else {}
@@ -158,6 +158,14 @@ def _quantity(row: Mapping[str, Any]) -> Quantity:
         interval=(interval[0], interval[1]) if interval else None,
         runs=int(row["runs"]),
     )
+
+
+@lru_cache(maxsize=4)
+def _parse_yaml(text: str) -> Any:
+    """Parse a resolved scenario once for all variants and figures of its study."""
+    from ruamel.yaml import YAML
+
+    return YAML(typ="safe", pure=True).load(text)
 
 
 def _seconds(text: str) -> float:
