@@ -7,6 +7,7 @@ import gc
 import os
 from collections.abc import Callable, Generator
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -27,6 +28,7 @@ settings.load_profile("untimed")
 gc.set_threshold(100_000, 20, 20)
 # For the same reason, skip the collections at its exit.
 atexit.register(gc.freeze)
+_YOUNG_COLLECTOR = Mock(wraps=gc, collect=lambda: gc.collect(0))
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 
@@ -54,12 +56,19 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
     with pytest.MonkeyPatch.context() as patch:
         # Otherwise a slow computer adds lines of progress to a command's output.
         patch.setattr("feitian_sim.cli.progress.monotonic", FakeClock())
+        _limit_full_collections(patch)
         if item.stash[durations.FUNCTION].mark == "slow":
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")
         patch.setattr("feitian_sim.kernel.compiled._import_backend", _reject_compilation)
         with compiling("never"):
             return (yield)
+
+
+def _limit_full_collections(patch: pytest.MonkeyPatch) -> None:
+    """Collect all garbage less often between runs, and not between attempts: it takes a second or more in a worker."""
+    patch.setattr("feitian_sim.experiments.runs.single_run._COST_MULTIPLE", 40)
+    patch.setattr("feitian_sim.scenario.platform.wiring.gc", _YOUNG_COLLECTOR)
 
 
 def _reject_compilation() -> None:
@@ -110,13 +119,6 @@ def limit_memory(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
 def large_machine(limit_memory: Callable[..., None]) -> None:
     """Lets the largest examples pass `feitian lint` on any machine."""
     limit_memory(MemoryLimit(64 << 30, "this machine"))
-
-
-@pytest.fixture
-def young_collections(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Limits ``gc.collect`` to young objects. A batched run calls it between attempts: a second in a test worker."""
-    collect = gc.collect
-    monkeypatch.setattr(gc, "collect", lambda generation=0: collect(0))
 
 
 @pytest.fixture

@@ -72,7 +72,6 @@ def observe(folder: Path, *settings: str) -> tuple[list[str], str | None]:
 
 
 @pytest.mark.parametrize(("key", "kind", "setting"), CASES)
-@pytest.mark.usefixtures("young_collections")
 def test_an_empty_subclass_has_the_warnings_and_the_digest_of_its_parent(tmp_path, key, kind, setting):
     reference = write_subclass(tmp_path, TABLES[key][kind])
     settings = SETTINGS[key][setting]

@@ -241,7 +241,6 @@ def test_every_kind_of_load_has_a_row():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MATRIX)
-@pytest.mark.usefixtures("young_collections")
 def test_a_row_responds_to_the_resources_that_it_uses(name: str, tmp_path: Path):
     row = MATRIX[name]
     usual = result_of(row, [], tmp_path)

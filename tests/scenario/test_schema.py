@@ -20,11 +20,15 @@ GOOD = Path(__file__).with_name("good.yaml").read_text(encoding="utf-8")
 FULL = Path(__file__).with_name("full.yaml").read_text(encoding="utf-8")
 
 
+@pytest.fixture(scope="module")
+def validator() -> jsonschema.Draft7Validator:
+    return jsonschema.Draft7Validator(scenario_schema())
+
+
 @pytest.mark.slow
-def test_the_schema_is_draft_7_and_accepts_good_scenarios() -> None:
-    schema = scenario_schema()
+def test_the_schema_is_draft_7_and_accepts_good_scenarios(validator: jsonschema.Draft7Validator) -> None:
+    schema = validator.schema
     jsonschema.Draft7Validator.check_schema(schema)
-    validator = jsonschema.Draft7Validator(schema)
     for text in (GOOD, FULL, load_text(FULL).resolved_yaml()):
         assert [error.json_path for error in validator.iter_errors(parse(text, "s")[0].data)] == []
     assert "prefixItems" not in str(schema)
@@ -33,8 +37,7 @@ def test_the_schema_is_draft_7_and_accepts_good_scenarios() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("piece", [("seed: 1", "sede: 1"), ("racks: 4", "racks: x"), ("kind: tree", "kind: tre")])
-def test_the_schema_rejects_broken_scenarios(piece: tuple[str, str]) -> None:
-    validator = jsonschema.Draft7Validator(scenario_schema())
+def test_the_schema_rejects_broken_scenarios(validator: jsonschema.Draft7Validator, piece: tuple[str, str]) -> None:
     assert list(validator.iter_errors(parse(GOOD.replace(*piece), "s")[0].data))
 
 
@@ -42,9 +45,8 @@ SHIPPED = sorted([*REPOSITORY.glob("scenarios/**/*.yaml"), *REPOSITORY.glob("tes
 
 
 @pytest.mark.slow
-def test_the_schema_accepts_every_shipped_scenario() -> None:
+def test_the_schema_accepts_every_shipped_scenario(validator: jsonschema.Draft7Validator) -> None:
     """Also short forms, which no field of a model says."""
-    validator = jsonschema.Draft7Validator(scenario_schema())
     for path in SHIPPED:
         found = parse(path.read_text(encoding="utf-8"), path.name)[0].data
         if "extends" in found:
@@ -67,9 +69,11 @@ def test_the_schema_accepts_every_shipped_scenario() -> None:
         ("{name: a, tasks: {map: {instancess: 2}}}", False),
     ],
 )
-def test_the_schema_knows_jobs_and_programs_of_the_users_own(job: str, accepted: bool) -> None:
+def test_the_schema_knows_jobs_and_programs_of_the_users_own(
+    validator: jsonschema.Draft7Validator, job: str, accepted: bool
+) -> None:
     load = f"load: [{{kind: fuxi-jobs, clients: 1, jobs: [{job}]}}]"
-    errors = list(jsonschema.Draft7Validator(scenario_schema()).iter_errors(parse(load, "s")[0].data))
+    errors = list(validator.iter_errors(parse(load, "s")[0].data))
     assert (not errors) == accepted
 
 

@@ -18,6 +18,9 @@ def test_the_platforms_of_earlier_runs_are_freed(monkeypatch: pytest.MonkeyPatch
     for name in ("_FREE_AFTER_S", "_COST_MULTIPLE", "_unfreed_s"):
         monkeypatch.setattr(single_run, name, 0)
     loaded = load_text("name: bare\nduration: 1s\ncluster: {racks: 1, machines_per_rack: 2}\n")
+    # The platforms of earlier tests can take several collections, since their generators are closed first.
+    while gc.collect():
+        pass
     platforms = []
     with no_collection():
         for run in range(2):
