@@ -6,7 +6,7 @@ A run whose scenario has ``pangu.survey`` surveys its dataset's layout before th
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 import numpy.typing as npt
@@ -290,7 +290,15 @@ def _grown(
     )
     balanced = np.bincount(listed.server[present], shares, bigger.count)
     if policy.computes:
-        moved = max(float(balanced[view.count :].sum()), _recomputed(policy, view, _prefer_planned(view, bigger), config))
+        after = _prefer_planned(view, bigger)
+        before = view
+        if policy.remaps_groups:
+            # As in a run, one map has all machines, and the new ones are absent at first. Two maps would be balanced
+            # separately, and so differ in more groups.
+            before = after.copy()
+            before.alive[: view.count] = view.alive
+            before.alive[view.count :] = False
+        moved = max(float(balanced[view.count :].sum()), _recomputed(policy, before, after, config))
     else:
         held_bytes = np.bincount(view.disk_list.server, pace * view.disk_list.capacity_bytes, bigger.count) * bigger.alive
         moved = float((balanced - held_bytes / held_bytes.sum()).clip(0).sum())
@@ -366,6 +374,9 @@ def _extended(view: ClusterView, like: npt.NDArray[np.int64], racks: int) -> Clu
     rack = np.repeat(np.arange(racks, dtype=np.int32), each)
     listed = view.disk_list
     sizes = np.split(listed.capacity_bytes, np.searchsorted(listed.server, np.arange(1, view.count)))
+    disks = DiskList.of([sizes[server].tolist() for server in (*range(view.count), *like)])
+    if listed.initial_bytes is not None:
+        disks = replace(disks, initial_bytes=np.pad(listed.initial_bytes, (0, len(disks.server) - len(listed.server))))
     bigger = ClusterView(
         names=(*view.names, *(f"new{number}" for number in range(len(like)))),
         rack=np.r_[view.rack, rack + view.rack.max() + 1],
@@ -373,7 +384,7 @@ def _extended(view: ClusterView, like: npt.NDArray[np.int64], racks: int) -> Clu
         capacity_bytes=np.r_[view.capacity_bytes, view.capacity_bytes[like]],
         disks=np.r_[view.disks, view.disks[like]],
         zone=np.r_[view.zone, view.zone[like]],
-        disk_list=DiskList.of([sizes[server].tolist() for server in (*range(view.count), *like)]),
+        disk_list=disks,
     )
     # Machines that an operation adds later are not there yet.
     bigger.alive[:] = np.r_[view.alive, np.ones(len(like), dtype=np.bool_)]

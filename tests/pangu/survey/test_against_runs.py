@@ -117,6 +117,15 @@ def test_growth_of_one_zone_moves_only_its_replicas() -> None:
     assert survey_of(load_filled(scenario, 0.001)).grown.moved_ratio == pytest.approx(1 / 9, rel=0.01)
 
 
+def test_growth_of_balanced_groups_is_the_same_whether_or_not_the_rack_is_planned() -> None:
+    cluster = {"racks": 4, "machines_per_rack": 6, "machine": {"disks": 2}}
+    today = {"name": "growth", "duration": "1m", "cluster": cluster, "pangu": {}}
+    operation = {"kind": "machine-add", "at": "1s", "target": {"rack": "r4"}}
+    planned = today | {"cluster": cluster | {"racks": 5}, "operations": [operation]}
+    surveys = [survey_of(load_filled(scenario, 0.001, placement="crush")) for scenario in (today, planned)]
+    assert surveys[0].grown.moved_ratio == pytest.approx(surveys[1].grown.moved_ratio, abs=0.01)
+
+
 def test_repair_skips_full_servers() -> None:
     loaded = load(CASES / "no-room-but-rebuilt.yaml", ["sample_every=1h"])
     for rack in (survey_of(loaded).levels["rack"], assess_risks(loaded).levels[-1]):
