@@ -42,11 +42,21 @@ def request_of(params: StudyKind, file: Path, given: dict[str, Any]) -> StudyReq
 def start(params: StudyKind, file: Path, given: dict[str, Any]) -> ExitCode:
     """Run a study with the ``given`` options of a command, and print its result."""
     from feitian_sim.experiments.studies.runner import run_study
+    from feitian_sim.kernel.problem import Position
+    from feitian_sim.runtime.lint import ScenarioProblems
+    from feitian_sim.scenario.source.overrides import locate_override
 
-    request = request_of(params, file, given)
-    if given.get("dry_run"):
-        return _print_dry_run(params.prepare(request), given["jobs"], given["as_json"])
-    return execute(params.name, lambda execution: run_study(request, execution), given)
+    try:
+        request = request_of(params, file, given)
+        if given.get("dry_run"):
+            return _print_dry_run(params.prepare(request), given["jobs"], given["as_json"])
+        return execute(params.name, lambda execution: run_study(request, execution), given)
+    except ScenarioProblems as error:
+        varied = {locate_override(axis): Position(f"--vary {axis.partition('=')[0]}") for axis in given.get("varied", ())}
+        problems = [
+            replace(problem, position=varied.get(problem.position, problem.position)) for problem in error.problems
+        ]
+        raise ScenarioProblems(problems, error.unchecked) from error.__cause__
 
 
 def execute(kind: str, work: Callable[[Execution], StudyResult[Any]], given: dict[str, Any]) -> ExitCode:

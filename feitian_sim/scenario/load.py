@@ -213,11 +213,15 @@ def load(
     source, problems = read_extended(origin, str(path))
     if stored:
         upgrade(source.data, model)
-    overrides = expand_fragments(source, tuple(overrides), model)
+    expansion = expand_fragments(source, tuple(overrides), model)
     own = _own(source)
-    problems = _with_options(source, model, problems, overrides, seed, runs)
-    loaded = _checked(source, model, problems, file, origin.parent, data, lint)
-    return replace(loaded, overrides=overrides, own=own, in_memory=in_memory)
+    problems = _with_options(source, model, problems, expansion.overrides, seed, runs)
+    try:
+        loaded = _checked(source, model, problems, file, origin.parent, data, lint)
+    except ScenarioProblems as error:
+        raise ScenarioProblems(map(expansion.locate, error.problems), error.unchecked) from error.__cause__
+    warnings = in_order(map(expansion.locate, loaded.warnings))
+    return replace(loaded, overrides=expansion.overrides, warnings=warnings, own=own, in_memory=in_memory)
 
 
 @exclusive()

@@ -149,6 +149,13 @@ def _check_fits(container: Any, part: str | int, path: KeyPath, depth: int) -> N
         raise _rejected(whole, f"{name} has {len(container)} items, so there is no {name}[{part}]; they count from 0")
 
 
+def locate_override(override: str) -> Position:
+    """Return the position that the problems of ``key=value`` have."""
+    name = override.partition("=")[0]
+    path = key_path(name)
+    return _place(dotted(path) if path else name)
+
+
 def _place(name: str) -> Position:
     return Position(f"--set {name.strip()}")
 
