@@ -110,6 +110,8 @@ class Comparison:
     metric_labels: Mapping[str, str] = field(default_factory=dict)
     #: By label, the mean number of requests that the loads got answered in a run.
     answered: Mapping[str, float] = field(default_factory=dict)
+    #: The labels of which a run has repaired data, and has ended with fewer racks than its policy needs.
+    short_of_racks: frozenset[str] = frozenset()
 
     @cached_property
     def parts(self) -> dict[str, Comparison]:
@@ -137,8 +139,11 @@ class Comparison:
 
     @cached_property
     def unrepaired(self) -> dict[str, storage.RepairOutcome]:
-        """The variants of which a run has ended without full redundancy."""
-        outcomes = {label: storage.classify_repair(self.runs[label].values()) for label in self.finished}
+        """The variants of which a run has ended without full redundancy, or with repairs that break the spread rule."""
+        outcomes = {
+            label: storage.classify_repair(self.runs[label].values(), is_short_of_racks=label in self.short_of_racks)
+            for label in self.finished
+        }
         return {label: outcome for label, outcome in outcomes.items() if outcome is not storage.RepairOutcome.REPAIRED}
 
     def get_name(self, label: str) -> str:
@@ -188,6 +193,9 @@ class Comparison:
         others += self.derived
         if any(means.get(storage.MOVED) for means in self._means.values()):
             others.append(storage.IMBALANCE)
+        if any(values.get(storage.JOINED) for runs in self.runs.values() for values in runs.values()):
+            # What the runs have moved replaces the survey's estimate.
+            others = [name for name in others if name != storage.SURVEYED_GROWTH or name in expected]
         goals = [self.goal(name) for name in dict.fromkeys((*self.shown_first, *others)) if name in self.metrics]
         return tuple(goal for goal in goals if self.compares_layouts or not goal.is_surveyed)
 

@@ -42,7 +42,8 @@ _UNREPAIRED = {
     storage.RepairOutcome.LOST: "Data is lost for good with {who}.",
     storage.RepairOutcome.NO_ROOM: "The repair runs out of disk space with {who}.",
     storage.RepairOutcome.NO_PLACE: "The repair cannot finish with {who}: the placement rule allows no remaining server.",
-    storage.RepairOutcome.UNFINISHED: "The repair had not finished at the end of a run with {who}.",
+    storage.RepairOutcome.UNFINISHED: "The repair was unfinished at the end of a run with {who}.",
+    storage.RepairOutcome.MISPLACED: "The repair breaks the placement rule with {who}.",
 }
 
 
@@ -147,7 +148,8 @@ def describe_hazards(comparison: Comparison) -> Iterator[str]:
     """Yield a sentence on each kind of incomplete repair, on nearly full disks, and on refused variants."""
     for outcome, template in _UNREPAIRED.items():
         if labels := [label for label, own in comparison.unrepaired.items() if own is outcome]:
-            yield template.format(who=_locate(comparison, labels))
+            quantifier = "any" if outcome is storage.RepairOutcome.NO_PLACE else "every"
+            yield template.format(who=_locate(comparison, labels, quantifier))
     measures = (storage.FULLEST_DISK, storage.FULLEST_SERVER, storage.FULLEST_DISK_AT_START)
     fills = {
         label: max(values.get(name, 0.0) for values in comparison.runs[label].values() for name in measures)
@@ -160,7 +162,7 @@ def describe_hazards(comparison: Comparison) -> Iterator[str]:
         yield f"The scenario was refused with {_locate(comparison, list(comparison.refused))}: see the warning below."
 
 
-def _locate(comparison: Comparison, labels: Sequence[str]) -> str:
+def _locate(comparison: Comparison, labels: Sequence[str], quantifier: str = "every") -> str:
     """Name the variants of some points, each with its conditions unless these are all."""
     all_names = {comparison.get_name(label) for label in (*comparison.labels, *comparison.refused)}
     groups: dict[tuple[str, ...], list[str]] = {}
@@ -170,7 +172,7 @@ def _locate(comparison: Comparison, labels: Sequence[str]) -> str:
         groups.setdefault(conditions, []).append(name)
     clauses = []
     for conditions, names in groups.items():
-        who = "every variant" if set(names) == all_names else join_words(names)
+        who = f"{quantifier} variant" if set(names) == all_names else join_words(names)
         where = "; ".join(conditions)
         if len(conditions) > _MAX_LISTED:
             where = f"in {len(conditions)} of {len(comparison.conditions)} conditions"

@@ -22,6 +22,7 @@ from feitian_sim.experiments.studies.incidents import (
     START_S,
     choose_window_s,
     is_unfinished,
+    list_rebalancer_settings,
     list_time_settings,
     run_until_finished,
 )
@@ -31,6 +32,7 @@ from feitian_sim.experiments.sweep.sweep import Outcomes, run_points
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.roles import machines_added_later
 
 _PROBE_SETTINGS = (
     "load=[]",
@@ -71,11 +73,13 @@ def probe_incidents(study: Study, context: Context) -> Steps[tuple[Study, dict[P
         for point, variant in study.variants.items()
     ]
     documents: dict[Point, Any] = {}
+    context.phase = "finding how long each incident takes"
     # Even with --fail-fast, a refusal must not stop the other probes.
     while len(documents) < len(tasks):
         open_tasks = {point: task for point, task in zip(study.points, tasks, strict=True) if point not in documents}
         outcomes = yield list(open_tasks.values())
         documents |= {point: outcome for point, outcome in zip(open_tasks, outcomes, strict=True) if outcome is not None}
+    context.phase = ""
     study = refuse(study, {point: reason for point, reason in documents.items() if isinstance(reason, str)})
     probes = {point: Probe(**documents[point]) for point in study.points}
     return _with_windows(study, {point: probe.window_s for point, probe in probes.items()}), probes
@@ -144,7 +148,19 @@ def _with_windows(study: Study, windows_s: Mapping[Point, float]) -> Study:
 
 
 def warn_of_incidents(study: Study, probes: Mapping[Point, Probe]) -> Iterator[Diagnostic]:
-    """Yield why variants were refused, and which incidents never end."""
+    """Yield why variants were refused, which ones leave added machines empty, and which incidents never end."""
+    unbalanced = dict.fromkeys(
+        point.choice.name or "this scenario"
+        for point, variant in study.variants.items()
+        if variant.scenario.pangu
+        and variant.scenario.pangu.dataset
+        and machines_added_later(variant.scenario)
+        and list_rebalancer_settings(variant)
+    )
+    # Where the rebalancer is what varies, its absence is intended.
+    if unbalanced and "pangu.rebalance" not in study.axes:
+        message = f"with {', '.join(unbalanced)}, no rebalancer moves data to the added machines: set pangu.rebalance"
+        yield create_warning("no-rebalancer", message)
     simulated = {point.variant for point in study.points}
     reasons: dict[str, str] = {}
     for point, reason in study.rejected.items():

@@ -20,6 +20,7 @@ from feitian_sim.experiments.studies.study import INCIDENT, Axes, Incident, Poin
 from feitian_sim.hardware.config import AddedMachines
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.kernel.problem import Position
 from feitian_sim.pangu.batched.shortfalls import count_incident_pieces
 from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.loads.config import WriteLoad
@@ -30,7 +31,7 @@ from feitian_sim.scenario.lint.expected_repairs import piece_count
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.fragments import CONDITION, WITHOUT_AXES
-from feitian_sim.scenario.source.overrides import format_replacement
+from feitian_sim.scenario.source.overrides import format_replacement, locate_override
 
 #: The samples of a run: enough for the curve of its recovery.
 SAMPLES = 60
@@ -70,9 +71,21 @@ def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> S
         if point.incident is not incidents[0]:
             # They would repeat those of the first incident, with other numbers for the rack that has yet to join.
             variants[point] = replace(variant, warnings=())
+        else:
+            variants[point] = _locate_warnings(variant, request.overrides)
     warnings = [warning for variant in study.variants.values() for warning in _warn_of_changes(variant)]
     base = reload(study.base, *_list_metric_settings(study.base.scenario), lint=False)
     return refuse(replace(study, base=base, variants=variants), reasons).with_warnings(*warnings)
+
+
+def _locate_warnings(variant: Loaded, given: Sequence[str]) -> Loaded:
+    """Attribute to the file the warnings about overrides that the user has not ``given``."""
+    derived = set(map(locate_override, variant.overrides)) - set(map(locate_override, given))
+    warnings = tuple(
+        replace(warning, position=Position(str(variant.path))) if warning.position in derived else warning
+        for warning in variant.warnings
+    )
+    return replace(variant, warnings=warnings)
 
 
 def refuse(study: Study, reasons: Mapping[Point, str]) -> Study:

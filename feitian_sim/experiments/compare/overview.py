@@ -46,7 +46,7 @@ def list_groups(document: Part) -> list[Group]:
     if not document["conditions"]:
         metrics = _select(document, columns, [*shown, *document["cited"]])
         metrics = _fill_up(document, columns, metrics, document["goals"], _TABLE_ROWS)
-        rebuilt = _select(document, columns, [storage.REBUILT, storage.REPAIR_TRAFFIC])
+        rebuilt = _select(document, columns, [storage.DATA_LOST, storage.REBUILT, storage.REPAIR_TRAFFIC])
         metrics += [metric for metric in rebuilt if metric not in metrics and _has_amount(metric, columns)]
         return [Group("", columns, metrics)]
     surveyed = [metric["name"] for metric in document["metrics"] if metric["is_surveyed"]]
@@ -61,7 +61,7 @@ def list_groups(document: Part) -> list[Group]:
             metrics = [
                 metric
                 for metric in _select(document, labels, names)
-                if metric["name"] in shown or _has_amount(metric, labels)
+                if metric["name"] in (*shown, storage.TOLERATED_RACKS) or _has_amount(metric, labels)
             ]
             layouts.append(Group(title, labels, metrics, is_layout=True))
         standard = _list_standard_rows(document, labels)
@@ -79,11 +79,11 @@ def _list_standard_rows(document: Part, labels: Sequence[str]) -> list[str]:
     names: list[str] = []
     if storage.TIME_AT_RISK in present:
         names += storage.REPAIR_ROWS
-    if "pangu.servers_joined_count" in present or (storage.MOVED in present and not names):
+    if storage.JOINED in present or (storage.MOVED in present and not names):
         names += storage.GROWTH_ROWS
     if names:
         names.append(storage.FULLEST_DISK)
-    return names
+    return [storage.DATA_LOST, *names] if storage.DATA_LOST in present else names
 
 
 def _has_amount(metric: Part, labels: Iterable[str]) -> bool:

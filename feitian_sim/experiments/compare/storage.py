@@ -20,6 +20,12 @@ BALANCING_TIME = "pangu.balancing_s"
 REBUILT = "pangu.repaired_bytes"
 REPAIR_TRAFFIC = "pangu.repair_cross_rack_bytes"
 MOVED = "pangu.moved_bytes"
+SURVEYED_GROWTH = "pangu.growth_moved_ratio"
+MISPLACED = "pangu.misplaced_chunks_count"
+JOINED = "pangu.servers_joined_count"
+DATA_LOST = "pangu.data_lost_bytes"
+TOLERATED_RACKS = "pangu.tolerated_racks_count"
+REPAIR_START = "incident.repair_start_s"
 IMBALANCE = "pangu.used_spread_ratio"
 #: Source: Ceph's ``mon_osd_nearfull_ratio``.
 NEARLY_FULL_RATIO = 0.85
@@ -28,6 +34,7 @@ NEARLY_FULL_RATIO = 0.85
 LAYOUT_ROWS = (
     "pangu.usable_at_limit_bytes",
     "pangu.usd_per_tb_year",
+    TOLERATED_RACKS,
     BURST_LOSS,
     BURST_SIZE,
     DECIDING_BURST_LOSS,
@@ -36,6 +43,7 @@ LAYOUT_ROWS = (
 )
 REPAIR_ROWS = (
     REBUILT,
+    REPAIR_START,
     TIME_AT_RISK,
     "pangu.repair_read_latency_s.p99",
     REPAIR_TRAFFIC,
@@ -67,19 +75,26 @@ class RepairOutcome(StrEnum):
     NO_ROOM = "no room"
     NO_PLACE = "no place"
     UNFINISHED = "not yet"
+    MISPLACED = "rule broken"
     REPAIRED = "yes"
 
 
-def classify_repair(runs: Iterable[Mapping[str, float]]) -> RepairOutcome:
+#: The outcomes that a longer run would not change, and that leave data without full redundancy.
+ENDLESS_OUTCOMES = (RepairOutcome.LOST, RepairOutcome.NO_ROOM, RepairOutcome.NO_PLACE)
+
+
+def classify_repair(runs: Iterable[Mapping[str, float]], *, is_short_of_racks: bool = False) -> RepairOutcome:
     """Return the worst outcome among runs, given their metrics."""
-    return min(map(_classify_run, runs), key=list(RepairOutcome).index, default=RepairOutcome.REPAIRED)
+    at_best = RepairOutcome.MISPLACED if is_short_of_racks else RepairOutcome.REPAIRED
+    return min([at_best, *map(_classify_run, runs)], key=list(RepairOutcome).index)
 
 
 def _classify_run(values: Mapping[str, float]) -> RepairOutcome:
     if values.get("pangu.chunks_lost"):
         return RepairOutcome.LOST
     if not values.get("pangu.under_replicated_chunks_count"):
-        return RepairOutcome.REPAIRED
+        is_misplaced = values.get(REBUILT) and values.get(MISPLACED)
+        return RepairOutcome.MISPLACED if is_misplaced else RepairOutcome.REPAIRED
     if values.get("pangu.repair_limit_disk_space_ratio"):
         return RepairOutcome.NO_ROOM
     if values.get("pangu.repair_limit_no_target_ratio") or values.get("pangu.repair_limit_servers_ratio"):

@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
+from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.compare import storage
 from feitian_sim.experiments.compare.clients import Measurement, StoredRun, measure_clients
 from feitian_sim.experiments.compare.comparison import Comparison, Condition
@@ -15,6 +16,8 @@ from feitian_sim.experiments.place.text import format_servers
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.study import Point, Study, is_condition_axis, points_of
 from feitian_sim.experiments.sweep.sweep import Outcomes
+from feitian_sim.faults.cluster_names import rack_of
+from feitian_sim.scenario import Loaded
 
 
 class _Burst(NamedTuple):
@@ -72,12 +75,33 @@ def _find_distinct_layouts(comparison: Comparison, by_condition: Mapping[str, li
 def add_measurements(comparison: Comparison, study: Study, outcomes: Outcomes, folder: Path) -> Comparison:
     """Return the comparison with what the loads got during the incident, and with more specific labels."""
     by_condition: dict[str, list[StoredRun]] = {}
+    short_of_racks = set()
     for point, record in outcomes.records:
         path = run_folder(study.folder_of(folder, point), record.run)
-        by_condition.setdefault(point.condition, []).append(
-            StoredRun(label=point.label, record=record, folder=path, scenario=study.variants[point].scenario)
-        )
-    return measure_runs(comparison, by_condition.values())
+        run = StoredRun(label=point.label, record=record, folder=path, scenario=study.variants[point].scenario)
+        by_condition.setdefault(point.condition, []).append(run)
+        if record.metrics.get(storage.REBUILT) and _is_short_of_racks(run, study.variants[point]):
+            short_of_racks.add(point.label)
+    return measure_runs(replace(comparison, short_of_racks=frozenset(short_of_racks)), by_condition.values())
+
+
+def _is_short_of_racks(run: StoredRun, variant: Loaded) -> bool:
+    """Whether the policy wants a rack for each piece, and fewer are left. Runs count violations only of a spread rule."""
+    pangu = run.scenario.pangu
+    if pangu is None or storage.MISPLACED in run.record.metrics:
+        return False
+    policy = variant.create_policy("pangu.placement")
+    if policy is None or "rack" not in policy.spreads_over:
+        return False
+    tables = run.read_tables()
+    died_s, returned_s = (
+        dict(zip(tables.column(kind, "server").tolist(), tables.column(kind, "time_s").tolist(), strict=True))
+        for kind in ("pangu.server_dead", "pangu.server_returned")
+    )
+    dead = {server for server, time_s in died_s.items() if time_s > returned_s.get(server, 0.0)}
+    machines = run.scenario.cluster.inventory.named()
+    racks = {rack_of(name) for name, kind in machines if kind.machine.disk_count and name not in dead}
+    return bool(dead) and len(racks) < pangu.scheme.width
 
 
 def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) -> Comparison:
@@ -97,6 +121,8 @@ def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) ->
             measurements = list(clients.measurements)
             if deciding is not None and deciding not in first_sizes and bursts[run.folder]:
                 measurements += _measure_burst(comparison, deciding, bursts[run.folder][deciding])
+            if comparison.conditions and storage.TIME_AT_RISK in values:
+                measurements += _measure_repair_start(run)
             for measurement in measurements:
                 name = measurement.goal.metric
                 values[name] = measurement.value
@@ -107,6 +133,24 @@ def measure_runs(comparison: Comparison, groups: Collection[list[StoredRun]]) ->
     if comparison.conditions:
         labels |= storage.INCIDENT_LABELS
     return replace(comparison, runs=runs, units=units, derived=derived, answered=answered, metric_labels=labels)
+
+
+def _measure_repair_start(run: StoredRun) -> Iterator[Measurement]:
+    """Yield the time from the loss of full redundancy to the start of the first repair: detection and delay."""
+    tables = run.read_tables()
+    starts_s = tables.column("pangu.repair", "started_s")
+    if not len(starts_s):
+        return
+    start_s = starts_s.min()
+    changes_s = tables.column("pangu.at_risk", "since_s")
+    is_earlier = changes_s <= start_s
+    is_at_risk = tables.column("pangu.at_risk", "groups") > 0
+    # An earlier outage may have ended without a repair.
+    restored_s = changes_s[is_earlier & ~is_at_risk].max(initial=0)
+    losses_s = changes_s[is_earlier & is_at_risk & (changes_s >= restored_s)]
+    if len(losses_s):
+        goal = Goal(storage.REPAIR_START, "time until repair starts", None, "duration")
+        yield Measurement(goal, "s", float(start_s - losses_s.min()))
 
 
 def _read_bursts(run: StoredRun) -> dict[int, _Burst]:

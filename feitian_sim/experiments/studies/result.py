@@ -91,8 +91,8 @@ class Context:
     folder: Path
     final: Path
     execution: Execution
-    #: What a search is doing, for the progress display.
-    phase: str = "searching"
+    #: What the study is doing, for the progress display.
+    phase: str = ""
     #: The outcome of each task so far, by its folder.
     outcomes: dict[Path, Any] = field(default_factory=dict)
 

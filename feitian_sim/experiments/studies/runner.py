@@ -224,10 +224,11 @@ class _Runner:
         done, count = len(self._context.outcomes), len(self._variants)
         if self._kind.is_search:
             # A search does not know its length, so the bar only approaches its end.
-            step = Step(1 - 0.97**done, f"{self._context.phase}: {done} done")
+            step = Step(1 - 0.97**done, f"{self._context.phase or 'searching'}: {done} done")
         else:
             left = f", {format_quantity(max(left_s, 1.0), 's')} left" * (done < count)
-            step = Step(done / count, f"{done} of {count} runs{left}")
+            phase = f"{self._context.phase}: " if self._context.phase else ""
+            step = Step(done / count, f"{phase}{done} of {count} runs{left}")
         if self._execution.listener is not None:
             self._execution.listener(step)
 

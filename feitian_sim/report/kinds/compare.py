@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from feitian_sim.experiments.compare import storage
 from feitian_sim.experiments.compare.compare import Compare
 from feitian_sim.experiments.compare.overview import (
     REFUSED,
@@ -118,7 +119,7 @@ def _list_group_rows(document: Part, group: Group) -> list[Row]:
         rows += [*_list_expectation_rows(document, group.labels), *_list_loss_rows(document, group.labels)]
     if outcomes := list_repair_outcomes(document, group):
         rows.append(Row([REPAIRED_ROW, *outcomes]))
-    rows += [row for metric in group.metrics for row in _list_metric_rows(group.labels, metric)]
+    rows += [row for metric in group.metrics for row in _list_metric_rows(document, group.labels, metric)]
     if rows:
         heading, *cells = rows[0].cells
         cells = [
@@ -128,15 +129,30 @@ def _list_group_rows(document: Part, group: Group) -> list[Row]:
     return rows
 
 
-def _list_metric_rows(labels: Sequence[str], metric: Part) -> list[Row]:
+def _is_endless(document: Part, metric: Part, label: str) -> bool:
+    """Whether a value of the repair is a lower bound because full redundancy never returns."""
+    return (
+        metric["name"] in (storage.TIME_AT_RISK, storage.REBUILT, storage.REPAIR_TRAFFIC)
+        and document["unrepaired"].get(label) in storage.ENDLESS_OUTCOMES
+        and bool(metric["variants"].get(label, {}).get("at_least"))
+    )
+
+
+def _list_metric_rows(document: Part, labels: Sequence[str], metric: Part) -> list[Row]:
     """Return the row of a metric, and one of its published or closed-form values if there are any."""
     values = [measured(metric["variants"][label]) if label in metric["variants"] else None for label in labels]
+    endless = [column for column, label in enumerate(labels) if _is_endless(document, metric, label)]
+    is_time = metric["name"] == storage.TIME_AT_RISK
+    for column in endless:
+        values[column] = None if is_time else metric["variants"][labels[column]]["value"]
     if reference := metric.get("reference"):
         values += [reference["values"].get(label) for label in labels]
     if metric["unit"] == "ratio" and metric["better"] != "higher":
         # Further digits near 100 % matter for an availability, but not for a fill or a risk.
         values = [value and type(value)(float(f"{value:.3g}")) for value in values]
     heading, *numbers = format_labelled(metric["label"], values, metric["unit"])
+    if is_time:
+        numbers = ["endless" if column in endless else number for column, number in enumerate(numbers)]
     cells = [f"* {number}" if label in metric["best"] else number for label, number in zip(labels, numbers, strict=False)]
     rows = [Row([heading, *cells], [metric["name"]])]
     if reference:
@@ -198,7 +214,10 @@ def _write_legend(document: Part, groups: Sequence[Group]) -> str:
     sentences = ["One run of each variant." if counts == [1] else f"Means of {' or '.join(map(str, counts))} runs."]
     if any(label in metric["best"] for metric, label in cells):
         sentences.append("* marks a value that is clearly better than all others in its row.")
-    if any(metric["variants"].get(label, {}).get("at_least") for metric, label in cells):
+    bounds = [(metric, label) for metric, label in cells if metric["variants"].get(label, {}).get("at_least")]
+    if any(_is_endless(document, metric, label) for metric, label in bounds):
+        sentences.append("Where full redundancy never returns, amounts are those at the end of the run.")
+    if not all(_is_endless(document, metric, label) for metric, label in bounds):
         sentences.append(sweep.LOWER_BOUND_LEGEND)
     if any(label not in metric["variants"] for metric, label in cells):
         sentences.append("A dash means no value.")

@@ -183,3 +183,34 @@ def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
     assert {row[1] for row in throughput.rows if row[0] == "readers"} == {"1", "20"}
     with pytest.raises(ScenarioError, match="conditions: r4; r5"):
         results.plot("throughput", condition="r6")
+
+
+def _render(comparison: Comparison) -> str:
+    return " ".join(format_screen(describe_comparison(comparison.document({}), [])).split())
+
+
+def test_the_table_shows_losses_and_repairs_that_never_end():
+    values = {
+        TIME: (AtLeast(90), AtLeast(90), AtLeast(90), 20),
+        storage.REBUILT: (AtLeast(0), AtLeast(0), AtLeast(5), 7),
+        storage.DATA_LOST: (0, 0, 3, 0),
+        storage.TOLERATED_RACKS: (0,) * 4,
+        "pangu.chunks_lost": (0, 0, 1, 0),
+        "pangu.misplaced_chunks_count": (0, 0, 0, 1),
+        "pangu.under_replicated_chunks_count": (1, 1, 0, 0),
+        "pangu.repair_limit_no_target_ratio": (1, 1, 0, 0),
+    }
+    text = _render(compare_under_conditions(values))
+    assert "cannot finish with any variant (disk)" in text
+    assert "tolerated rack losses 0 0" in text
+    assert "data lost rule broken" in text
+    assert "data lost, B 3 * 0" in text
+    assert "time at risk, s endless * 20" in text
+    assert "≥" not in text
+    assert "ended first" not in text
+
+
+@pytest.mark.parametrize("joined", [0, 6])
+def test_simulated_growth_replaces_the_estimate(joined: int):
+    values = {storage.SURVEYED_GROWTH: (0.2, 0.4) * 2, storage.JOINED: (0, 0, joined, joined)}
+    assert ("data to move on growth" in _render(compare_under_conditions(values))) == (not joined)

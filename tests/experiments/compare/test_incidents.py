@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 import feitian_sim
+from feitian_sim.cli.study import start
 from feitian_sim.experiments.compare import incident_runs
 from feitian_sim.experiments.compare.compare import Compare, parse_incidents
 from feitian_sim.experiments.compare.incident_scenarios import reload
@@ -184,6 +185,48 @@ def test_python_names_each_refused_variant_if_none_is_left(tmp_path: Path) -> No
 def test_the_table_has_the_risk_of_the_first_fatal_burst_although_growth_has_no_survey(tmp_path: Path) -> None:
     variants = {"spread": {"pangu.placement": "rack-spread"}, "random": {"pangu.placement": "random"}}
     request = _create_request(tmp_path, "disk,growth", pangu={"dataset": {"bytes": "12GB"}}, variants=variants)
-    table = (run_study(request, Execution(tmp_path)).directory / "overview.csv").read_text()
+    steps: list[Any] = []
+    table = (run_study(request, Execution(tmp_path, listener=steps.append)).directory / "overview.csv").read_text()
+    assert steps[0].label.startswith("finding how long")
+    assert steps[-1].label == "8 of 8 runs"
     # Of the 20 triples of servers, 8 have one in each rack.
     assert "risk of loss if 3 servers fail,ratio,0.4,1," in table
+
+
+def test_a_mistake_in_a_condition_is_reported_at_its_line(tmp_path: Path) -> None:
+    _create_request(tmp_path)
+    path = tmp_path / "wrong.yaml"
+    faults = [f"    - {{kind: machine-loss, at: 1s, target: {{rack: {rack}}}}}" for rack in ("r1", "r4")]
+    path.write_text("\n".join(["extends: tiny.yaml", "conditions:", "  two:", "    faults:", *faults]))
+    with pytest.raises(ScenarioError, match=r"wrong.yaml:6:\d+: condition 'two': there is no rack 'r4'"):
+        load(path, ["condition=two"])
+
+
+def test_only_what_the_user_has_set_is_blamed_on_set(tmp_path: Path) -> None:
+    study = _prepare(tmp_path, "disk,rack", pangu={"dataset": {"bytes": "1GB"}})
+    (warning,) = (warning for warning in study.diagnostics if warning.subject == "pangu.survey")
+    assert "--set" not in str(warning)
+    given = {"overrides": (), "varied": ("pangu.replicaz=2,3",), "data": None, "seed": None, "dry_run": True}
+    with pytest.raises(ScenarioError, match=r"^--vary pangu\.replicaz: "):
+        start(Compare(), study.base.path, given)
+
+
+def test_added_machines_without_a_rebalancer_get_a_warning(tmp_path: Path) -> None:
+    study = _prepare(
+        tmp_path,
+        pangu={"dataset": {"bytes": "1GB"}},
+        operations=[{"kind": "machine-add", "at": "1s", "target": {"machine": "r2/m1"}}],
+        sweep={"pangu.placement": ["hdfs", "crush"]},
+    )
+    (warning,) = incident_runs.warn_of_incidents(study, {})
+    assert warning.message.startswith("with hdfs, no rebalancer")
+
+
+@pytest.mark.slow
+def test_a_repair_onto_two_racks_starts_after_detection_and_breaks_only_a_rule_of_three(tmp_path: Path) -> None:
+    pangu = {"dataset": {"bytes": "3GB"}}
+    request = _create_request(tmp_path, "rack", pangu=pangu, sweep={"pangu.placement": ["hdfs", "crush"]})
+    document = run_study(request, Execution(tmp_path)).document
+    assert document["unrepaired"] == {"crush, rack": "rule broken"}
+    values = {metric["name"]: metric["variants"].get("hdfs, rack", {}).get("value") for metric in document["metrics"]}
+    assert values["incident.repair_start_s"] == pytest.approx(values["pangu.detection_s.max"], abs=5)
