@@ -255,6 +255,8 @@ class BatchedCell:
         if not len(groups := self._deleted):
             return
         unknown = np.concatenate([self._latent.groups, *(part for parts in self.unreported.values() for part in parts)])
+        # Written rows follow those of the dataset, which are most of the damage and would all be sorted.
+        unknown = unknown[unknown >= groups.min()]
         is_kept = (self.table.arrays.states[groups] & PLACE_BITS >= PLANNED) | np.isin(groups, unknown)
         chunks, missing = table_loops.delete(self.table.arrays, groups[~is_kept])
         self.scheduler.on_change(groups[~is_kept])
