@@ -19,7 +19,13 @@ from feitian_sim.experiments.answer.goals import goal_of, value_names
 from feitian_sim.experiments.compare.clients import StoredRun
 from feitian_sim.experiments.compare.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.compare.comparison_answer import needs_more_runs
-from feitian_sim.experiments.compare.incident_runs import Probe, probe_incidents, run_to_end, warn_of_incidents
+from feitian_sim.experiments.compare.incident_runs import (
+    Probe,
+    probe_incidents,
+    run_to_end,
+    warn_of_incidents,
+    warn_of_shared_rule,
+)
 from feitian_sim.experiments.compare.incident_scenarios import prepare_incidents
 from feitian_sim.experiments.compare.overview import OVERVIEW_FILE, write_overview
 from feitian_sim.experiments.compare.paired import relative_half_width, runs_needed
@@ -128,7 +134,12 @@ class Compare(Sweep):
             write_overview(document, context.folder)
             summaries.write_json(context.folder / self.document_file, document)
             comparison.write_csv(context.folder / "comparison.csv")
-        diagnostics = (*result.diagnostics, *warn_of_incidents(study, probes), *comparison.answer.diagnostics)
+        diagnostics = (
+            *result.diagnostics,
+            *warn_of_incidents(study, probes),
+            *warn_of_shared_rule(study),
+            *comparison.answer.diagnostics,
+        )
         if self.precision and needed > study.run_count:
             reached = max(relative_half_width(sample) for sample in samples)
             message = (

@@ -147,6 +147,20 @@ def _with_windows(study: Study, windows_s: Mapping[Point, float]) -> Study:
     return replace(study, variants={**study.variants, **changed})
 
 
+def warn_of_shared_rule(study: Study) -> Iterator[Diagnostic]:
+    """Yield a warning if the compared placements obey one stated spread rule, which hides how their own rules differ."""
+    variants = study.variants.values()
+    rules = [variant.scenario.pangu.spread if variant.scenario.pangu else None for variant in variants]
+    if any(rule is None or rule != rules[0] for rule in rules):
+        return
+    if len({type(variant.create_policy("pangu.placement")) for variant in variants}) > 1:
+        message = (
+            "pangu.spread replaces each placement's own rule for racks, so some may give equal results: "
+            "to compare their own rules, add --set pangu.spread=null"
+        )
+        yield create_warning("shared-spread-rule", message)
+
+
 def warn_of_incidents(study: Study, probes: Mapping[Point, Probe]) -> Iterator[Diagnostic]:
     """Yield why variants were refused, which ones leave added machines empty, and which incidents never end."""
     unbalanced = dict.fromkeys(

@@ -60,8 +60,9 @@ def format_screen(report: Report, *, width: int = WIDTH, everything: bool = Fals
     for selection in _list_selections(report):
         lines = _format_selection(report, selection, width)
         if used_lines + len(lines) + _FOOTER_LINES + len(report.links) <= MAX_LINES:
-            break
-    return "\n".join(lines)
+            return "\n".join(lines)
+    # The answer alone exceeds the screen, so hiding warnings gains nothing.
+    return "\n".join(_format_selection(report, replace(selection, max_diagnostics=_MAX_DIAGNOSTICS), width))
 
 
 def format_footer(report: Report, directory: str, page: str | None) -> str:

@@ -230,3 +230,16 @@ def test_a_repair_onto_two_racks_starts_after_detection_and_breaks_only_a_rule_o
     assert document["unrepaired"] == {"crush, rack": "rule broken"}
     values = {metric["name"]: metric["variants"].get("hdfs, rack", {}).get("value") for metric in document["metrics"]}
     assert values["incident.repair_start_s"] == pytest.approx(values["pangu.detection_s.max"], abs=5)
+
+
+@pytest.mark.parametrize(
+    ("spread", "sweep", "warning_count"),
+    [
+        ({"rack": 1}, {"pangu.placement": ["pangu", "hdfs"]}, 1),
+        ({"rack": 1}, {"pangu.replicas": [2, 3]}, 0),
+        (None, {"pangu.placement": ["pangu", "hdfs"]}, 0),
+    ],
+)
+def test_a_spread_rule_that_hides_the_compared_policies_is_named(tmp_path: Path, spread, sweep, warning_count) -> None:
+    study = _prepare(tmp_path, pangu={"dataset": {"bytes": "6GB"}, "spread": spread}, sweep=sweep)
+    assert len(list(incident_runs.warn_of_shared_rule(study))) == warning_count
