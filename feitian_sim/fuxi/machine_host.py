@@ -43,6 +43,7 @@ class MachineHost:
         )
         self.tubo = TuboServer(sim, machine, self.table, self.runtime, parts)
         self._gpu = parts.config.resources.dimensions.gpu
+        machine.free_memory.reserved_bytes = parts.config.resources.reserved_memory
         machine.occupied.append(self._occupied)
         if machine.on_occupied is not None:
             self.table.observers.append(machine.on_occupied)

@@ -15,6 +15,7 @@ from feitian_sim.hardware.clock import MachineClock
 from feitian_sim.hardware.cpu import Cpu
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.hardware.facts import MachineCrashed, MachineRestarted, MachineSwitchedOff, MachineSwitchedOn
+from feitian_sim.hardware.free_memory import FreeMemory
 from feitian_sim.hardware.memory import Memory
 from feitian_sim.hardware.release import ORIGINAL, Release
 from feitian_sim.kernel import Fact, Owner, Simulation, noop
@@ -43,6 +44,7 @@ class Machine:
         "config",
         "cpu",
         "disks",
+        "free_memory",
         "index",
         "initial_bytes",
         "initial_disk_fill",
@@ -108,6 +110,7 @@ class Machine:
         self.powered = True
         self.cpu = Cpu(sim, kind.machine.cores)
         self.memory = Memory(self)
+        self.free_memory = FreeMemory(self)
         self.disks: tuple[Disk, ...] = ()
         #: To be called after one of its disks has failed or was replaced; None unless a process watches them.
         self.on_disks: Callable[[], object] | None = None

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from functools import cache, partial
 
 import numpy as np
 import numpy.typing as npt
@@ -45,11 +46,17 @@ class SteadyCaches:
         self._read_shares = read_rates / (sum_in_order(read_rates) or 1.0)
         #: By file: the reads of one of its stored bytes, for each byte of time.
         self.densities: FloatArray = read_rates / total_rate / stored_bytes
+        self._capacity_bytes = capacity_bytes
+        self._solve_horizon = cache(partial(_solve_horizon, self.densities, stored_bytes, write_rate / total_rate))
         #: How long unused data stays cached; infinite if all data that is used fits.
-        self.horizon_bytes = _solve_horizon(self.densities, stored_bytes, write_rate / total_rate, capacity_bytes)
+        self.horizon_bytes = self._solve_horizon(capacity_bytes)
         #: The time that passes with each byte of a written file, and with each that clients read or write.
         self.per_written_byte = total_rate * copies / write_rate if write_rate else math.inf
         self.per_client_byte = total_rate / (sum_in_order(read_rates) + write_rate / copies or 1.0)
+
+    def compute_horizon_bytes(self, size_ratio: float) -> float:
+        """Return the horizon of a cache that has shrunk to ``size_ratio`` of its size, rounded to a thousandth."""
+        return self._solve_horizon(self._capacity_bytes * round(1000 * size_ratio) // 1000)
 
     def draw_ages_bytes(self, files: npt.NDArray[np.int64], uniforms: FloatArray) -> FloatArray:
         """Return the time since the last use of a byte of each of these files of the dataset, which is exponential."""

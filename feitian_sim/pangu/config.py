@@ -733,7 +733,8 @@ class PanguConfig(StrictModel):
     page_cache: Annotated[Size | None, Acts.CAPACITY] = Field(
         default=None,
         description="Memory in which each chunk server keeps recently read and written data, in size units; scale it "
-        "down with the dataset; default none, and 0B also turns off the advice to set it. Source: state yours.",
+        "down with the dataset. It shrinks while workers and their cached output need the memory; "
+        "default none, and 0B also turns off the advice to set it. Source: state yours.",
         examples=["32GiB"],
     )
     scrub: ScrubConfig | None = Field(default=None, description="Background checks; default none.")

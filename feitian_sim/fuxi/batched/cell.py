@@ -138,6 +138,7 @@ class BatchedFuxi:
         for machine in hardware:
             moves = self._scheduler.machine_up(machine.index, self._capacities[machine.index])
             assert not moves, "no job has been submitted yet"
+            machine.free_memory.reserved_bytes = config.resources.reserved_memory
             machine.occupied.append(partial(self._occupied, machine.index))
         if leader.account is not None:
             master = Daemon(leader, f"{MASTER_ROLE}@{leader.name}", MASTER_ROLE, noop)
@@ -351,6 +352,8 @@ class BatchedFuxi:
                 self.sim.emit(UnitsRevoked(move.app, -move.count, move.reason))
                 self._expand(job).core.taken_back(move.unit - 1, move.machine, -move.count, self.sim.now)
             jobs[job] = None
+            if self.storage is not None:
+                self._hardware[move.machine].free_memory.reclaim()
             if move.machine in self._sampled:
                 self._sampled[move.machine]()
         for job in jobs:

@@ -2,7 +2,8 @@
 
 The shuffle is sampled. A consumer fetches about one leg per 32 MiB, from producers that are dealt from a shuffled deck.
 Each leg stands for several producers: it carries their bytes, pays their seeks, and finds their outputs lost. So the cost
-follows the bytes rather than producers times consumers, and real disks carry the load.
+follows the bytes rather than producers times consumers, and real disks carry the load. Cached bytes cross only the
+network (:mod:`..job.output_cache`).
 """
 
 from __future__ import annotations
@@ -20,9 +21,10 @@ from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
 from feitian_sim.fuxi.job.plan import TaskPlan
-from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles
+from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles, estimate_misses
 from feitian_sim.fuxi.job.split import Split, first_bytes
 from feitian_sim.hardware import DataCenter, Machine
+from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.hardware.flows.streams import Leg, Legs, Stream, pause
 
 if TYPE_CHECKING:
@@ -51,7 +53,7 @@ class JobStorage:
         self.datacenter = datacenter
         self.files = pangu.files
         self.streams = pangu.jobs.streams
-        self.outputs = LocalOutputs(datacenter)
+        self.outputs = LocalOutputs(datacenter, config)
         self.shuffles = Shuffles(datacenter, self.outputs, config)
         #: By machine: whether it has ever been silent or lost a disk. The outputs of the others need no check.
         self.is_suspect = np.zeros(len(datacenter.machines), dtype=np.bool_)
@@ -185,8 +187,6 @@ class InstanceData:
         """Fetch the next of ``shares`` until none is left. Each is a leg, as positions in the offer."""
         storage = self._storage
         network = storage.datacenter.network
-        sort = self._work.task.sort
-        part_bytes = offer.mean_bytes if sort is None else max(1, (sort.part_bytes or offer.mean_bytes) // sort.moves)
         for share in shares:
             machines = offer.machines[share]
             for source in machines[storage.is_suspect[machines]].tolist():
@@ -206,9 +206,25 @@ class InstanceData:
             source = offer.machines.item(position)
             disk = storage.outputs.disk_of(offer.app, source, offer.task, offer.instances.item(position))
             route = network.topology.route(source, self._machine.index, position)
-            if disk is None or not (yield Leg(disk.read_links + route, size_bytes, min(size_bytes, part_bytes))):
-                lost[source] = disk is not None
+            if disk is None:
+                lost[source] = False
+                continue
+            for leg in self._plan_legs(offer, disk, route, size_bytes):
+                if not (yield leg):
+                    lost[source] = True
+                    break
         return ""
+
+    def _plan_legs(self, offer: Offer, disk: Disk, route: tuple[int, ...], size_bytes: int) -> Iterator[Leg]:
+        """Yield the legs that fetch ``size_bytes`` over ``route``: from the page cache, then from ``disk``."""
+        parts = self._work.task.describe_parts(self._work.piece[1])
+        misses = estimate_misses(self._storage.outputs, offer, disk.machine.index, parts)
+        disk_bytes = round(size_bytes * misses.bytes_ratio)
+        if route and disk_bytes < size_bytes:
+            yield Leg(route, size_bytes - disk_bytes, size_bytes)
+        if disk_bytes:
+            part_bytes = min(size_bytes, parts.contiguous_bytes(offer) // parts.moves) if parts.moves else size_bytes
+            yield Leg(disk.read_links + route, disk_bytes, max(1, round(part_bytes / misses.reads_ratio)))
 
     def _end_round(self, edge: int, reply: OutputList, lost: dict[int, bool], done: Done) -> None:
         if reply.is_all and not lost:

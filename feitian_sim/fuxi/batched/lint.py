@@ -32,7 +32,10 @@ IGNORED_KEYS = (
     "jobs.decision_cost jobs.batch jobs.adopt_timeout jobs.shuffle.bundle_above jobs.shuffle.window"
 )
 #: The keys that it reads only beside Pangu.
-DATA_KEYS = "schedule.machine_wait schedule.rack_wait jobs.shuffle.fetches jobs.shuffle.retry jobs.shuffle.attempts"
+DATA_KEYS = (
+    "schedule.machine_wait schedule.rack_wait jobs.shuffle.fetches jobs.shuffle.retry jobs.shuffle.attempts "
+    "jobs.shuffle.page_cache jobs.shuffle.read_ahead"
+)
 #: CPU seconds of the explicit model for a job and for an instance, measured on SWF and Alibaba traces.
 _PER_JOB_S = 10e-3
 _PER_INSTANCE_S = 0.3e-3

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, Ratio, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
 from feitian_sim.kernel.setting_marks import Acts, Basis
 
@@ -83,6 +83,17 @@ class ShuffleConfig(StrictModel):
         ge=1,
         description="Output that fails this many pulls counts as lost, and is made again (count); default 10. "
         "Source: Hadoop, mapreduce.reduce.shuffle.maxfetchfailures.",
+    )
+    page_cache: bool = Field(
+        default=True,
+        description="Whether output stays in the memory that workers and resources.reserved_memory leave free, and is "
+        "read from there; default true. If false, every part is read from disk, without read-ahead. Source: Linux; "
+        "Hadoop and Spark use buffered I/O.",
+    )
+    read_ahead: Size = Field(
+        default=written("128KiB"),
+        description="Bytes of an uncached output that a disk reads at a time, so that smaller parts share a seek while "
+        "free memory can keep them, in size units; default 128KiB. Source: Linux, read_ahead_kb.",
     )
     bundle_above: Annotated[int, OneOf(1, 8)] = Field(
         default=20_000,

@@ -11,8 +11,8 @@ A hard disk loses time on data in small pieces, since it must seek to each of th
 * In a shuffle every consumer reads its part of every output. Twice as many producers and consumers make four times as
   many parts, each a quarter as long (Zhang et al., "Riffle", EuroSys 2018, sec. 2.2).
 
-The page cache is not modelled: data read soon after it was written comes from the disk. So a sort with little data per
-machine takes longer here than in reality.
+Runs bypass the page cache, which holds only the outputs for the shuffle (:mod:`.output_cache`). So a sort that spills on
+a machine with much free memory takes longer here than in reality.
 """
 
 from __future__ import annotations

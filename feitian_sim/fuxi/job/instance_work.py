@@ -62,6 +62,14 @@ class TaskInput:
     output_path: str = ""
     #: None: instances do not sort what they read.
     sort: ExternalSort | None = None
+    #: The share of the instances that can run at the same time.
+    wave_ratio: float = 1.0
+
+    def describe_parts(self, instance: int) -> Parts:
+        """Return how an instance reads upstream outputs. A part on disk costs one seek, or more if the task sorts."""
+        if self.sort is None:
+            return Parts(instance, size_bytes=0, moves=1, wave_ratio=self.wave_ratio)
+        return Parts(instance, size_bytes=self.sort.part_bytes, moves=self.sort.moves, wave_ratio=self.wave_ratio)
 
 
 @record
@@ -237,16 +245,15 @@ class _Run:
         return [None if content is None else content.part(read.pattern, read.number, read.parts) for content in found]
 
     def _pull_offer(self, offer: Offer, pulled: Callable[[tuple[int, ...]], object]) -> None:
-        """Fetch this instance's part of each upstream output; each costs one disk seek, or more if the task sorts."""
+        """Fetch this instance's part of each upstream output."""
         task, instance = self._work.task, self._work.piece[1]
-        parts = Parts(instance, 0, 1) if task.sort is None else Parts(instance, task.sort.part_bytes, task.sort.moves)
         task.shuffles.pull(
             self._context.machine,
             self._context.owner,
             offer,
             consumers=task.instances,
             done=pulled,
-            parts=parts,
+            parts=task.describe_parts(instance),
             on_silent=self._count_timeout,
         )
 

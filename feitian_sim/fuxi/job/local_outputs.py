@@ -1,14 +1,17 @@
 """The outputs that instances leave on their machines' own disks for later tasks (OSDI 2004, sec. 3.1).
 
 They take up disk space, which is freed when the job ends. A machine that goes down loses all of them, because the
-directory is emptied at the next start. A disk that fails loses the outputs on it.
+directory is emptied at the next start. A disk that fails loses the outputs on it. They are also cached in free memory
+(:mod:`.output_cache`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
+from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.job.data_program import Content
+from feitian_sim.fuxi.job.output_cache import OutputCache
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import Deposit, Disk, DiskRejected
 
@@ -21,7 +24,8 @@ _Output = tuple[Deposit, int, Content | None]
 class LocalOutputs:
     """Tracks the intermediate task outputs stored on the local disks of all machines in the cell."""
 
-    def __init__(self, datacenter: DataCenter) -> None:
+    def __init__(self, datacenter: DataCenter, config: ShuffleConfig) -> None:
+        self.cache = OutputCache(datacenter, config)
         self._machines = datacenter.machines
         # By machine and application: disk and bytes of each instance's output.
         self._held: dict[int, dict[str, dict[_Of, _Output]]] = {}
@@ -48,12 +52,13 @@ class LocalOutputs:
         """Store an instance's output on a disk. Returns False if the disk does not accept it."""
         machine = disk.machine.index
         held = self._held.setdefault(machine, {}).setdefault(app, {})
-        self._release(held.pop((task, instance), None))
+        self._release(app, task, held.pop((task, instance), None))
         try:
             disk.allocate(size_bytes)
         except DiskRejected:
             return False
         held[task, instance] = disk.deposit(), size_bytes, content
+        self.cache.add(app, task, machine, size_bytes)
         self._apps.setdefault(app, {})[machine] = None
         return True
 
@@ -82,17 +87,20 @@ class LocalOutputs:
     def end(self, app: str) -> None:
         """Delete the outputs of an application that has ended."""
         for machine in self._apps.pop(app, ()):
-            for there in self._held.get(machine, {}).pop(app, {}).values():
-                self._release(there)
+            for (task, _), there in self._held.get(machine, {}).pop(app, {}).items():
+                self._release(app, task, there)
 
     def _changed(self, _machine: Machine | None) -> None:
         for machine in [machine for machine in self._held if not self._machines[machine].up]:
             self._affected[machine] = None
-            for held in self._held.pop(machine).values():
-                for there in held.values():
-                    self._release(there)
+            for app, held in self._held.pop(machine).items():
+                for (task, _), there in held.items():
+                    self._release(app, task, there)
 
-    @staticmethod
-    def _release(there: _Output | None) -> None:
-        if there is not None and there[0].is_kept:
-            there[0].disk.release(there[1])
+    def _release(self, app: str, task: int, there: _Output | None) -> None:
+        if there is None:
+            return
+        deposit, size_bytes, _ = there
+        self.cache.remove(app, task, deposit.disk.machine.index, size_bytes)
+        if deposit.is_kept:
+            deposit.disk.release(size_bytes)

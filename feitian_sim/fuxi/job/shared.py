@@ -17,7 +17,7 @@ class JobCell:
         self.config = config
         #: Whether JobMasters report their remaining work to the scheduler.
         self.reports_progress = False
-        self.outputs = LocalOutputs(datacenter)
+        self.outputs = LocalOutputs(datacenter, config.shuffle)
         self.shuffles = Shuffles(datacenter, self.outputs, config.shuffle)
         #: The content of files in Pangu, by path, for jobs that run on data. Access it only after reading the file.
         self.files: dict[str, Content] = {}

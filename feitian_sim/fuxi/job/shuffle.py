@@ -9,7 +9,8 @@ All bundles share these links. A machine counts from its first bundle until no b
 consumer also waits until its own NIC, and the NIC and the fullest disk of each source, have had time for their bytes.
 These times follow the present speed of each NIC and of each machine's slowest disk, so a slow machine delays the shuffle.
 
-Each consumer reads its part of every output separately, so the producer's disk seeks for each part (:class:`Parts`).
+Cached bytes cross only the network (:mod:`.output_cache`). Each consumer reads its part of every output separately, so
+the producer's disk seeks for each part that is neither cached nor read ahead (:class:`Parts`).
 Seeks are costed at queue depth 1. Seeks between the streams of large parts follow the mean number of transfers per disk.
 Fetches also meet at some disks and leave others idle, so a consumer waits for the queues there (:mod:`.disk_queues`).
 
@@ -27,7 +28,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 import numpy.typing as npt
@@ -35,6 +36,7 @@ import numpy.typing as npt
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.job.disk_queues import DiskQueues, Readers
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
+from feitian_sim.fuxi.job.output_cache import Misses
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import HEAD_LINK, READ_LINK, Disk
 from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
@@ -44,8 +46,6 @@ from feitian_sim.kernel.portable_math import FloatArray, plain_sum
 from feitian_sim.kernel.units import bytes_per_s
 
 Ints = npt.NDArray[np.int64]
-#: Disks and the bytes to read from each.
-Reads = list[tuple[Disk, int]]
 #: Callback that receives the machines whose outputs could not be fetched.
 Done = Callable[[tuple[int, ...]], object]
 #: Callback that receives a machine that has not answered.
@@ -120,14 +120,36 @@ class Parts:
     size_bytes: int
     #: Disk seeks per part.
     moves: int
+    #: The share of the consumers that run at the same time.
+    wave_ratio: float = 1.0
 
     def contiguous_bytes(self, offer: Offer) -> int:
         """Return the size of a part of the outputs in ``offer``."""
         return self.size_bytes or offer.mean_bytes
 
-    def moves_for(self, offer: Offer, size_bytes: int) -> int:
-        """Return the number of disk seeks needed to read ``size_bytes`` of the outputs in ``offer``."""
-        return self.moves * -(-size_bytes // self.contiguous_bytes(offer))
+    def count(self, offer: Offer, size_bytes: int) -> int:
+        """Return the number of parts in ``size_bytes`` of the outputs in ``offer``."""
+        return -(-size_bytes // self.contiguous_bytes(offer))
+
+
+def estimate_misses(outputs: LocalOutputs, offer: Offer, machine: int, parts: Parts | None) -> Misses:
+    """Return what a fetch of the offered outputs on ``machine`` needs of its disks."""
+    return outputs.cache.estimate_misses(
+        offer.app,
+        offer.task,
+        machine,
+        part_bytes=parts.contiguous_bytes(offer) if parts else offer.total_bytes,
+        wave_ratio=parts.wave_ratio if parts else 1.0,
+    )
+
+
+class _Read(NamedTuple):
+    """One transfer of a fetch."""
+
+    #: None: from the page cache.
+    disk: Disk | None
+    size_bytes: int
+    moves: int = 0
 
 
 class Shuffles:
@@ -137,7 +159,7 @@ class Shuffles:
         self._datacenter = datacenter
         self.outputs = outputs
         self.config = config
-        self._bundles = Bundles(datacenter, config)
+        self._bundles = Bundles(datacenter, outputs, config)
         #: Transfers and bundles started.
         self.transfers = 0
 
@@ -267,27 +289,43 @@ class _Pull:
             round_trip_ns = 2 * network.message_latency_ns(self._machine, source, _REQUEST_BYTES)
             self._owner.call_later(round_trip_ns, self._ended, source.index)
 
-    def _plan_reads(self, index: int, size_bytes: int) -> Reads:
+    def _plan_reads(self, index: int, size_bytes: int) -> list[_Read]:
         """Return the reads that fetch the ``size_bytes`` of machine ``index``; none if its outputs are gone."""
         offer, outputs = self._offer, self._shuffles.outputs
         by_disk: Counter[Disk] = Counter()
         for instance, part_bytes in zip(offer.of(index), offer.sizes[offer.machines == index].tolist(), strict=True):
             if part_bytes and (disk := outputs.disk_of(offer.app, index, offer.task, instance)) is not None:
                 by_disk[disk] += part_bytes
-        reads: Reads = list(by_disk.items())
-        if not reads:
-            return reads
-        if size_bytes <= len(reads) * self._datacenter.network.disk_piece_bytes:
+        shares = list(by_disk.items())
+        if not shares:
+            return []
+        misses = estimate_misses(outputs, offer, index, self._parts)
+        if not misses.bytes_ratio:
+            return [_Read(None, size_bytes)]
+        if size_bytes <= len(shares) * self._datacenter.network.disk_piece_bytes:
             # Small parts are not worth a transfer each: one disk stands for all. It is drawn, because consumers that kept
             # to one disk of each machine would never meet, as those that read every disk do.
-            disk, _ = self._datacenter.sim.stream("fuxi.shuffle", self._machine.name).choice(reads)
-            return [(disk, size_bytes)]
-        first = self._parts.consumer % len(reads) if self._parts else 0
-        return reads[first:] + reads[:first]
+            disk, _ = self._datacenter.sim.stream("fuxi.shuffle", self._machine.name).choice(shares)
+            shares = [(disk, size_bytes)]
+        first = self._parts.consumer % len(shares) if self._parts else 0
+        reads = [self._draw_read(disk, share_bytes, misses) for disk, share_bytes in shares[first:] + shares[:first]]
+        cached_bytes = sum(share_bytes for _, share_bytes in shares) - sum(read.size_bytes for read in reads)
+        return [read for read in (_Read(None, cached_bytes), *reads) if read.size_bytes]
 
-    def _fetch(self, source: Machine, reads: Reads) -> None:
-        """Transfer from the disks of a machine, one after the other."""
-        (disk, size_bytes), *rest = reads
+    def _draw_read(self, disk: Disk, size_bytes: int, misses: Misses) -> _Read:
+        """Return the read of what is not in memory of ``size_bytes`` on a disk; it may be empty."""
+        parts = self._parts
+        if parts is None:
+            return _Read(disk, round(size_bytes * misses.bytes_ratio))
+        mean_reads = parts.count(self._offer, size_bytes) * misses.bytes_ratio * misses.reads_ratio
+        # Rounding up would charge every fetch a seek on every disk, however little is missing.
+        reads = int(mean_reads + self._datacenter.sim.stream("fuxi.shuffle.cache", self._machine.name).uniform())
+        disk_bytes = round(size_bytes * misses.bytes_ratio * reads / mean_reads)
+        return _Read(disk, min(size_bytes, disk_bytes), reads * parts.moves)
+
+    def _fetch(self, source: Machine, reads: list[_Read]) -> None:
+        """Transfer from the page cache and the disks of a machine, one after the other."""
+        (disk, size_bytes, moves), *rest = reads
 
         def fail(*_: object) -> None:
             self._failed(source.index)
@@ -297,17 +335,17 @@ class _Pull:
                 source,
                 self._machine,
                 size_bytes,
-                disks_read=disk.read_links,
+                disks_read=() if disk is None else disk.read_links,
                 contiguous_bytes=min(size_bytes, self._parts.contiguous_bytes(self._offer)) if self._parts else 1,
                 owner=self._owner,
                 on_done=lambda _: self._fetch(source, rest) if rest else self._ended(source.index),
                 on_fail=fail,
             )
 
-        if self._parts is None:
+        if disk is None:
             transfer()
         else:
-            disk.position(self._parts.moves_for(self._offer, size_bytes) - 1, self._owner, transfer, fail)
+            disk.position(moves - 1, self._owner, transfer, fail)
 
     def _failed(self, index: int) -> None:
         """Handle a stalled transfer."""
@@ -323,12 +361,23 @@ class _Pull:
         self._next()
 
 
+@dataclass(slots=True)
+class _DiskWork:
+    """What one consumer of an offer needs of the disks."""
+
+    #: Bytes, by machine.
+    machine_bytes: Ints
+    #: Bytes and seeks, by rack.
+    rack_bytes: Counter[int]
+    rack_moves: defaultdict[int, float]
+
+
 class _Batch:
     """The shuffle consumers in one rack whose fetches are merged into shared rack-to-rack flows."""
 
     __slots__ = (
-        "callbacks", "due_ns", "flows", "left", "local_bytes", "machines", "moves", "offers", "readers", "streams",
-        "total_bytes", "work_ns",
+        "callbacks", "disk_bytes", "disk_work", "due_ns", "flows", "left", "local_bytes", "local_disk_bytes", "machines",
+        "moves", "offers", "readers", "streams", "total_bytes", "work_ns",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -337,8 +386,12 @@ class _Batch:
         self.total_bytes: dict[int, int] = {}
         #: Those of them that are on the consumers' own machines, by machine.
         self.local_bytes: Counter[int] = Counter()
+        #: The bytes that are not cached: by rack, and on the consumers' own machines.
+        self.disk_bytes: Counter[int] = Counter()
+        self.local_disk_bytes = 0
+        self.disk_work: dict[Offer, _DiskWork] = {}
         #: Seeks on each rack's disks.
-        self.moves: dict[int, int] = {}
+        self.moves: dict[int, float] = {}
         #: By consumers' machine: the bytes from other machines.
         self.machines: Counter[int] = Counter()
         #: When the single disks and NICs can have served it, in the shape of ``Bundles._rates``; 0 where it needs none.
@@ -357,7 +410,8 @@ class _Batch:
 class Bundles:
     """Merges the fetches of many consumers into one network flow (a bundle) per pair of racks."""
 
-    def __init__(self, datacenter: DataCenter, config: ShuffleConfig) -> None:
+    def __init__(self, datacenter: DataCenter, outputs: LocalOutputs, config: ShuffleConfig) -> None:
+        self._local_outputs = outputs
         self._datacenter = datacenter
         self._config = config
         # Data that has left a process is carried by the network; a consumer that dies meanwhile is not notified.
@@ -402,8 +456,15 @@ class Bundles:
             self._owner.call_later(0, self._close_window, machine.rack, self._datacenter.sim.now)
         batch.callbacks.append((machine.index, owner, done))
         batch.offers[offer] += 1
+        if offer not in batch.disk_work:
+            batch.disk_work[offer] = self._estimate_disk_work(offer, parts)
+        work = batch.disk_work[offer]
+        batch.disk_bytes.update(work.rack_bytes)
+        batch.local_disk_bytes += work.machine_bytes.item(machine.index)
+        for rack, moves in work.rack_moves.items():
+            batch.moves[rack] = batch.moves.get(rack, 0) + moves
         fetches = min(self._config.fetches, len(offer.by_machine()))
-        streams = fetches * weigh_stream(parts.contiguous_bytes(offer)) if parts is not None else 0.0
+        streams = fetches * weigh_stream(parts.contiguous_bytes(offer)) if parts is not None and work.rack_bytes else 0.0
         batch.streams += streams
         self._streams += streams
         if offer.meets_others:
@@ -418,8 +479,19 @@ class Bundles:
             if index == machine.index:
                 batch.local_bytes[index] += size_bytes
                 batch.machines[index] -= size_bytes
-            if parts is not None:
-                batch.moves[rack] = batch.moves.get(rack, 0) + parts.moves_for(offer, size_bytes)
+
+    def _estimate_disk_work(self, offer: Offer, parts: Parts | None) -> _DiskWork:
+        work = _DiskWork(machine_bytes=np.zeros_like(self._racks), rack_bytes=Counter(), rack_moves=defaultdict(float))
+        for machine, size_bytes in offer.by_machine():
+            misses = estimate_misses(self._local_outputs, offer, machine, parts)
+            if disk_bytes := round(size_bytes * misses.bytes_ratio):
+                rack = self._racks.item(machine)
+                work.machine_bytes[machine] = disk_bytes
+                work.rack_bytes[rack] += disk_bytes
+                if parts is not None:
+                    reads = parts.count(offer, size_bytes) * misses.bytes_ratio * misses.reads_ratio
+                    work.rack_moves[rack] += reads * parts.moves
+        return work
 
     def _close_window(self, rack: int, opened_ns: int) -> None:
         """Start a rack's batch if its window has ended. Each consumer that joins adds work, and so extends the window."""
@@ -438,7 +510,7 @@ class Bundles:
         link_bytes: Counter[int] = Counter()
         for source, size_bytes in batch.total_bytes.items():
             if disk_bps := self._disk_bps[source]:
-                disks_ns += size_bytes * SECOND / bytes_per_s(disk_bps)
+                disks_ns += batch.disk_bytes[source] * SECOND / bytes_per_s(disk_bps)
                 disks_ns += batch.moves.get(source, 0) * self._seek_ns[source]
             for link in network.topology.between_racks(source, rack, source):
                 link_bytes[link] += size_bytes
@@ -449,7 +521,7 @@ class Bundles:
     def _go(self, rack: int) -> None:
         batch = self._gathering.pop(rack)
         outputs = self._resize_links(batch)
-        if not self.started:
+        if self._update_speeds not in self._datacenter.network.on_speed_change:
             self._datacenter.network.on_speed_change.append(self._update_speeds)
         if not self.started or self._has_slow_disks:
             self._update_speeds()
@@ -458,23 +530,40 @@ class Bundles:
         self._reserve_machines(batch, outputs)
         self._unfinished[batch] = None
         batch.offers.clear()
+        batch.disk_work.clear()
         self._batches += 1
-        total = sum(batch.total_bytes.values())
+        # A batch that finds everything cached on its own machines has no flow to end it.
+        batch.left += 1
+        for source in batch.total_bytes:
+            self._start_flows(batch, source, rack)
+        self._ended(batch)
+
+    def _start_flows(self, batch: _Batch, source: int, rack: int) -> None:
+        """Start the bundles and the seeks by which a batch in ``rack`` fetches from the rack ``source``."""
+        total_bytes = sum(batch.total_bytes.values())
         nics_bps = sum(self._datacenter.machines[machine].config.nic for machine in batch.machines)
         transfers = len(batch.callbacks) * self._config.fetches
-        for source, size_bytes in batch.total_bytes.items():
-            local_bytes = batch.local_bytes.total() if source == rack else 0
-            for target, part_bytes in ((rack, size_bytes - local_bytes), (None, local_bytes)):
-                if part_bytes:
-                    # Weights in proportion to the bytes, so that flows that share a bottleneck end together.
-                    weight = transfers * part_bytes / total
-                    # Each transfer reads one disk at a time.
-                    cap_bps = weight * (self._disk_bps[source] or nics_bps)
-                    if target is not None:
-                        cap_bps = min(cap_bps, nics_bps * part_bytes / batch.machines.total())
-                    batch.left += 1
-                    self._send(batch, source, target, part_bytes, weight, int(cap_bps))
-            self._position(batch, source, transfers * size_bytes / total)
+        remote_bytes = batch.total_bytes[source] - (batch.local_bytes.total() if source == rack else 0)
+        local_disk_bytes = batch.local_disk_bytes if source == rack else 0
+        remote_disk_bytes = batch.disk_bytes[source] - local_disk_bytes
+        for target, size_bytes, is_cached in (
+            (rack, remote_disk_bytes, False),
+            (None, local_disk_bytes, False),
+            (rack, remote_bytes - remote_disk_bytes, True),
+        ):
+            if not size_bytes:
+                continue
+            caps_bps = []
+            if not is_cached:
+                # Each transfer reads one disk at a time.
+                caps_bps.append(transfers * size_bytes / batch.disk_bytes.total() * (self._disk_bps[source] or nics_bps))
+            if target is not None:
+                caps_bps.append(nics_bps * size_bytes / batch.machines.total())
+            # Weights in proportion to the bytes, so that flows that share a bottleneck end together.
+            weight = transfers * size_bytes / total_bytes
+            batch.left += 1
+            self._send(batch, source, target, size_bytes, weight=weight, cap_bps=int(min(caps_bps)), is_cached=is_cached)
+        self._position(batch, source, transfers * batch.disk_bytes[source] / total_bytes)
 
     def _resize_links(self, batch: _Batch) -> Ints:
         """Add a batch's machines and disks to the aggregate links; return how many outputs each machine serves."""
@@ -508,7 +597,7 @@ class Bundles:
             read_bytes = np.zeros_like(self._racks)
             for offer, consumers in batch.offers.items():
                 if (offer.app, offer.task) == task and offer.meets_others:
-                    np.add.at(read_bytes, offer.machines, offer.sizes * consumers)
+                    read_bytes += batch.disk_work[offer].machine_bytes * consumers
             machines_ns = (read_bytes * byte_ns).astype(np.int64)
             if not machines_ns.any():
                 readers.left_share = 0.0
@@ -528,14 +617,14 @@ class Bundles:
         """Return the disk time per byte of a batch on each machine, with the seeks that the batch has so far."""
         seeks_ns = np.zeros(len(self._seek_ns))
         for rack, moves in batch.moves.items():
-            seeks_ns[rack] = self._seek_ns[rack] * moves / batch.total_bytes[rack]
+            seeks_ns[rack] = self._seek_ns[rack] * moves / batch.disk_bytes[rack]
         return np.asarray(SECOND / self._rates[0] + seeks_ns[self._racks])
 
     def _add_stream_seeks(self, batch: _Batch) -> None:
         streams = self._streams / max(1, int(self._read_disks.sum()))
         for rack in batch.moves:
             if seek_ns := self._stream_seek_ns[rack]:
-                read_ns = 8 * batch.total_bytes[rack] * SECOND / self._disk_bps[rack]
+                read_ns = 8 * batch.disk_bytes[rack] * SECOND / self._disk_bps[rack]
                 batch.moves[rack] += int(read_ns * (compute_stream_slowdown(streams, seek_ns) - 1.0) / seek_ns)
 
     def _update_speeds(self) -> None:
@@ -579,15 +668,16 @@ class Bundles:
 
     def _reserve_machines(self, batch: _Batch, outputs: Ints) -> None:
         """Queue a batch's bytes on the single NICs and disks, and set its ``due_ns``."""
-        read, local, received = (np.zeros_like(self._racks) for _ in range(3))
+        read, uncached, local, received = (np.zeros_like(self._racks) for _ in range(4))
         for offer, consumers in batch.offers.items():
             np.add.at(read, offer.machines, offer.sizes * consumers)
+            uncached += batch.disk_work[offer].machine_bytes * consumers
         for machine, size_bytes in batch.machines.items():
             received[machine], local[machine] = size_bytes, batch.local_bytes[machine]
         fullest_share = -(-outputs // self._disk_counts) / np.maximum(outputs, 1)
         byte_ns = SECOND / self._rates
         byte_ns[0] = self._compute_disk_byte_ns(batch)
-        batch.work_ns = np.stack([read * fullest_share, read - local, received]) * byte_ns
+        batch.work_ns = np.stack([uncached * fullest_share, read - local, received]) * byte_ns
         work_ns = (batch.work_ns * self._slowdowns).astype(np.int64)
         self._free_ns = np.maximum(self._free_ns, self._datacenter.sim.now) + work_ns
         batch.due_ns = self._free_ns * (work_ns > 0)
@@ -605,7 +695,17 @@ class Bundles:
             for disk in machine.disks
         )
 
-    def _send(self, batch: _Batch, source: int, target: int | None, size_bytes: int, weight: float, cap_bps: int) -> None:
+    def _send(
+        self,
+        batch: _Batch,
+        source: int,
+        target: int | None,
+        size_bytes: int,
+        *,
+        weight: float,
+        cap_bps: int,
+        is_cached: bool,
+    ) -> None:
         """Start a bundle between two racks; without a ``target``, its bytes stay on their machines."""
         network = self._datacenter.network
         nics: tuple[int, ...] = ()
@@ -613,14 +713,14 @@ class Bundles:
             way = network.topology.between_racks(source, target, self.started)
             nics = (self._link(source, "cards-up"), *way, self._link(target, "cards-down"))
         self.started += 1
-        has_disks = any(machine.disks for machine in self._datacenter.racks[source].machines)
-        links = (self._link(source, "disks"), *nics) if has_disks else nics
-        if source in batch.moves and has_disks:
+        reads_disks = not is_cached and any(machine.disks for machine in self._datacenter.racks[source].machines)
+        links = (self._link(source, "disks"), *nics) if reads_disks else nics
+        if source in batch.moves and reads_disks:
             links = (self._link(source, "heads"), *links)
 
         def again(_flow: Any, _reason: str) -> None:
             # The flow made no progress for long; there may be another path by now.
-            self._send(batch, source, target, size_bytes, weight, cap_bps)
+            self._send(batch, source, target, size_bytes, weight=weight, cap_bps=cap_bps, is_cached=is_cached)
 
         flow = network.transfer_over(
             links,
@@ -635,7 +735,7 @@ class Bundles:
 
     def _position(self, batch: _Batch, source: int, weight: float) -> None:
         """Simulate the disk seeks that a batch of shuffle consumers causes in rack ``source``."""
-        moves = batch.moves.get(source, 0)
+        moves = round(batch.moves.get(source, 0))
         disks = [disk for machine in self._datacenter.racks[source].machines for disk in machine.disks]
         # Each disk has the same share of the parts. One disk of each model represents all of them.
         one_of = {disk.config: disk for disk in disks}

@@ -53,6 +53,9 @@ class WorkBuilder:
                 self._local_edges(task.number),
                 task.plan.output_path,
                 task.plan.sort,
+                wave_ratio=shuffles.outputs.cache.estimate_wave_ratio(
+                    task.plan.vector, instances=task.table.count, max_workers=task.plan.workers
+                ),
             )
             for task in core.tasks
         ]

@@ -63,6 +63,7 @@ class Launcher:
             kind = "master" if isinstance(process, LocalMaster) else "worker"
             name = f"fuxi.{kind} {process.app.name}/{process.number}@{self._machine.name}"
             self._table.own(process, self._sim.owner(name))
+            self._machine.free_memory.reclaim()
             if self._sim.facts.wants(ProcessStarted):
                 self._emit_started(process)
         if self._machine.launch_fails:

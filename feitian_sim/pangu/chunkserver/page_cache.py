@@ -3,6 +3,7 @@
 A cache belongs to the operating system, so it survives its process, but not a crash of the machine. It only saves disk
 time: contents and checksums come from the replica. A read that is cached in part is a hit with that probability, which
 gives the disk the right number of bytes. Data from before the run is cached as :mod:`..cache_model` predicts.
+A cache shrinks while workers and their outputs need the memory (:mod:`feitian_sim.hardware.free_memory`).
 """
 
 from __future__ import annotations
@@ -26,6 +27,9 @@ class RangeCache:
     """An LRU cache of ``capacity_bytes``. Its cost follows the requests, whatever their sizes."""
 
     def __init__(self, capacity_bytes: int) -> None:
+        self._capacity_bytes = capacity_bytes
+        #: The smallest capacity that it has had.
+        self.min_capacity_bytes = capacity_bytes
         self.free_bytes = capacity_bytes
         # By chunk: its disjoint ranges as (start, end, use), sorted. By use, oldest first: its chunk and the starts of
         # the ranges that no later use has covered.
@@ -40,11 +44,21 @@ class RangeCache:
         self._uses[self._use_count] = chunk, {start}
         insort(self._ranges.setdefault(chunk, []), (start, end, self._use_count))
         self.free_bytes -= end - start
+        self._evict()
+        return cached_bytes
+
+    def resize(self, capacity_bytes: int) -> None:
+        """Change the capacity, and evict what no longer fits."""
+        self.free_bytes += capacity_bytes - self._capacity_bytes
+        self._capacity_bytes = capacity_bytes
+        self.min_capacity_bytes = min(self.min_capacity_bytes, capacity_bytes)
+        self._evict()
+
+    def _evict(self) -> None:
         while self.free_bytes < 0:
             chunk, starts = next(iter(self._uses.values()))
             start, end, _ = self._ranges[chunk][bisect_left(self._ranges[chunk], (min(starts),))]
             self._remove(chunk, start, min(end, start - self.free_bytes))
-        return cached_bytes
 
     def _remove(self, chunk: int, start: int, end: int) -> int:
         ranges, removed_bytes = self._ranges.get(chunk, []), 0
@@ -89,7 +103,9 @@ class PageCaches:
     def add(self, machine: Machine, chunk: int, offset_bytes: int, size_bytes: int) -> int:
         """Cache a range that a server writes or reads, and return how much of it this run had cached already."""
         self._clock_bytes += size_bytes
-        return size_bytes and self._caches[machine.index].use(chunk, offset_bytes, offset_bytes + size_bytes)
+        cache = self._caches[machine.index]
+        cache.resize(machine.free_memory.limit_storage_cache(self._size_bytes))
+        return size_bytes and cache.use(chunk, offset_bytes, offset_bytes + size_bytes)
 
     def read(self, machine: Machine, chunk: int, offset_bytes: int, size_bytes: int) -> bool:
         """Record the read of a non-empty range, and return whether it needs no disk."""
@@ -104,10 +120,9 @@ class PageCaches:
 
     def _estimate_initial_miss_ratio(self, machine: Machine, chunk: int) -> float:
         """Return the probability that a byte has not stayed cached since before the run."""
-        file, left_bytes = (
-            int(self._file_ends.searchsorted(chunk, "right")),
-            self._steady.horizon_bytes - self._clock_bytes,
-        )
+        file = int(self._file_ends.searchsorted(chunk, "right"))
+        size_ratio = self._caches[machine.index].min_capacity_bytes / self._size_bytes
+        left_bytes = self._steady.compute_horizon_bytes(size_ratio) - self._clock_bytes
         is_warm = self._is_warm[machine.index] and self._caches[machine.index].free_bytes and left_bytes > 0
         density = self._steady.densities.item(file) if is_warm and file < len(self.file_sizes) else 0.0
         return exp(-density * left_bytes) if density else 1.0

@@ -21,6 +21,9 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MIB, SECOND, Simulation
 from feitian_sim.scenario import build, load
 
+#: These tests are about the disks; test_output_cache.py covers the page cache.
+_UNCACHED = ShuffleConfig(page_cache=False)
+
 
 def _cluster(
     racks: int, machines_per_rack: int, nic: str = "2Gbit/s", oversubscription: int = 4, disk: str = "hdd-2tb"
@@ -60,7 +63,7 @@ def _stage(
     """
     datacenter = _cluster(5, 20)
     sim = datacenter.sim
-    outputs = LocalOutputs(datacenter)
+    outputs = LocalOutputs(datacenter, _UNCACHED)
     config = ShuffleConfig.model_validate({"bundle_above": bundle_above, "window": "1s"})
     shuffles = Shuffles(datacenter, outputs, config)
     offer = _filled(datacenter, outputs, maps_each=4, size_bytes=400 * MIB)
@@ -123,7 +126,7 @@ def test_bundles_of_consumers_that_sort_move_the_disks_heads_as_often_as_their_t
 def test_a_pull_is_as_fast_as_its_bottleneck() -> None:
     """By hand: one consumer with one NIC of 2 Gbit/s takes 100 MiB from each of ten machines in its rack."""
     datacenter = _cluster(1, 11, disk="hdd-constant")
-    sim, outputs = datacenter.sim, LocalOutputs(datacenter)
+    sim, outputs = datacenter.sim, LocalOutputs(datacenter, _UNCACHED)
     shuffles = Shuffles(datacenter, outputs, ShuffleConfig())
     machines = np.arange(1, 11)
     for instance, index in enumerate(machines.tolist()):
@@ -142,7 +145,7 @@ def test_a_pull_is_as_fast_as_its_bottleneck() -> None:
 def test_outputs_of_a_machine_that_went_down_are_reported_lost(bundle_above: int) -> None:
     """Also when the machine is up again by then: it comes back with an empty directory."""
     datacenter = _cluster(2, 3)
-    sim, outputs = datacenter.sim, LocalOutputs(datacenter)
+    sim, outputs = datacenter.sim, LocalOutputs(datacenter, _UNCACHED)
     config = ShuffleConfig.model_validate({"bundle_above": bundle_above})
     shuffles = Shuffles(datacenter, outputs, config)
     offer = _filled(datacenter, outputs, 2, 60 * MIB)
@@ -159,7 +162,7 @@ def test_outputs_of_a_machine_that_went_down_are_reported_lost(bundle_above: int
 
 def test_outputs_on_a_disk_that_was_replaced_are_lost_and_those_beside_it_are_not() -> None:
     datacenter = _cluster(1, 2)
-    outputs = LocalOutputs(datacenter)
+    outputs = LocalOutputs(datacenter, _UNCACHED)
     _filled(datacenter, outputs, 8, 10 * MIB)
     (lost, *others) = datacenter.machines[1].disks
     lost.fail("test")
@@ -178,7 +181,7 @@ def test_outputs_on_a_disk_that_was_replaced_are_lost_and_those_beside_it_are_no
 def test_space_of_outputs_is_taken_and_given_back() -> None:
     """Outputs fill the disks in turn, and the end of the job empties them."""
     datacenter = _cluster(1, 2)
-    outputs = LocalOutputs(datacenter)
+    outputs = LocalOutputs(datacenter, _UNCACHED)
     _filled(datacenter, outputs, 8, 10 * MIB)
     assert [disk.used_bytes for disk in datacenter.machines[1].disks] == [20 * MIB] * 4
     outputs.end("job")
@@ -223,7 +226,7 @@ def test_a_shuffle_gains_nothing_from_idle_machines_and_disks(
 ) -> None:
     """Eight consumers, which start in different windows, take 1 GB each."""
     datacenter = _cluster(1, 16, disk="hdd-constant")
-    sim, outputs, count = datacenter.sim, LocalOutputs(datacenter), len(producers)
+    sim, outputs, count = datacenter.sim, LocalOutputs(datacenter, _UNCACHED), len(producers)
     shuffles = Shuffles(
         datacenter, outputs, ShuffleConfig.model_validate({"bundle_above": bundle_above, "window": "1ms"})
     )
@@ -244,7 +247,7 @@ def test_a_shuffle_gains_nothing_from_idle_machines_and_disks(
 def _measure_fetches_s(datacenter: DataCenter, *, bundle_above: int, output_bytes: int, machines: Sequence[int]) -> float:
     """Return when consumers on ``machines``, which start 1 ms apart, have fetched from two outputs of every machine."""
     sim = datacenter.sim
-    outputs = LocalOutputs(datacenter)
+    outputs = LocalOutputs(datacenter, _UNCACHED)
     shuffles = Shuffles(datacenter, outputs, ShuffleConfig(bundle_above=bundle_above))
     offer = _filled(datacenter, outputs, maps_each=2, size_bytes=output_bytes)
     ends_ns: list[int] = []
@@ -304,7 +307,7 @@ def test_bundled_fetches_of_a_one_to_one_edge_do_not_meet(tmp_path: Path) -> Non
         "name": "one-to-one",
         "duration": "3m",
         "cluster": {"racks": 1, "machines_per_rack": 6, "machine": {"disks": 4, "nic": "25Gbit/s"}},
-        "fuxi": {},
+        "fuxi": {"jobs": {"shuffle": {"page_cache": False}}},
         "load": [{"kind": "fuxi-jobs", "clients": 1, "limit": 1, "jobs": [{"name": "chain", "tasks": tasks}]}],
     }
     path = tmp_path / "one-to-one.yaml"
@@ -318,7 +321,7 @@ def test_bundled_fetches_of_a_one_to_one_edge_do_not_meet(tmp_path: Path) -> Non
 
 def test_each_output_is_read_from_its_own_disk() -> None:
     datacenter = _cluster(1, 2)
-    sim, outputs, disks = datacenter.sim, LocalOutputs(datacenter), datacenter.machines[0].disks
+    sim, outputs, disks = datacenter.sim, LocalOutputs(datacenter, _UNCACHED), datacenter.machines[0].disks
     for instance in range(6):
         assert outputs.put("job", 0, instance, disks[instance % 4], 150 * 10**6)
     offer = Offer("job", 0, np.arange(6), np.full(6, 0), np.full(6, 150 * 10**6))
@@ -348,7 +351,7 @@ def test_bundles_with_few_fetches_per_disk_warn(tmp_path: Path, consumers: int, 
 def test_bundles_wait_for_a_slow_machine_as_transfers_do(part: str, from_s: int, until_s: int) -> None:
     def measure_s(bundle_above: int) -> float:
         datacenter, ends = _cluster(2, 4, "4Gbit/s", 1), []
-        sim, outputs = datacenter.sim, LocalOutputs(datacenter)
+        sim, outputs = datacenter.sim, LocalOutputs(datacenter, _UNCACHED)
 
         def slow_down(factor: float) -> None:
             if part == "nic":

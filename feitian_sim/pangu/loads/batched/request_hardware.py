@@ -242,6 +242,12 @@ class RequestHardware:
         servers = self._datacenter.machines
         client_bytes = self.count_client_bytes()
         self._cleared_bytes[[not machine.up for machine in servers]] = client_bytes
+        size_bytes = self._config.page_cache or 0
+        for machine in servers:
+            if (left_bytes := machine.free_memory.limit_storage_cache(size_bytes)) < size_bytes:
+                # A cache that has lost memory to jobs keeps only its newest data, and fills again from there.
+                kept_bytes = self._caches.compute_horizon_bytes(left_bytes / size_bytes) / self._caches.per_client_byte
+                self._cleared_bytes[machine.index] = max(self._cleared_bytes[machine.index], client_bytes - kept_bytes)
         filled_bytes = (client_bytes - self._cleared_bytes) * self._caches.per_client_byte
         self.traffic.machines["horizon_bytes"][: len(servers)] = np.minimum(filled_bytes, self._caches.horizon_bytes)
 
