@@ -14,8 +14,8 @@ from feitian_sim.fuxi.job.instance_table import RUNNING, InstanceTable
 
 
 def may_have_stragglers(table: InstanceTable, config: BackupConfig) -> bool:
-    """Whether enough instances of the task have finished to detect stragglers."""
-    return table.finished > 0 and table.running > 0 and table.done >= config.finished * table.count
+    """Whether enough instances of the task have finished to detect stragglers. All but one always suffice."""
+    return table.finished > 0 and table.running > 0 and table.done >= min(config.finished * table.count, table.count - 1)
 
 
 def stragglers(table: InstanceTable, config: BackupConfig, normal_runtime_ns: int, now_ns: int) -> list[int]:
