@@ -443,6 +443,8 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
     Rule(FuxiConfig, batched.IGNORED_KEYS, lambda fuxi, _: fuxi.is_batched, f"in the batched model: {REMEDY}"),
     Rule(FuxiConfig, batched.DATA_KEYS, lambda fuxi, scenario: fuxi.is_batched and scenario.config(PanguConfig) is None,
          f"in the batched model without Pangu: {ADD_PANGU}"),
+    Rule(FuxiConfig, "schedule.machine_wait schedule.rack_wait", lambda fuxi, _: not fuxi.jobs.locality,
+         "while jobs.locality is false"),
     Rule(BlacklistConfig, "task_after job_after max_share", lambda blacklist, _: not blacklist.enabled,
          "while enabled is false"),
     Rule(TaskConfig, "time", lambda task, _: task.times, "when times is set: set only one of them"),

@@ -147,6 +147,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("fuxi.schedule.backfill_every", "fuxi={schedule: {backfill: none, backfill_every: 1s}}"),
     ("fuxi.grace", "fuxi={model: batched, grace: 1s}", "pangu=null", "load=[]"),
     ("fuxi.schedule.machine_wait", "pangu=null", "fuxi={model: batched, schedule: {machine_wait: 7s}}"),
+    ("fuxi.schedule.rack_wait", "fuxi={jobs: {locality: false}, schedule: {rack_wait: 7s}}"),
     ("fuxi.jobs.blacklist.task_after", "fuxi={jobs: {blacklist: {enabled: false, task_after: 1}}}"),
     ("load[0].jobs[0].job.tasks.t.time", *_task("time: 1s, times: [2s]")),
     ("load[0].jobs[0].job.tasks.t.rate", *_task("program: 'program.py:Program', rate: 1MB/s")),

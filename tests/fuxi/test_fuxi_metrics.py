@@ -27,7 +27,7 @@ ROWS: dict[str, tuple[tuple[str, ...], list[tuple[Any, ...]]]] = {
     ),
     "fuxi.job_ended": (
         ("time_s", "job", "ok", "critical_s", "workers", "worker_start_s", "attempts", "instance_overhead_s", "instances",
-         "failed", "backups", "on_machine", "in_rack", "elsewhere"),
+         "failed", "backups", "on_machine_bytes", "in_rack_bytes", "off_rack_bytes"),
         [(40.0, "c", False, 9.0, 0, 0.0, 0, 0.0, 5, 0, 0, 0, 0, 0),
          (100.0, "a", True, 50.0, 1, 10.0, 2, 0.2, 1, 0, 0, 3, 1, 0),
          (300.0, "b", True, 100.0, 3, 14.0, 6, 0.4, 3, 1, 2, 0, 2, 2)],

@@ -459,7 +459,10 @@ class DetailedJob:
         if not failure:
             size_bytes = 0 if run.data is None else self.core.tasks[order.task].sizes.output_bytes.item(order.instance)
             read_ns = run.computes_ns - run.started_ns
-            output = InstanceOutput(size_bytes, read_ns, computed_ns - run.computes_ns, now_ns - computed_ns)
+            locality = None if run.data is None else run.data.locality
+            output = InstanceOutput(
+                size_bytes, read_ns, computed_ns - run.computes_ns, now_ns - computed_ns, locality=locality
+            )
         result = Result(order.worker, order.piece, not failure, failure, run.started_ns, output, now_ns)
         self._machines.report(
             order.machine, self._machines.incarnations[order.machine], self._report, order.machine, result

@@ -26,6 +26,7 @@ from feitian_sim.fuxi.job.split import Split, first_bytes
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.hardware.flows.streams import Leg, Legs, Stream, pause
+from feitian_sim.pangu.read_locality import ReadLocality
 
 if TYPE_CHECKING:
     from feitian_sim.pangu.batched.cell import BatchedCell
@@ -103,6 +104,8 @@ class InstanceData:
         self._source = source
         self._work = work
         self._machine = machine
+        #: What it has read from files.
+        self.locality = ReadLocality()
         self._streams: list[Stream] = []
         self._open_streams = 0
         self._is_cancelled = False
@@ -142,7 +145,9 @@ class InstanceData:
         files = self._storage.files
         for split in self._work.splits:
             if failure := (
-                yield from files.read(self._machine.index, split.path, split.offset_bytes, split.length_bytes)
+                yield from files.read(
+                    self._machine.index, split.path, split.offset_bytes, split.length_bytes, self.locality
+                )
             ):
                 return f"input cannot be read: {failure}"
         return ""

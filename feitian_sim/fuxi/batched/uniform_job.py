@@ -283,9 +283,9 @@ class UniformJob:
                     workers=self.ready,
                     worker_start_ns=self.start_ns // self.ready,
                     instance_overhead_ns=0,
-                    on_machine=0,
-                    in_rack=0,
-                    elsewhere=0,
+                    on_machine_bytes=0,
+                    in_rack_bytes=0,
+                    off_rack_bytes=0,
                     snapshots=0,
                 )
             )
@@ -329,9 +329,9 @@ class UniformJob:
                 starting=sum(count for count, _ in starting),
                 starting_ns=sum(count * (now_ns - wave.since_ns) for count, wave in starting),
                 instance_overhead_ns=0,
-                on_machine=0,
-                in_rack=0,
-                elsewhere=0,
+                on_machine_bytes=0,
+                in_rack_bytes=0,
+                off_rack_bytes=0,
                 scheduled=started,
                 deciding_ns=0,
             )

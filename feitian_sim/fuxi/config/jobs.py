@@ -24,7 +24,8 @@ class BackupConfig(StrictModel):
     )
     finished: Annotated[Ratio, OneOf(0.25, 0.5)] = Field(
         default=0.9,
-        description="Share of the task's instances that are finished; default 90%. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
+        description="Share of the task's instances that are finished. All but one always suffice, so that small "
+        "tasks get backups too; default 90%. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
     )
     factor: Annotated[float, OneOf(1.1, 1.5)] = Field(
         default=2.0,
@@ -150,6 +151,12 @@ class JobConfig(StrictModel):
         "about this time. All workers together get at most half of the instances that wait. Instances whose input has a "
         "location, or whose output is read while their task runs, are assigned one by one; 0s: all are; default 30s. "
         "Source: own assumption; for the half Hummel et al., Factoring, CACM 1992.",
+    )
+    locality: bool = Field(
+        default=True,
+        description="Whether jobs request workers near their input, and give each worker the nearest instance. false is "
+        "the baseline for a study of locality; reads still take the nearest replica; default true. Source: requirement "
+        "F8 in docs/explanation/systems/fuxi.md.",
     )
     track_instances: bool = Field(
         default=False,

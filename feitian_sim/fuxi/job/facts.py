@@ -84,10 +84,10 @@ class JobEnded(Fact):
     workers: int
     worker_start_ns: int
     instance_overhead_ns: int
-    #: Instances by the location of their input.
-    on_machine: int
-    in_rack: int
-    elsewhere: int
+    #: What successful attempts read from files: on their machine, elsewhere in its rack, and in other racks.
+    on_machine_bytes: int
+    in_rack_bytes: int
+    off_rack_bytes: int
     snapshots: int
 
 
@@ -124,9 +124,9 @@ class JobOpen(Fact):
     starting: int
     starting_ns: int
     instance_overhead_ns: int
-    on_machine: int
-    in_rack: int
-    elsewhere: int
+    on_machine_bytes: int
+    in_rack_bytes: int
+    off_rack_bytes: int
     scheduled: int
     deciding_ns: int
     #: Whether an instance waits for the end of its retry delay.

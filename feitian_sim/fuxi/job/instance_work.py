@@ -32,6 +32,7 @@ from feitian_sim.fuxi.job.split import Split
 from feitian_sim.fuxi.worker.work import Done, WorkContext
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.kernel import SimulatedError, record
+from feitian_sim.pangu.read_locality import ReadLocality
 
 #: The most machines that are probed to find the larger side of a partition.
 _PROBES = 16
@@ -45,6 +46,8 @@ class InstanceOutput:
     read_ns: int
     compute_ns: int
     write_ns: int
+    #: What it has read from files.
+    locality: ReadLocality | None = None
 
 
 @record
@@ -114,6 +117,7 @@ class _Run:
         "_files",
         "_gone",
         "_have",
+        "_locality",
         "_output_bytes",
         "_read_ns",
         "_started_ns",
@@ -127,6 +131,7 @@ class _Run:
         self._work = work
         self._context = context
         self._done = done
+        self._locality = ReadLocality()
         self._started_ns = context.sim.now
         self._read_ns = self._computed_ns = 0
         # One bit for each producer of the present edge: whether its output has been read.
@@ -155,7 +160,7 @@ class _Run:
         try:
             client = self._context.pangu()
             for split in self._work.splits:
-                yield from client.read_file(split.path, split.offset_bytes, split.length_bytes)
+                yield from client.read_file(split.path, split.offset_bytes, split.length_bytes, locality=self._locality)
         except SimulatedError as error:
             self._done(False, f"input cannot be read: {error}", None)
             return
@@ -367,7 +372,9 @@ class _Run:
     def _end(self) -> None:
         read_ns, computed_ns = self._read_ns - self._started_ns, self._computed_ns - self._read_ns
         written_ns = self._context.sim.now - self._computed_ns
-        self._done(True, "", InstanceOutput(self._output_bytes, read_ns, computed_ns, written_ns))
+        self._done(
+            True, "", InstanceOutput(self._output_bytes, read_ns, computed_ns, written_ns, locality=self._locality)
+        )
 
 
 def _reaches_storage(context: WorkContext) -> bool:

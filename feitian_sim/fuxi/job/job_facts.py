@@ -37,6 +37,7 @@ from feitian_sim.fuxi.job.task_master import TaskMaster
 from feitian_sim.fuxi.trace_facts import amounts_of
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.read_locality import ReadLocality
 
 
 class JobRecorder:
@@ -55,6 +56,7 @@ class JobRecorder:
         self._start_ns = 0
         self._measured = 0
         self._overhead_ns = 0
+        self._locality = ReadLocality()
         # For each task: instances measured, and their times to read, compute and write.
         self._phases: defaultdict[int, list[int]] = defaultdict(lambda: [0, 0, 0, 0])
         # Computing times of the instances that run on data: what the core plans with is an estimate.
@@ -125,6 +127,8 @@ class JobRecorder:
         sums[1] += read_ns
         sums[2] += compute_ns
         sums[3] += write_ns
+        if output.locality is not None:
+            self._locality.add(output.locality)
         if number in self._computed:
             self._computed[number][instance] = compute_ns
         if held_ns >= 0:
@@ -241,9 +245,9 @@ class JobRecorder:
             "workers": self._started,
             "worker_start_ns": self._start_ns // max(1, self._started),
             "instance_overhead_ns": self._overhead_ns // max(1, self._measured),
-            "on_machine": sum(task.near["machine"] for task in tasks),
-            "in_rack": sum(task.near["rack"] for task in tasks),
-            "elsewhere": sum(task.near["any"] for task in tasks),
+            "on_machine_bytes": self._locality.on_machine_bytes,
+            "in_rack_bytes": self._locality.in_rack_bytes,
+            "off_rack_bytes": self._locality.off_rack_bytes,
         }
 
     def open(self, scheduled: int, deciding_ns: int) -> None:

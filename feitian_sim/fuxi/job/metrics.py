@@ -248,7 +248,7 @@ def _preempted(tables: Tables) -> Measured:
 
 
 def _near(columns: tuple[str, ...], tables: Tables) -> Measured:
-    places = ("on_machine", "in_rack", "elsewhere")
+    places = ("on_machine_bytes", "in_rack_bytes", "off_rack_bytes")
     counts = {place: int(tables.settled_total(_JOB, place) + tables.total(_OPEN, place)) for place in places}
     return ratio(sum(counts[place] for place in columns), sum(counts.values()))
 
@@ -487,20 +487,20 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.machine_local_ratio",
         "ratio",
-        "Share of the instances with input that ran on a machine with that input (fuxi.job_ended, fuxi.job_open), "
-        "without the jobs that ended during the warm-up.",
-        partial(_near, ("on_machine",)),
-        label="machine-local task instances",
+        "Share of the bytes that finished instances read from files which did not cross the network (fuxi.job_ended, "
+        "fuxi.job_open), without the jobs that ended during the warm-up.",
+        partial(_near, ("on_machine_bytes",)),
+        label="machine-local input bytes",
         category="share",
         better="higher",
     ),
     Metric(
         "fuxi.rack_local_ratio",
         "ratio",
-        "Share of the instances with input that ran on a machine, or in a rack, with that input (fuxi.job_ended, "
+        "Share of the bytes that finished instances read from files which did not leave their rack (fuxi.job_ended, "
         "fuxi.job_open), without the jobs that ended during the warm-up.",
-        partial(_near, ("on_machine", "in_rack")),
-        label="rack-local task instances",
+        partial(_near, ("on_machine_bytes", "in_rack_bytes")),
+        label="rack-local input bytes",
         category="share",
         better="higher",
     ),

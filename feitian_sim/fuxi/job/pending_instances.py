@@ -8,18 +8,17 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Literal
 
-Near = Literal["machine", "rack", "any"]
 #: The test of whether an instance may be taken; None: all may.
 May = Callable[[int], bool] | None
 
 
 class PendingInstances:
     """The waiting instances of one task. ``places``: the machines with each instance's input, or empty if no input has
-    a location."""
+    a location. Without ``uses_locality``, they start in order and prefer no machine."""
 
-    def __init__(self, places: Sequence[Sequence[int]], racks: Sequence[int]) -> None:
+    def __init__(self, places: Sequence[Sequence[int]], racks: Sequence[int], *, uses_locality: bool = True) -> None:
+        self._uses_places = uses_locality and bool(places)
         self._places = places
         self._racks = racks
         self._waits: dict[int, None] = {}
@@ -43,7 +42,7 @@ class PendingInstances:
         new = [instance for instance in instances if instance not in self._waits]
         self._waits.update(dict.fromkeys(new))
         self._order.extend(new)
-        for instance in new if self._places else ():
+        for instance in new if self._uses_places else ():
             self._line_up(instance, first=False)
 
     def put_back(self, instance: int) -> None:
@@ -51,7 +50,8 @@ class PendingInstances:
         if instance not in self._waits:
             self._waits[instance] = None
             self._order.appendleft(instance)
-            self._line_up(instance, first=True)
+            if self._uses_places:
+                self._line_up(instance, first=True)
 
     def _line_up(self, instance: int, *, first: bool) -> None:
         """Add an instance to the queues of the machines and racks that hold its input."""
@@ -64,19 +64,19 @@ class PendingInstances:
             line = self._by_rack.setdefault(rack, deque())
             (line.appendleft if first else line.append)(instance)
 
-    def take(self, machine: int, may: May) -> tuple[int, Near] | None:
-        """Dequeue an instance for a worker on ``machine``; return it with its locality, or None if none may run."""
+    def take(self, machine: int, may: May) -> int | None:
+        """Dequeue an instance for a worker on ``machine``; return None if none may run."""
         if not self._waits:
             return None
-        if self._places:
+        if self._uses_places:
             line = self._by_machine.get(machine)
             if line is not None and (found := self._first(line, 1, may)):
-                return found[0], "machine"
+                return found[0]
             line = self._by_rack.get(self._racks[machine])
             if line is not None and (found := self._first(line, 1, may)):
-                return found[0], "rack"
+                return found[0]
         found = self._first(self._order, 1, may)
-        return (found[0], "any") if found else None
+        return found[0] if found else None
 
     def take_oldest(self, count: int, may: May) -> list[int]:
         """Dequeue up to ``count`` instances, longest-waiting first."""
@@ -119,7 +119,7 @@ class PendingInstances:
         """
         wanted: dict[int, int] = {}
         others: list[int] = []
-        if not self._places:
+        if not self._uses_places:
             return wanted
         for number, instance in enumerate(self._waits):
             if number == maximum:

@@ -94,7 +94,7 @@ class TaskMaster:
         places = tuple(
             tuple(dict.fromkeys(machine for split in own for machine in split.machines)) for own in sizes.splits
         )
-        self.waiting = PendingInstances(places if any(places) else (), racks)
+        self.waiting = PendingInstances(places if any(places) else (), racks, uses_locality=config.locality)
         self.retry_delays = RetryDelays(config)
         #: All workers by number, and the idle ones among them.
         self.workers: dict[int, Worker] = {}
@@ -115,8 +115,6 @@ class TaskMaster:
         # Machines on which some waiting instance may not run, although the task may.
         self._rejected: dict[int, None] = {}
         self._avoid_sent: tuple[int, ...] = ()
-        #: Instances by the location of their input: on the machine, in the rack, elsewhere.
-        self.near = {"machine": 0, "rack": 0, "any": 0}
         #: Workers that did not find the task's package.
         self.without_package = 0
         self.backups_started = 0
@@ -201,9 +199,7 @@ class TaskMaster:
             machine, self._ask_dispatcher(machine) if self.asks_dispatcher else self._may_run_on(machine)
         )
         if taken is not None:
-            if self.waiting.has_places:
-                self.near[taken[1]] += 1
-            return taken[0], False
+            return taken, False
         for instance in self._list_late_for(machine):
             if self.table.machine[instance] != machine and self._blacklist.may_run(self.number, instance, machine):
                 del self.late[instance]

@@ -23,7 +23,7 @@ class WorkerPool:
         self._tasks = tasks
         self._config = config
         self._attempt = attempt
-        self._delays = delays
+        self._delays = delays and config.locality
         self._last = attempt * WORKERS_PER_ATTEMPT
         self.effects = Effects()
         self.workers: dict[int, Worker] = {}

@@ -21,6 +21,7 @@ from feitian_sim.pangu.batched.table.state import READABLE, SILENT
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.master.namespace import DATASET_DIRECTORY, dataset_path
+from feitian_sim.pangu.read_locality import ReadLocality
 
 if TYPE_CHECKING:
     from feitian_sim.pangu.batched.cell import BatchedCell
@@ -36,6 +37,13 @@ class ChunkPlace(NamedTuple):
     servers: tuple[int, ...]
 
 
+class _Read(NamedTuple):
+    """A step of a read, and for each wanted piece the network distance to the farthest server that takes part."""
+
+    leg: Leg
+    distances: list[int]
+
+
 class BatchedFiles:
     """The dataset, and the files that jobs write. With weighted rows, file n is sampled file n modulo their number.
 
@@ -48,6 +56,8 @@ class BatchedFiles:
         self._scheme = config.scheme
         self._data_count = self._scheme.data_count
         self._is_striped = config.codes_on_write
+        self._machines = datacenter.machines
+        self._distance = datacenter.network.distance
         self._route = datacenter.network.topology.route
         self._stall_timeout_ns = datacenter.config.network.stall_timeout
         self._draws = datacenter.sim.stream("pangu.client", "", "jobs")
@@ -149,19 +159,21 @@ class BatchedFiles:
 
     # Reading
 
-    def read(self, machine: int, path: str, offset_bytes: int, length_bytes: int) -> Legs:
-        """Read a range of a file chunk by chunk, or stripe by stripe if it is striped."""
+    def read(self, machine: int, path: str, offset_bytes: int, length_bytes: int, locality: ReadLocality) -> Legs:
+        """Read a range of a file chunk by chunk, or stripe by stripe if it is striped, and count it in ``locality``."""
         client = self._config.client
         for row, pieces, size_bytes in self._list_steps(path, offset_bytes, length_bytes):
             if self._cell.silent:
                 yield from self._wait_for(machine, self._find_tried(machine, row, pieces))
             waited_ns = 0
             while True:
-                leg = self._plan_read(machine, row, pieces, size_bytes)
-                if leg is None:
+                step = self._plan_read(machine, row, pieces, size_bytes)
+                if step is None:
                     yield pause(client.backoff_max)
                     waited_ns += client.backoff_max
-                elif (yield leg):
+                elif (yield step.leg):
+                    for distance in step.distances:
+                        locality.count(size_bytes, distance)
                     break
                 else:
                     waited_ns += self._stall_timeout_ns
@@ -212,8 +224,8 @@ class BatchedFiles:
                 return self._draws.choice(near)
         return self._draws.choice(servers)
 
-    def _plan_read(self, machine: int, row: int, pieces: list[int], size_bytes: int) -> Leg | None:
-        """Return the leg that reads so many bytes of each of these pieces; None if they are unavailable."""
+    def _plan_read(self, machine: int, row: int, pieces: list[int], size_bytes: int) -> _Read | None:
+        """Return the step that reads so many bytes of each of these pieces; None if they are unavailable."""
         readable = self._list_readable(row)
         if not readable or len(readable) < self._cell.active_pieces:
             return None
@@ -222,20 +234,28 @@ class BatchedFiles:
         decode_ns = 0
         if self._scheme.is_code:
             sources = dict.fromkeys(piece for piece in pieces if piece in readable)
+            disks_by_piece = [[readable[piece]] for piece in sources]
             missing = sum(1 << piece for piece in range(self._scheme.width) if piece not in readable)
             for piece in [piece for piece in pieces if piece not in readable]:
                 if (helpers := self._scheme.reads(piece, missing)) is None:
                     return None
                 sources |= dict.fromkeys(helpers)
+                disks_by_piece.append([readable[helper] for helper in helpers])
                 decode_ns = self._config.coding.compute_cpu_ns(len(sources) * size_bytes)
             disks = [readable[piece] for piece in sources]
         else:
             servers = [self._server_of[disk] for disk in disks]
             disks = [disks[servers.index(self._choose_nearest(gatherer, servers))]]
+            disks_by_piece = [disks]
         links = self._route(gatherer, machine, row) * len(pieces)
         for disk in disks:
             links += self._cell.disks[disk].read_links + self._route(self._server_of[disk], gatherer, row)
-        return Leg(links, size_bytes, size_bytes, decode_ns)
+        distances = [self._find_max_distance(machine, gatherer, own) for own in disks_by_piece]
+        return _Read(Leg(links, size_bytes, size_bytes, decode_ns), distances)
+
+    def _find_max_distance(self, machine: int, gatherer: int, disks: list[int]) -> int:
+        servers = [gatherer, *(self._server_of[disk] for disk in disks)]
+        return max(self._distance(self._machines[machine], self._machines[server]) for server in servers)
 
     # Writing
 

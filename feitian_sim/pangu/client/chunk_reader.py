@@ -33,6 +33,8 @@ class Pull:
     got: ChunkPulled | None
     failed: int
     reason: str = ""
+    #: The servers that sent the bytes, or the pieces from which they were decoded.
+    servers: tuple[int, ...] = ()
 
 
 class ReadPath:
@@ -78,6 +80,11 @@ class ReadPath:
         if avoided := self._suspects.avoided(now_ns):
             ranked.sort(key=avoided.__contains__)
         return ranked
+
+    def find_max_distance(self, servers: Sequence[int]) -> int:
+        """Return the network distance from this client to the farthest of ``servers``."""
+        distance = self._datacenter.network.distance
+        return max((distance(self._endpoint.machine, self._datacenter.machines[server]) for server in servers), default=0)
 
     def skip_dead(self, place: ChunkPlace, servers: list[int], failed: int, retry: RetryState) -> Steps:
         """After ``servers[failed]`` has not answered, move those after it to the end that the master knows are dead."""
@@ -185,5 +192,5 @@ class ReadPath:
             if longest is None or reply.length_bytes > longest.length_bytes:
                 longest = reply
             if not replicas:
-                return Pull(longest, failed)
+                return Pull(longest, failed, servers=(server,))
         return Pull(None, len(source.servers), reason)

@@ -60,6 +60,7 @@ from feitian_sim.pangu.messages.master import (
     TruncateFile,
     UndeleteFile,
 )
+from feitian_sim.pangu.read_locality import ReadLocality
 from feitian_sim.pangu.replica_selection import ReadSender, ReplicaSelector
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import BlocksOpened, FileRead, RecordsRead, content_of
@@ -189,9 +190,21 @@ class PanguClient:
             "append", path, size_bytes, lambda p: self._writing.append(path, size_bytes, p), until_ns
         )
 
-    def read_file(self, path: str, offset: int = 0, length: int | None = None, *, until_ns: int | None = None) -> Steps:
-        """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read."""
-        started_ns, steps = self._sim.now, partial(self._reading.read, path, offset, length)
+    def read_file(
+        self,
+        path: str,
+        offset: int = 0,
+        length: int | None = None,
+        *,
+        until_ns: int | None = None,
+        locality: ReadLocality | None = None,
+    ) -> Steps:
+        """Read a file, or ``length`` bytes of it from ``offset``, and return the number of bytes read.
+
+        They are also counted in ``locality``, by where they came from.
+        """
+        started_ns = self._sim.now
+        steps = partial(self._reading.read, path, offset, length, locality=locality)
         size_bytes = yield from self._operation("read", path, length or 0, steps, until_ns)
         if self.load and self._sim.facts.wants(FileRead):
             self._sim.emit(

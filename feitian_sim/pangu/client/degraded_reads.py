@@ -124,13 +124,15 @@ class CodedReads:
         since_ns = retry.now_ns
         primary = self._path.rank([server for server in request.servers if server != NONE])[0]
         try:
-            return (
-                yield from query_primary(self._endpoint, self._address_of(primary), request, self._deadline_ns, retry)
+            replies = yield from query_primary(
+                self._endpoint, self._address_of(primary), request, self._deadline_ns, retry
             )
         except CallFailed as failure:
             self._suspects.failed((primary,), self._sim.now)
             retry.fail_over(since_ns, str(failure))
             return {}
+        retry.progress.relays = (primary,)
+        return replies
 
     def _class_of(self, records: bool) -> TrafficClass:
         return "online" if records and self._traffic_class == "normal" else self._traffic_class
@@ -169,7 +171,8 @@ class CodedReads:
             if is_tried_first:
                 read = Pieces(stripe, {piece: replies.pop(piece)})
                 if piece in read.got:
-                    return Pull(_as_reply(place, stripe, read.got[piece], request(piece), records), 0)
+                    got = _as_reply(place, stripe, read.got[piece], request(piece), records)
+                    return Pull(got, 0, servers=(stripe.servers[piece],))
                 self._suspects.failed(read.silent, self._sim.now)
                 retry.fail_over(start_ns, read.reason)
         elif is_tried_first and self._path.backups is not None and len(place.servers) == 1:
@@ -201,7 +204,7 @@ class CodedReads:
             if reply is not None:
                 fault = str(reply) if isinstance(reply, CallError) else self._path.fault_in(place.chunk, server, reply)
                 if not fault:
-                    return Pull(reply, 0)
+                    return Pull(reply, 0, servers=(server,))
                 retry.fail_over(start_ns, fault)
             # A direct read that was cancelled or overtaken has not failed.
             is_tried_first = reply is not None
@@ -217,7 +220,7 @@ class CodedReads:
             self._sim.unfinished.end(number)
         if outcome.got is None and place.servers and not is_tried_first:
             return (yield from self._path.pull(place, offset_bytes, length_bytes, retry, records=records))
-        return Pull(outcome.got, outcome.failed + is_tried_first, outcome.reason)
+        return Pull(outcome.got, outcome.failed + is_tried_first, outcome.reason, outcome.servers)
 
     def _decode(
         self,
@@ -254,7 +257,8 @@ class CodedReads:
                 yield computed
                 self._sim.emit(DegradedRead(self._name, place.chunk, size_bytes, len(got), read_bytes, start_ns))
                 extents = decoded(self._code, stripe, piece, got)
-                return Pull(_as_reply(place, stripe, extents, request(piece), records), failed)
+                servers = tuple(stripe.servers[source] for source in got)
+                return Pull(_as_reply(place, stripe, extents, request(piece), records), failed, servers=servers)
             if reads.failed:
                 retry.fail_over(start_ns, f"a piece of the stripe of chunk {place.chunk} could not be read")
             try:

@@ -10,12 +10,13 @@ from collections import Counter
 from feitian_sim.hardware import Flow
 from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.facts import Progress
+from feitian_sim.pangu.read_locality import ReadLocality
 
 
 class OperationProgress:
     """The progress of one operation, which transfers its data in consecutive steps."""
 
-    __slots__ = ("done_bytes", "flows", "measured_bytes", "width")
+    __slots__ = ("done_bytes", "flows", "locality", "measured_bytes", "relays", "width")
 
     def __init__(self) -> None:
         #: The bytes of the completed steps, and the last result of :meth:`measure`.
@@ -24,6 +25,9 @@ class OperationProgress:
         self.flows: list[tuple[int, Flow]] = []
         #: The number of chunks whose bytes the present step moves at once.
         self.width = 1
+        #: Where a read counts its bytes, if its caller asks for that; and the primary that forwards the present step.
+        self.locality: ReadLocality | None = None
+        self.relays: tuple[int, ...] = ()
 
     def complete_step(self, size_bytes: int) -> None:
         """Record that a step has moved ``size_bytes``. Its transfers that start late no longer count."""

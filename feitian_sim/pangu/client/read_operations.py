@@ -20,6 +20,7 @@ from feitian_sim.pangu.content import CONTINUED, Extent, total_bytes
 from feitian_sim.pangu.messages.chunks import ChunkPulled
 from feitian_sim.pangu.messages.master import ChunkPlace, Locate, Located
 from feitian_sim.pangu.messages.stripes import StripePlace
+from feitian_sim.pangu.read_locality import ReadLocality
 from feitian_sim.pangu.stripe_units import count_bytes_before
 from feitian_sim.pangu.trace_facts import ChunkRead, content_of
 
@@ -59,8 +60,11 @@ class ReadOperations:
         # Locations that the master gave for each file, and when.
         self._located: dict[str, tuple[Located, int]] = {}
 
-    def read(self, path: str, offset: int, length: int | None, retry: RetryState) -> Generator[Any, Any, int]:
+    def read(
+        self, path: str, offset: int, length: int | None, retry: RetryState, locality: ReadLocality | None = None
+    ) -> Generator[Any, Any, int]:
         """Read ``length`` bytes from ``offset``, or to the end, and return the number of bytes read."""
+        retry.progress.locality = locality
         return sum([got.moved_bytes for got in (yield from self._read_range(path, offset, length, retry, records=False))])
 
     def read_records(
@@ -123,6 +127,7 @@ class ReadOperations:
         retry.progressed()
         retry.progress.complete_step(sum([got.moved_bytes for got in pulled if got is not None]))
         retry.progress.width = 1
+        retry.progress.relays = ()
         return pulled
 
     def _in_open_chunk(self, path: str, offset: int, length: int, retry: RetryState) -> ChunkPart | None:
@@ -232,6 +237,9 @@ class ReadOperations:
                     # By the next read there may be temporary copies of it.
                     self.forget(path)
                 got = outcome.got
+                if retry.progress.locality is not None:
+                    distance = self._path.find_max_distance((*outcome.servers, *retry.progress.relays))
+                    retry.progress.locality.count(got.moved_bytes, distance)
                 if shared is None:
                     retry.progressed()
                     retry.progress.complete_step(got.moved_bytes)

@@ -95,12 +95,10 @@ def test_f8_a_worker_gets_an_instance_whose_input_is_on_its_machine_else_in_its_
     plan = JobPlan("job", (replace(task_plan("map", 0), files=("/f*",)),))
     world = FakeWorld(plan, splits=[splits])
     world.start()
-    core = world.core
-    assert core is not None
     world.run()
     assert world.ended == (True, "")
-    assert core.tasks[0].near["machine"] >= 36
-    assert sum(core.tasks[0].near.values()) == 40
+    assert sum(order.machine in splits[order.instance].machines for order in world.started) >= 36
+    assert len(world.started) == 40
     by_hand = FakeWorld(
         JobPlan("job", (replace(task_plan("map", 0), files=("/f*",)),)),
         machines=4,

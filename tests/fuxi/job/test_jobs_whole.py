@@ -210,7 +210,8 @@ def test_f8_input_is_read_where_it_lies_and_output_goes_to_pangu() -> None:
     ended = _job(harness)
     assert ended["ok"], ended
     assert ended["instances"] == 64 + 8
-    assert ended["on_machine"] >= 40  # type: ignore[operator]
+    read_bytes = [int(str(ended[f"{place}_bytes"])) for place in ("on_machine", "in_rack", "off_rack")]
+    assert read_bytes[0] / sum(read_bytes) >= 40 / 64
     phases = {str(row["task"]): row for row in harness.table("fuxi.task_phases")}
     assert [phases[task]["instances"] for task in ("map", "reduce")] == [64, 8]
     # 4 GiB at 100 MB/s; the reduces only move bytes.
