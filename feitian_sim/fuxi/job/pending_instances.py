@@ -6,7 +6,7 @@ instance is in several queues; entries for instances already taken from another 
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 #: The test of whether an instance may be taken; None: all may.
@@ -112,24 +112,43 @@ class PendingInstances:
         return found
 
     def preferences(self, maximum: int, every_replica: bool = False) -> dict[int, int]:
-        """Return how many workers to prefer on each machine, for the first ``maximum`` waiting instances.
+        """Return how many workers to prefer on each machine, for up to ``maximum`` waiting instances.
 
         Each instance prefers one machine that stores its input, chosen to spread the load. With ``every_replica``, the
         other machines that store its input are added after these first choices.
         """
-        wanted: dict[int, int] = {}
-        others: list[int] = []
         if not self._uses_places:
-            return wanted
-        for number, instance in enumerate(self._waits):
-            if number == maximum:
-                break
-            places = self._places[instance]
-            if places:
-                best = min(places, key=lambda machine: wanted.get(machine, 0))
-                wanted[best] = wanted.get(best, 0) + 1
-                if every_replica:
-                    others += [machine for machine in places if machine != best]
-        for machine in others:
-            wanted[machine] = wanted.get(machine, 0) + 1
-        return wanted
+            return {}
+        choices = self._choose_machines(min(maximum, len(self._waits)))
+        wanted = Counter(choices.values())
+        if every_replica:
+            for instance, choice in choices.items():
+                wanted.update(machine for machine in self._places[instance] if machine != choice)
+        return dict(wanted)
+
+    def _choose_machines(self, count: int) -> dict[int, int]:
+        """Return a machine with its input for up to ``count`` waiting instances, as evenly as the input allows.
+
+        An instance is left for a later round if all its machines have their share. Consecutive splits of a chunk would
+        otherwise draw all workers to the same few machines.
+        """
+        choices: dict[int, int] = {}
+        load: Counter[int] = Counter()
+        instances: Iterable[int] = self._waits
+        machine_count = len(self._by_machine)
+        share = 0
+        while machine_count and len(choices) < count:
+            share += max(1, (count - len(choices)) // machine_count)
+            skipped: list[int] = []
+            for instance in instances:
+                machine = min(self._places[instance], key=load.__getitem__, default=None)
+                if machine is None or load[machine] == share:
+                    skipped.append(instance)
+                    continue
+                choices[instance] = machine
+                load[machine] += 1
+                if len(choices) == count:
+                    return choices
+            instances = skipped
+            machine_count = len({place for instance in skipped for place in self._places[instance]})
+        return choices

@@ -15,6 +15,8 @@ A user's matcher reviews the grants of these same steps one worker at a time, so
 
 from __future__ import annotations
 
+from heapq import heapify, heappop, heappush
+
 from feitian_sim.fuxi.scheduler.allocations import MASTER, Accounting, Machine, Moves, Unit, total
 from feitian_sim.fuxi.scheduler.delay_scheduling import DelayScheduling
 from feitian_sim.fuxi.scheduler.free_index import FreeIndex, Shape
@@ -137,13 +139,10 @@ class Granting:
         if not candidates:
             return 0
         left = maximum
-        for machine in list(unit.preferred_machines) if candidates & unit.preferred_mask else ():
-            if candidates >> machine & 1:
-                candidates, left = self._put(
-                    unit, machine, min(left, unit.preferred_machines[machine]), candidates, moves, left
-                )
-                if not left:
-                    return maximum
+        if candidates & unit.preferred_mask:
+            candidates, left = self._put_on_preferred(unit, candidates, moves, left)
+            if not left:
+                return maximum
         if unit.avoid != avoid:
             # It waits for the other machines that it prefers, or does not wait any more.
             candidates = self._find_room(unit.shape) & ~unit.avoid
@@ -239,6 +238,24 @@ class Granting:
             self._accounting.claim(unit, machine, -count)
             self.freed(machine)
             excess -= count
+
+    def _put_on_preferred(self, unit: Unit, candidates: int, moves: Moves, left: int) -> tuple[int, int]:
+        """Make each grant on the preferred machine on which ``unit`` holds least; return as :meth:`_put`.
+
+        With delay scheduling, a request prefers several times more places than it wants, so the order decides the load.
+        """
+        queue = [
+            (unit.held.get(machine, 0), position, machine)
+            for position, machine in enumerate(unit.preferred_machines)
+            if candidates >> machine & 1
+        ]
+        heapify(queue)
+        while left and queue:
+            held, position, machine = heappop(queue)
+            candidates, left = self._put(unit, machine, 1, candidates, moves, left)
+            if candidates >> machine & 1 and machine in unit.preferred_machines:
+                heappush(queue, (held + 1, position, machine))
+        return candidates, left
 
     def _put_somewhere(
         self, unit: Unit, maximum: int, candidates: int, among: int, moves: Moves, left: int
