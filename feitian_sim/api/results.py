@@ -17,6 +17,7 @@ from feitian_sim.experiments.place.place import Place, read_variants
 from feitian_sim.experiments.planning import find
 from feitian_sim.experiments.planning.document import read_decision
 from feitian_sim.experiments.results import reader
+from feitian_sim.experiments.results.job_times import PHASES, measure_job_times
 from feitian_sim.experiments.sensitivity.findings import Findings
 from feitian_sim.experiments.sensitivity.study import Sensitivity
 from feitian_sim.kernel.number_format import counted
@@ -118,6 +119,22 @@ class Results(_Plotted, reader.Results):
     def decisions(self) -> pd.DataFrame:
         """The decisions in the first run: ``subsystem``, ``text``, and in the timeline ``start_s``, ``end_s``."""
         return pd.DataFrame(map(asdict, self._findings.decisions), columns=["subsystem", "text", "start_s", "end_s"])
+
+    @property
+    def job_times(self) -> pd.DataFrame:
+        """Where the time of the first run's jobs went, as means over the ``jobs`` of one template and ``outcome``.
+
+        There is a row for the whole job, for the start of its master and, except in a trace, for each ``task``.
+        ``wait_s``, ``start_s``, ``read_s``, ``shuffle_s``, ``compute_s``, ``write_s`` and ``other_s`` add up to
+        ``total_s``. ``instances`` counts successful attempts, and ``workers`` is the most that were busy at once.
+        """
+        rows = []
+        for group in measure_job_times(self.tables(0)) if self.run_folders else ():
+            jobs = (*group.template, group.outcome, group.count)
+            for part in (group.whole, *group.parts):
+                rows.append((*jobs, part.name, part.instances, part.workers, part.total_s, *part.phases_s))
+        columns = ["load", "template", "outcome", "jobs", "task", "instances", "workers", "total_s"]
+        return pd.DataFrame(rows, columns=[*columns, *(f"{phase}_s" for phase in PHASES)])
 
 
 class ComparisonResults(_Plotted):

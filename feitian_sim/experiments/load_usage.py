@@ -80,11 +80,12 @@ def _list_costs(run: MeasuredRun, costs: Sequence[ServiceCost], related: Sequenc
     # Parallel work, such as that of replicas, can add up to more than the response time.
     total_s = max(math.fsum(times_s.values()), run.request_s)
     for cost, time_s in times_s.items():
-        if time_s >= _MIN_COST_RATIO * total_s:
+        ratio = run.divide_by_requests(cost.elapsed(run, time_s)) if cost.elapsed else time_s / total_s
+        if ratio >= _MIN_COST_RATIO:
             yield Usage(
                 name=cost.meter,
                 label=cost.label,
-                mean_ratio=time_s / total_s,
+                mean_ratio=min(1.0, ratio),
                 measure="of a request's time" if run.request_s else "of the time in service, without queueing",
                 keys=(*cost.keys, *_list_related_keys(cost.resource_type or cost.meter, run, related)),
                 is_capacity=False,

@@ -18,6 +18,13 @@ class AppSubmitted(Fact):
     user: str
 
 
+@fact("fuxi.master_placed", canonical=False)
+class MasterPlaced(Fact):
+    """An application master has its resources, and is being started."""
+
+    app: str
+
+
 @fact("fuxi.app_started")
 class AppStarted(Fact):
     """An application master has registered, ``waited_ns`` after the FuxiMaster first needed to start it."""

@@ -50,8 +50,16 @@ def _measure_downloads_s(run: MeasuredRun) -> float:
     return float((jobs["workers"] * jobs["worker_start_s"]).sum()) - _measure_worker_starts_s(run)
 
 
+def _scale_to_elapsed_s(run: MeasuredRun, start_s: float) -> float:
+    """Return the part of the tasks' elapsed time that stands for ``start_s`` of all workers' start times."""
+    if not start_s:
+        return 0.0
+    all_s = _measure_worker_starts_s(run) + _measure_downloads_s(run)
+    return run.tables.settled_total("fuxi.task_phases", "start_s") * start_s / all_s
+
+
 def _has_few_fetches(run: MeasuredRun) -> bool:
-    """Whether most of the time of reading is that of tasks whose fetches together cannot reach all their producers."""
+    """Whether most of the time for input is that of shuffles whose fetches together cannot reach all their producers."""
     started = run.tables.columns("fuxi.task_started")
     phases = run.tables.settled("fuxi.task_phases")
     if not started or not phases:
@@ -61,12 +69,12 @@ def _has_few_fetches(run: MeasuredRun) -> bool:
     sources = dict(zip(tasks, started["after"], strict=True))
     machines = sum(kind.count for kind in run.scenario.cluster.kinds)
     capped_s = 0.0
-    for job, task, read_s in zip(phases["job"], phases["task"], phases["read_s"], strict=True):
+    for job, task, shuffle_s in zip(phases["job"], phases["task"], phases["shuffle_s"], strict=True):
         producers = sum(instances.get((job, source), 0) for source in sources.get((job, task), "").split(","))
         fetches = instances.get((job, task), 0) * run.scenario.fuxi.jobs.shuffle.fetches
         if fetches < min(producers, machines):
-            capped_s += read_s
-    return bool(capped_s > phases["read_s"].sum() / 2)
+            capped_s += shuffle_s
+    return bool(capped_s > (phases["read_s"] + phases["shuffle_s"]).sum() / 2)
 
 
 LOAD_LIMITS = (
@@ -86,10 +94,23 @@ LOAD_LIMITS = (
             "load.jobs.job.sort.map_rate",
             "load.jobs.job.sort.reduce_rate",
         ),
-        measure=lambda run: run.tables.settled_total("fuxi.task_phases", "compute_s"),
+        measure=lambda run: run.tables.settled_total("fuxi.task_phases", "work_s"),
+        elapsed=lambda run, _: run.tables.settled_total("fuxi.task_phases", "compute_s"),
     ),
-    ServiceCost("fuxi.start", "the start of workers", ("fuxi.tubo.process_start",), measure=_measure_worker_starts_s),
-    ServiceCost("fuxi.download", "the installation of packages", ("fuxi.packages.size",), measure=_measure_downloads_s),
+    ServiceCost(
+        "fuxi.start",
+        "the start of workers",
+        ("fuxi.tubo.process_start",),
+        measure=_measure_worker_starts_s,
+        elapsed=_scale_to_elapsed_s,
+    ),
+    ServiceCost(
+        "fuxi.download",
+        "the installation of packages",
+        ("fuxi.packages.size",),
+        measure=_measure_downloads_s,
+        elapsed=_scale_to_elapsed_s,
+    ),
     ServiceCost("fuxi.assign", "the JobMasters' decisions", ("fuxi.jobs.decision_cost",), "cpu"),
     ServiceCost("fuxi.decision", "the FuxiMaster's decisions", ("fuxi.decision",), "scheduler"),
     ServiceCost("fuxi.offer", "the FuxiMaster's offers", ("fuxi.offer",), "scheduler"),

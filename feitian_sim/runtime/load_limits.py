@@ -26,6 +26,8 @@ class ServiceCost(NamedTuple):
     is_per_message: bool = False
     #: Returns the factor from ``meter`` to this cost in a scenario, if the meter is that of a proportional cost.
     scale: Callable[[Any], float] | None = None
+    #: Given its seconds, returns the response time that they took, if a model measures that for parallel work.
+    elapsed: Callable[[MeasuredRun, float], float] | None = None
 
     def read_s(self, run: MeasuredRun, resource: str = "") -> float:
         """Return the metered seconds at one of the busiest resources, or by default at all."""

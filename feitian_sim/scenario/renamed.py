@@ -131,6 +131,9 @@ VALUES: Mapping[str, str] = MappingProxyType(
 #: Old metric id -> new id.
 METRICS: Mapping[str, str] = MappingProxyType(
     {
+        "fuxi.instance_read_ratio": "fuxi.task_read_ratio",
+        "fuxi.instance_compute_ratio": "fuxi.task_compute_ratio",
+        "fuxi.instance_write_ratio": "fuxi.task_write_ratio",
         "ace.errors_count": "ace.requests_failed_count",
         "dayu.away_s": "dayu.node_offline_s",
         "dayu.machines_hit_count": "dayu.bad_version_machines_count",

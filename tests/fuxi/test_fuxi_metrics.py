@@ -33,8 +33,8 @@ ROWS: dict[str, tuple[tuple[str, ...], list[tuple[Any, ...]]]] = {
          (300.0, "b", True, 100.0, 3, 14.0, 6, 0.4, 3, 1, 2, 0, 2, 2)],
     ),
     "fuxi.task_phases": (
-        ("time_s", "job", "task", "instances", "read_s", "compute_s", "write_s"),
-        [(100.0, "a", "map", 4, 10.0, 20.0, 10.0), (300.0, "b", "map", 4, 50.0, 0.0, 10.0)],
+        ("time_s", "job", "read_s", "compute_s", "write_s", "wait_s", "start_s", "shuffle_s", "other_s"),
+        [(100.0, "a", 10.0, 20.0, 10.0, 0, 0, 0, 0), (300.0, "b", 50.0, 0.0, 10.0, 0, 0, 0, 0)],
     ),
     "fuxi.usage": (
         ("time_s", "resource", *(f"{name}_seconds" for name in ("capacity", "wanted", "planned", "obtained", "used"))),
@@ -154,9 +154,9 @@ def test_locality_and_attempts_are_sums_over_jobs(measured: dict[str, float]) ->
     assert [measured[f"fuxi.{name}_count"] for name in names] == [9, 1, 2, 1, 0]
 
 
-def test_phases_are_shares_of_all_time_on_workers(measured: dict[str, float]) -> None:
+def test_phases_are_shares_of_the_time_of_all_tasks(measured: dict[str, float]) -> None:
     """Not means over tasks; together they are all of it."""
-    shares = [measured[f"fuxi.instance_{name}_ratio"] for name in ("read", "compute", "write")]
+    shares = [measured[f"fuxi.task_{name}_ratio"] for name in ("read", "compute", "write")]
     assert shares == pytest.approx([0.6, 0.2, 0.2])
 
 
@@ -166,7 +166,7 @@ def test_the_warm_up_is_left_out() -> None:
     assert measured["fuxi.job_completion_s.mean"] == (300 + 397) / 2
     assert measured["fuxi.jobs_finished_count"] == 2
     assert "fuxi.cpu_used_ratio" not in measured
-    assert measured["fuxi.instance_compute_ratio"] == 0
+    assert measured["fuxi.task_compute_ratio"] == 0
 
 
 def test_a_run_without_fuxi_has_none_of_its_metrics() -> None:

@@ -197,7 +197,10 @@ def test_a_job_in_flight_counts_also_if_no_fuxi_master_saw_its_job_master_start(
     """The start fell into a failover of the FuxiMaster. A job that was stopped meanwhile is not in flight."""
     sim, reported = Simulation(seed=1), list[str]()
     jobs = ("a", "b")
-    servers = {job: SimpleNamespace(core=object(), emit_open=partial(reported.append, job)) for job in jobs}
+    servers = {
+        job: SimpleNamespace(core=object(), emit_open=partial(reported.append, job), emit_phases=lambda: None)
+        for job in jobs
+    }
     QueueSampling(sim, cast(Any, servers))
     for job in jobs:
         sim.emit(AppSubmitted(job, "job", "u"))

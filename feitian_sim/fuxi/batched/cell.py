@@ -21,6 +21,7 @@ from feitian_sim.fuxi.facts import (
     AppMasterEnded,
     AppStarted,
     AppSubmitted,
+    MasterPlaced,
     MasterReady,
     QueueSampled,
     UnitsRevoked,
@@ -279,6 +280,7 @@ class BatchedFuxi:
     def _start_master(self, job: _Job, machine: int | None) -> None:
         job.attempt += 1
         job.machine = machine
+        self.sim.emit(MasterPlaced(job.plan.name))
         start_ns = self._master_start.draw(job.plan.name, 0)
         if machine is None:
             self.sim.call_later(start_ns, self._master_up, job)

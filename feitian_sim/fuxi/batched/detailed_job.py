@@ -21,6 +21,7 @@ from feitian_sim.fuxi.job.instance_work import InstanceOutput
 from feitian_sim.fuxi.job.job_facts import JobRecorder
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
+from feitian_sim.fuxi.job.phase_log import Phase
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan
 from feitian_sim.fuxi.job.program import MayFail
 from feitian_sim.fuxi.job.snapshot import Snapshot, TaskRecord
@@ -125,8 +126,10 @@ class DetailedJob:
             task.table.finished_ns = before.done * before.time_ns
             np.asarray(task.table.started)[: before.started] = np.asarray(task.table.attempt)[: before.started] = 1
             self._scheduled += before.started
-        self._record.take_over(job.started_ns, job.ready, job.start_ns, [task.done for task in job.tasks])
+        self._record.take_over(job.started_ns, job.ready, job.start_ns, job.logs)
         for wave in waves:
+            if wave.first is None:
+                job.log_wave(wave, Phase.START)
             for machine, first, count in wave.list_instances():
                 for instance in range(first, first + count):
                     order = Order(len(self._tasks), machine, wave.task.number, instance, 1, False)
@@ -195,6 +198,7 @@ class DetailedJob:
     def stop(self) -> None:
         """Stop all workers of a job that has ended."""
         self._is_stopped = True
+        self._record.close_logs()
         for worker in list(self.core.pool.workers.values()):
             self.core.pool.stop(worker)
         self._stop_workers(self.core.take_effects())
@@ -458,10 +462,14 @@ class DetailedJob:
         output = None
         if not failure:
             size_bytes = 0 if run.data is None else self.core.tasks[order.task].sizes.output_bytes.item(order.instance)
-            read_ns = run.computes_ns - run.started_ns
-            locality = None if run.data is None else run.data.locality
+            read_ns = 0 if run.data is None else run.data.read_ns
             output = InstanceOutput(
-                size_bytes, read_ns, computed_ns - run.computes_ns, now_ns - computed_ns, locality=locality
+                output_bytes=size_bytes,
+                read_ns=read_ns,
+                shuffle_ns=run.computes_ns - run.started_ns - read_ns,
+                compute_ns=computed_ns - run.computes_ns,
+                write_ns=now_ns - computed_ns,
+                locality=None if run.data is None else run.data.locality,
             )
         result = Result(order.worker, order.piece, not failure, failure, run.started_ns, output, now_ns)
         self._machines.report(

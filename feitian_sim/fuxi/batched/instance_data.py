@@ -109,6 +109,8 @@ class InstanceData:
         self._streams: list[Stream] = []
         self._open_streams = 0
         self._is_cancelled = False
+        #: How long it took to read its files.
+        self.read_ns = 0
         # Of the present edge: a bit for each producer whose output has been read, and the timeouts by machine.
         self._have = 0
         self._timeouts: dict[int, int] = {}
@@ -143,6 +145,7 @@ class InstanceData:
 
     def _read_files(self) -> Legs:
         files = self._storage.files
+        started_ns = self._machine.sim.now
         for split in self._work.splits:
             if failure := (
                 yield from files.read(
@@ -150,6 +153,7 @@ class InstanceData:
                 )
             ):
                 return f"input cannot be read: {failure}"
+        self.read_ns = self._machine.sim.now - started_ns
         return ""
 
     def _start_edge(self, edge: int, done: Done) -> None:

@@ -21,9 +21,9 @@ from feitian_sim.fuxi.job.facts import (
     JobStarted,
     TaskCapped,
     TaskEnded,
-    TaskPhases,
     TaskStarted,
 )
+from feitian_sim.fuxi.job.phase_log import Phase, PhaseLog
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan
 from feitian_sim.fuxi.job.task_master import change_request, count_workers
 from feitian_sim.fuxi.progress import JobProgress
@@ -96,7 +96,19 @@ class Wave:
 class UniformJob:
     """A job from the start of its master on."""
 
-    __slots__ = ("_cell", "_changed", "_left", "_plan", "_sim", "ready", "start_ns", "started_ns", "tasks", "waves")
+    __slots__ = (
+        "_cell",
+        "_changed",
+        "_left",
+        "_plan",
+        "_sim",
+        "logs",
+        "ready",
+        "start_ns",
+        "started_ns",
+        "tasks",
+        "waves",
+    )
 
     def __init__(self, cell: BatchedFuxi, plan: JobPlan) -> None:
         self._cell = cell
@@ -106,6 +118,8 @@ class UniformJob:
         self._left = len(self.tasks)
         self._changed: dict[UniformTask, None] = {}
         self.waves: dict[Wave, None] = {}
+        #: By number, for the tasks that have started and not ended.
+        self.logs: dict[int, PhaseLog] = {}
         self.started_ns = cell.sim.now
         #: Workers that have become ready, and the sum of their start times.
         self.ready = self.start_ns = 0
@@ -152,7 +166,21 @@ class UniformJob:
         sizes = [(task.plan.instances, task.plan.instances - task.done, float(task.time_ns)) for task in self.tasks]
         return self._plan.progress(sizes)
 
+    def log_wave(self, wave: Wave, phase: Phase) -> None:
+        """Record what a wave has been doing until now, unless its task has ended."""
+        if log := self.logs.get(wave.task.number):
+            log.add(phase, wave.since_ns, self._sim.now, sum([count for _, count in wave.places]))
+
+    def _close_log(self, number: int) -> None:
+        task = self.tasks[number]
+        if task.workers:
+            for wave in self.waves:
+                if wave.task is task:
+                    self.log_wave(wave, Phase.START if wave.first is None else Phase.OTHER)
+        self._sim.emit(self.logs.pop(number).summarize(self._plan.name, task.plan, self._sim.now))
+
     def _open(self, task: UniformTask) -> None:
+        self.logs[task.number] = PhaseLog(self._sim.now)
         after = ",".join([self._plan.tasks[edge.source].name for edge in task.plan.edges])
         self._sim.emit(TaskStarted(self._plan.name, task.plan.name, task.plan.instances, after))
         if 0 < task.plan.workers < task.plan.instances:
@@ -206,6 +234,7 @@ class UniformJob:
         name = self._plan.name
         now_ns = self._sim.now
         size = sum([count for _, count in wave.places])
+        self.log_wave(wave, Phase.START if wave.first is None else Phase.COMPUTE)
         if wave.first is not None:
             self._finish(wave, size)
         else:
@@ -254,7 +283,7 @@ class UniformJob:
         plan = self._plan
         count = task.done
         self._sim.emit(TaskEnded(plan.name, task.plan.name, count, count, 0))
-        self._sim.emit(TaskPhases(plan.name, task.plan.name, count, 0, count * task.time_ns, 0))
+        self._close_log(task.number)
         for other in self.tasks[task.number + 1 :]:
             for edge in other.plan.edges:
                 if edge.source == task.number:
@@ -306,6 +335,8 @@ class UniformJob:
 
     def stop(self) -> None:
         """Stop all workers of a job that has ended."""
+        for number in list(self.logs):
+            self._close_log(number)
         for wave in self.detach():
             self._cell.release(self._plan.name, wave.task.number + 1, wave.task.plan.vector, wave.places)
 
@@ -336,9 +367,8 @@ class UniformJob:
                 deciding_ns=0,
             )
         )
-        for task in self.tasks:
-            if 0 < task.done < task.plan.instances:
-                emit(TaskPhases(name, task.plan.name, task.done, 0, task.done * task.time_ns, 0))
+        for number in list(self.logs):
+            self._close_log(number)
         for wave in self.waves:
             for machine, first, count in wave.list_instances():
                 emit(

@@ -100,7 +100,8 @@ class QueueSampling:
     def _ended(self, _: int, fact: AppEnded) -> None:
         self._waiting.pop(fact.app, None)
         self._running.pop(fact.app, None)
-        self._ready.pop(fact.app, None)
+        if server := self._ready.pop(fact.app, None):
+            server.emit_phases()
         self._launched.pop(fact.app, None)
 
     def _job_launched(self, _: int, fact: JobLaunched) -> None:
@@ -110,6 +111,8 @@ class QueueSampling:
     def _master_ready(self, _: int, fact: JobStarted) -> None:
         server = self._servers.get(fact.job)
         if server is not None and server.core is not None:
+            if (previous := self._ready.get(fact.job, server)) is not server:
+                previous.emit_phases()
             self._ready[fact.job] = server
 
     def _sample(self) -> None:

@@ -169,29 +169,47 @@ class InstanceEnded(Fact):
 
 @fact("fuxi.phases", canonical=False, detail=True)
 class InstancePhases(Fact):
-    """The times that a successful instance took to read, compute and write."""
+    """The times that a successful instance took to read, shuffle, compute and write."""
 
     job: str
     task: str
     instance: int
     read_ns: int
+    shuffle_ns: int
     compute_ns: int
     write_ns: int
 
 
 @fact("fuxi.task_phases", canonical=False)
 class TaskPhases(Fact):
-    """The total read, compute and write times of a task's instances; emitted when the task or the run ends.
+    """Where a task's time has gone since ``since_ns``; emitted when the task, its job, its master or the run ends.
 
-    Only results reported to this JobMaster incarnation count, including those of attempts beaten by a duplicate.
+    Each moment is shared equally among the task's busy workers, so the seven phases add up to the elapsed time. A task
+    has a further row after a failover, and for each time that it recomputes lost outputs.
     """
 
     job: str
     task: str
-    instances: int
+    since_ns: int
+    #: No worker was busy.
+    wait_ns: int
+    #: From a worker's start command until it is ready, with the download of its package.
+    start_ns: int
+    #: Reading files in Pangu.
     read_ns: int
+    #: Fetching the local outputs of earlier tasks, waiting for them, and spilling sorted runs.
+    shuffle_ns: int
     compute_ns: int
     write_ns: int
+    #: Attempts that failed, were stopped or had not ended, and so reported no phases.
+    other_ns: int
+    #: The most workers that were busy at once.
+    workers: int
+    #: The successful attempts, and the sum of their compute times.
+    instances: int
+    work_ns: int
+    #: Whether the task states a time, a rate or a program.
+    has_compute_time: bool
 
 
 @fact("fuxi.instance_committed", canonical=False, detail=True)

@@ -3,7 +3,7 @@
 Input comes from Pangu files, including earlier tasks' outputs, and from producers' machines (:mod:`.shuffle`): all at
 once on a barrier edge, incrementally on a stream edge. Output goes to a local disk, or into a Pangu file named after
 instance and attempt, so that two attempts never write the same file. The snapshot records which file is valid. An
-instance that sorts (:mod:`.external_sort`) merges its input before it computes; that counts as reading. The phases do not
+instance that sorts (:mod:`.external_sort`) merges its input before it computes; that is shuffle time. The phases do not
 overlap. A program that runs on real data (:mod:`.data_program`) receives the content that its instance has read, and
 determines the compute time and the output.
 
@@ -40,10 +40,11 @@ _PROBES = 16
 
 @record
 class InstanceOutput:
-    """The output size and the read, compute and write times that a successful task instance reports."""
+    """The output size and the times of the consecutive phases that a successful task instance reports."""
 
     output_bytes: int
     read_ns: int
+    shuffle_ns: int
     compute_ns: int
     write_ns: int
     #: What it has read from files.
@@ -103,7 +104,12 @@ class InstanceWork:
         elif self.failure:
             context.compute(self.compute_ns, done, False, self.failure, None)
         else:
-            context.compute(self.compute_ns, done, True, "", InstanceOutput(0, 0, self.compute_ns, 0))
+            context.compute(self.compute_ns, _report_computed, context, context.sim.now, done)
+
+
+def _report_computed(context: WorkContext, started_ns: int, done: Done) -> None:
+    compute_ns = context.sim.now - started_ns
+    done(True, "", InstanceOutput(output_bytes=0, read_ns=0, shuffle_ns=0, compute_ns=compute_ns, write_ns=0))
 
 
 class _Run:
@@ -120,6 +126,7 @@ class _Run:
         "_locality",
         "_output_bytes",
         "_read_ns",
+        "_shuffled_ns",
         "_started_ns",
         "_taken",
         "_timeouts",
@@ -133,7 +140,8 @@ class _Run:
         self._done = done
         self._locality = ReadLocality()
         self._started_ns = context.sim.now
-        self._read_ns = self._computed_ns = 0
+        # The ends of its phases.
+        self._read_ns = self._shuffled_ns = self._computed_ns = self._started_ns
         # One bit for each producer of the present edge: whether its output has been read.
         self._have = 0
         # Machines on which an expected output was missing; reported with the next request.
@@ -164,6 +172,7 @@ class _Run:
         except SimulatedError as error:
             self._done(False, f"input cannot be read: {error}", None)
             return
+        self._read_ns = self._context.sim.now
         self._pull(0)
 
     def _pull(self, number: int) -> None:
@@ -289,7 +298,7 @@ class _Run:
     # Computing and writing
 
     def _compute(self) -> None:
-        self._read_ns = self._context.sim.now
+        self._shuffled_ns = self._context.sim.now
         compute_ns = self._work.compute_ns
         data = self._work.data
         if data is not None:
@@ -370,11 +379,15 @@ class _Run:
             self._done(False, "the disk does not take the output", None)
 
     def _end(self) -> None:
-        read_ns, computed_ns = self._read_ns - self._started_ns, self._computed_ns - self._read_ns
-        written_ns = self._context.sim.now - self._computed_ns
-        self._done(
-            True, "", InstanceOutput(self._output_bytes, read_ns, computed_ns, written_ns, locality=self._locality)
+        output = InstanceOutput(
+            output_bytes=self._output_bytes,
+            read_ns=self._read_ns - self._started_ns,
+            shuffle_ns=self._shuffled_ns - self._read_ns,
+            compute_ns=self._computed_ns - self._shuffled_ns,
+            write_ns=self._context.sim.now - self._computed_ns,
+            locality=self._locality,
         )
+        self._done(True, "", output)
 
 
 def _reaches_storage(context: WorkContext) -> bool:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
 from feitian_sim.fuxi.job.data_program import DataProgram
@@ -25,7 +24,6 @@ from feitian_sim.fuxi.job.facts import (
     OutputLost,
     TaskCapped,
     TaskEnded,
-    TaskPhases,
     TaskPlanned,
     TaskStarted,
 )
@@ -33,6 +31,7 @@ from feitian_sim.fuxi.job.instance_sizes import Ints
 from feitian_sim.fuxi.job.instance_table import COMMITTED, NONE
 from feitian_sim.fuxi.job.instance_work import InstanceOutput
 from feitian_sim.fuxi.job.job_master import JobMaster
+from feitian_sim.fuxi.job.phase_log import Phase, PhaseLog
 from feitian_sim.fuxi.job.task_master import TaskMaster
 from feitian_sim.fuxi.trace_facts import amounts_of
 from feitian_sim.hardware import Machine
@@ -50,15 +49,15 @@ class JobRecorder:
         self._machines = machines
         self._started_ns = sim.now
         self._is_launched = False
-        # When each worker that is not ready yet was requested.
-        self._starting: dict[int, int] = {}
+        # The task of each worker that is not ready yet, and when it was requested.
+        self._starting: dict[int, tuple[int, int]] = {}
         self._started = 0
         self._start_ns = 0
         self._measured = 0
         self._overhead_ns = 0
         self._locality = ReadLocality()
-        # For each task: instances measured, and their times to read, compute and write.
-        self._phases: defaultdict[int, list[int]] = defaultdict(lambda: [0, 0, 0, 0])
+        # By number, for the tasks that have started and have instances to run.
+        self._logs: dict[int, PhaseLog] = {}
         # Computing times of the instances that run on data: what the core plans with is an estimate.
         self._computed: dict[int, dict[int, int]] = {
             number: {} for number, task in enumerate(core.plan.tasks) if isinstance(task.program, DataProgram)
@@ -67,21 +66,22 @@ class JobRecorder:
     def started(self) -> None:
         """Emit ``JobStarted``: the JobMaster is ready to run the job."""
         tasks = self._core.tasks
+        for task in tasks:
+            if task.was_started:
+                self._open_log(task.number)
         instances = sum(task.table.count for task in tasks)
         committed = sum(task.table.committed for task in tasks)
         known = (len(tasks), instances, committed, self._core.adopted)
         self._sim.emit(JobStarted(self._app, self._core.attempt, *known))
 
-    def take_over(self, started_ns: int, workers: int, start_ns: int, computed: Sequence[int]) -> None:
+    def take_over(self, started_ns: int, workers: int, start_ns: int, logs: dict[int, PhaseLog]) -> None:
         """Continue the totals of a job that ran without a recorder since ``started_ns``.
 
-        ``workers`` have become ready in ``start_ns`` together; ``computed`` has the finished instances of each task.
+        ``workers`` have become ready in ``start_ns`` together; ``logs`` are those of the running tasks.
         """
         self._started_ns, self._started, self._start_ns = started_ns, workers, start_ns
         self._is_launched = workers > 0
-        for task, count in zip(self._core.tasks, computed, strict=True):
-            if count and not task.was_ended:
-                self._phases[task.number] = [count, 0, count * task.sizes.compute_ns.item(0), 0]
+        self._logs = logs
 
     def planned(self) -> None:
         """Emit the detail facts for the planned tasks, their compute times and the already committed instances."""
@@ -114,26 +114,59 @@ class JobRecorder:
     def ready(self, workers: Iterable[int]) -> None:
         """Record the startup time of workers that have become ready."""
         for worker in workers:
-            requested_ns = self._starting.pop(worker, None)
-            if requested_ns is not None:
+            if worker in self._starting:
+                # The start of a worker that was stopped meanwhile is in the log already.
+                if worker in self._core.pool.workers:
+                    self._log_start(worker)
+                _, requested_ns = self._starting.pop(worker)
                 self._started += 1
                 self._start_ns += self._sim.now - requested_ns
 
-    def _add_phases(self, number: int, instance: int, held_ns: int, output: InstanceOutput) -> None:
-        """Add a successful attempt's read, compute and write times to its task's totals."""
-        read_ns, compute_ns, write_ns = output.read_ns, output.compute_ns, output.write_ns
-        sums = self._phases[number]
-        sums[0] += 1
-        sums[1] += read_ns
-        sums[2] += compute_ns
-        sums[3] += write_ns
+    def _open_log(self, number: int) -> None:
+        if number not in self._logs and not self._core.tasks[number].is_done:
+            self._logs[number] = PhaseLog(self._sim.now)
+
+    def _log(self, number: int, phase: Phase, from_ns: int, until_ns: int) -> None:
+        if log := self._logs.get(number):
+            log.add(phase, from_ns, until_ns)
+
+    def _log_start(self, worker: int) -> None:
+        number, requested_ns = self._starting[worker]
+        self._log(number, Phase.START, requested_ns, self._sim.now)
+
+    def _close_log(self, number: int) -> None:
+        task = self._core.tasks[number]
+        for worker in task.workers.values():
+            if worker.instance != NONE:
+                self._log(number, Phase.OTHER, worker.given_ns, self._sim.now)
+            elif worker.number in self._starting:
+                self._log_start(worker.number)
+        self._sim.emit(self._logs.pop(number).summarize(self._app, task.plan, self._sim.now))
+
+    def close_logs(self) -> None:
+        """Emit the phases of the unfinished tasks, because the job, this incarnation or the run has ended."""
+        for number in list(self._logs):
+            self._close_log(number)
+
+    def _add_phases(self, number: int, instance: int, started_ns: int, held_ns: int, output: InstanceOutput) -> None:
+        """Record the phases of a successful attempt."""
+        time_ns = started_ns
+        for phase, duration_ns in (
+            (Phase.READ, output.read_ns),
+            (Phase.SHUFFLE, output.shuffle_ns),
+            (Phase.COMPUTE, output.compute_ns),
+            (Phase.WRITE, output.write_ns),
+        ):
+            if duration_ns or phase is Phase.COMPUTE:
+                self._log(number, phase, time_ns, time_ns + duration_ns)
+                time_ns += duration_ns
         if output.locality is not None:
             self._locality.add(output.locality)
         if number in self._computed:
-            self._computed[number][instance] = compute_ns
+            self._computed[number][instance] = output.compute_ns
         if held_ns >= 0:
             self._measured += 1
-            self._overhead_ns += held_ns - read_ns - compute_ns - write_ns
+            self._overhead_ns += held_ns - (time_ns - started_ns)
 
     @property
     def wants_details(self) -> bool:
@@ -143,9 +176,7 @@ class JobRecorder:
     def computed(self, order: Order, started_ns: int) -> None:
         """Record an attempt that has only computed, and succeeded now (:meth:`JobMaster.advance`)."""
         _, machine, number, instance, attempt, _ = order
-        sums = self._phases[number]
-        sums[0] += 1
-        sums[2] += self._sim.now - started_ns
+        self._log(number, Phase.COMPUTE, started_ns, self._sim.now)
         self._measured += 1
         task = self._core.plan.tasks[number].name
         self._sim.emit(
@@ -154,10 +185,17 @@ class JobRecorder:
 
     def effects(self, effects: Effects) -> None:
         """Emit the facts for the JobMaster's latest decisions, and update the totals."""
-        for workers in effects.starts.values():
+        for (_, number), workers in effects.starts.items():
             for worker in workers:
-                self._starting[worker] = self._sim.now
+                self._starting[worker] = number, self._sim.now
+        for workers in (*effects.stops.values(), *effects.revoked.values()):
+            for worker in workers:
+                if worker in self._starting:
+                    self._log_start(worker)
+        for number, _, _ in effects.lost:
+            self._open_log(number)
         for number in effects.tasks_started:
+            self._open_log(number)
             task = self._core.tasks[number]
             after = ",".join(self._core.plan.tasks[edge.source].name for edge in task.plan.edges)
             self._sim.emit(TaskStarted(self._app, task.plan.name, task.table.count, after))
@@ -186,8 +224,9 @@ class JobRecorder:
             task = self._core.tasks[number]
             started = (task.table.count, task.attempts_started, task.backups_started)
             self._sim.emit(TaskEnded(self._app, task.plan.name, *started))
-            if number in self._phases:
-                self._sim.emit(TaskPhases(self._app, task.plan.name, *self._phases[number]))
+        if effects.committed:
+            for number in [number for number in self._logs if self._core.tasks[number].is_done]:
+                self._close_log(number)
         for machine, reason in effects.bad:
             self._sim.emit(BadMachineFound(self._app, self._machines[machine].name, reason))
             self._sim.trace(MachineAvoided, self._app, incarnation, self._machines[machine].name)
@@ -198,10 +237,12 @@ class JobRecorder:
         for number, instance, attempt, place, started_ns, ok, backup, reason, ended_ns, held_ns, output in attempts:
             task = self._core.tasks[number].plan.name
             if isinstance(output, InstanceOutput):
-                self._add_phases(number, instance, held_ns, output)
+                self._add_phases(number, instance, started_ns, held_ns, output)
                 if phases:
-                    times = (output.read_ns, output.compute_ns, output.write_ns)
+                    times = (output.read_ns, output.shuffle_ns, output.compute_ns, output.write_ns)
                     self._sim.emit(InstancePhases(self._app, task, instance, *times))
+            else:
+                self._log(number, Phase.OTHER, started_ns, ended_ns)
             if ended:
                 machine = self._machines[place].name
                 reported = InstanceEnded(self._app, task, instance, attempt, machine, started_ns, ok, backup, reason)
@@ -209,6 +250,7 @@ class JobRecorder:
 
     def ended(self, ok: bool, reason: str, snapshots: int) -> None:
         """Emit ``JobEnded`` with the job's outcome and totals."""
+        self.close_logs()
         core = self._core
         computed = [self._compute_ns(task) for task in core.tasks]
         self._sim.emit(
@@ -254,7 +296,7 @@ class JobRecorder:
         """Emit the progress and running instances of a job that is unfinished at the end of the run."""
         core, now_ns = self._core, self._sim.now
         starting = [
-            now_ns - requested_ns for worker, requested_ns in self._starting.items() if worker in core.pool.workers
+            now_ns - requested_ns for worker, (_, requested_ns) in self._starting.items() if worker in core.pool.workers
         ]
         self._sim.emit(
             JobOpen(
@@ -268,10 +310,7 @@ class JobRecorder:
                 **self._sums(),
             )
         )
-        for number, phases in self._phases.items():
-            task = core.tasks[number]
-            if task.table.committed < task.table.count:
-                self._sim.emit(TaskPhases(self._app, task.plan.name, *phases))
+        self.close_logs()
         for worker in core.pool.workers.values():
             if worker.instance != NONE:
                 task = core.tasks[worker.task]

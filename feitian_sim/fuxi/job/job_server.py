@@ -313,6 +313,10 @@ class JobServer(AppMasterServer):
         self.link.end(ok, reason)
         self._file.close()
 
+    def emit_phases(self) -> None:
+        """Emit where the time of the unfinished tasks went, because this master is replaced or its job has ended."""
+        self._record.close_logs()
+
     def emit_open(self) -> None:
         """At the end of the run, emit the job's progress, unless it has ended or has not started.
 

@@ -254,11 +254,11 @@ def _near(columns: tuple[str, ...], tables: Tables) -> Measured:
 
 
 def _phase(column: str, tables: Tables) -> Measured:
-    """Return the fraction of task instance time spent in one phase (read, compute or write)."""
+    """Return the fraction of the tasks' elapsed time that went to one phase."""
     columns = tables.settled(_PHASES)
     if not columns:
         return None
-    total = float(sum(np.sum(columns[name]) for name in ("read_s", "compute_s", "write_s")))
+    total = float(sum(np.sum(columns[f"{phase}_s"]) for phase in _PARTS))
     return ratio(float(np.sum(columns[column])), total)
 
 
@@ -269,9 +269,13 @@ def _scheduled(tables: Tables) -> float | None:
 
 
 _PARTS = {
-    "read": "reading their input, the shuffle included",
+    "wait": "waiting without a busy worker",
+    "start": "starting workers",
+    "read": "reading files",
+    "shuffle": "fetching and sorting the outputs of earlier tasks",
     "compute": "computing",
-    "write": "writing their output",
+    "write": "writing output",
+    "other": "attempts that failed, were stopped or had not ended",
 }
 
 JOB_METRICS: tuple[Metric, ...] = (
@@ -342,7 +346,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "the warm-up; it includes the start of its master and of a worker. A job that had not started counts with the "
         "time until the end of the run.",
         partial(_time_until, kind="fuxi.job_launched", name="job"),
-        label="job wait time",
+        label="job wait and start time",
         category="duration",
         better="lower",
         headline=("mean",),
@@ -506,12 +510,12 @@ JOB_METRICS: tuple[Metric, ...] = (
     ),
     *(
         Metric(
-            f"fuxi.instance_{phase}_ratio",
+            f"fuxi.task_{phase}_ratio",
             "ratio",
-            f"Share of the time on workers that instances spent {description}; over instances that ended, of tasks that "
-            "ended after the warm-up or had not ended (fuxi.task_phases).",
+            f"Share of the tasks' elapsed time that went to {description}. Each moment is shared equally among a task's "
+            "busy workers. Over tasks that ended after the warm-up or had not ended (fuxi.task_phases).",
             partial(_phase, f"{phase}_s"),
-            label=f"instance time in {phase} phase",
+            label=f"task time in {phase} phase",
             category="share",
         )
         for phase, description in _PARTS.items()

@@ -91,6 +91,11 @@ class TaskPlan:
         time_ns = self.time_ns
         return time_ns if type(time_ns) is int else int(time_ns.value) if isinstance(time_ns, Constant) else None
 
+    @property
+    def has_compute_time(self) -> bool:
+        """Whether it states a time, a rate or a program."""
+        return self.fixed_ns != 0 or self.rate_bytes_per_s > 0 or self.program is not None
+
     def demand(
         self, unit: int, delta: int, avoid: tuple[str, ...] | None = None, preferences: tuple[Preference, ...] = ()
     ) -> UnitDemand:

@@ -22,6 +22,7 @@ from feitian_sim.fuxi.loads.custom_jobs import OwnJob
 from feitian_sim.fuxi.loads.facts import (
     JobAnswered,
     JobRejected,
+    JobSent,
     JobStopRequested,
     LoadAccount,
     TraceDropped,
@@ -277,6 +278,8 @@ class FuxiJobs:
             draw = self._choice.uniform()
             place = next((at for at, bound in enumerate(self._bounds) if draw < bound), len(self._bounds) - 1)
         job = self._makers[place](number, "time")
+        template = job.name.removeprefix(f"{self.name}.").removesuffix(f"-{number}")
+        self._sim.emit(JobSent(self.name, job.name, template))
         limit = self.config.time_limit
         self._submissions.submit(self._plan(job), job.group, ended, None if limit is None else limit.sample(self._limits))
 
@@ -371,6 +374,7 @@ class FuxiTrace:
 
     def _submit(self, job: TraceJob, ended: Ended, answered: Callable[[], object] = noop) -> None:
         plan = self._planner.plan(job, f"{self.name}.{job.name}")
+        self._sim.emit(JobSent(self.name, plan.name, template=""))
         self._submissions.submit(plan, self.config.group, ended, answered=answered)
 
     def _schedule_next(self) -> None:

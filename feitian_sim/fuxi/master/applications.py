@@ -9,7 +9,7 @@ reject an earlier one.
 from __future__ import annotations
 
 from feitian_sim.fuxi.appmaster.application import Kinds
-from feitian_sim.fuxi.facts import AppEnded, AppMasterEnded, AppStarted, AppSubmitted
+from feitian_sim.fuxi.facts import AppEnded, AppMasterEnded, AppStarted, AppSubmitted, MasterPlaced
 from feitian_sim.fuxi.job.plan import JobPlan
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext, UnitState
 from feitian_sim.fuxi.master.effects import Keep, Reject, Reply, Send
@@ -212,6 +212,7 @@ class Applications:
         app.state = "starting"
         app.machine = machine.index
         app.attempt = max(app.attempt, (context.epoch - 1) * _ATTEMPTS) + 1
+        context.emit(MasterPlaced(app.name))
         context.emit(MasterRequested(app.name, app.attempt, machine.name, context.epoch))
         self.order_master(app)
 

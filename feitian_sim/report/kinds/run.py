@@ -19,6 +19,7 @@ from feitian_sim.experiments.answer.goals import get_label
 from feitian_sim.experiments.answer.shown_metrics import part_of
 from feitian_sim.experiments.answer.simulated_share import shared_layout_sentence, simulated_sentences
 from feitian_sim.experiments.answer.text import found_text, verdict_word
+from feitian_sim.experiments.results.job_times import JobTimes, measure_job_times
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded, create_warning
@@ -28,6 +29,7 @@ from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.report.model import Link, Priority, Report, Row, Section, Table, Text
 from feitian_sim.report.run_data import Quantity, RunData
 from feitian_sim.report.run_details import INTERVAL_LEGEND, describe_details, format_estimate
+from feitian_sim.report.run_jobs import describe_jobs, summarize_jobs
 from feitian_sim.report.run_loads import describe_backlogs, describe_loads, summarize_load
 from feitian_sim.report.run_timeline import SAME_TIME, describe_other_decisions, describe_timeline
 from feitian_sim.report.utilisation import describe_utilisation
@@ -51,10 +53,11 @@ def build_report(folder: Path) -> Report:
         return Report(title=results.name, sections=[Text(sentences=[sentence], priority=Priority.ANSWER)])
     data = RunData(folder)
     scope = " in run 0" if results.runs > 1 else ""
-    opening = _state_answer(data, results, scope)
+    jobs = measure_job_times(results.tables(0)) if results.run_folders else []
+    opening = _state_answer(data, results, jobs, scope)
     sections: list[Section] = [opening, _tabulate_requested(data, stated=opening.metrics)]
     if results.run_folders:
-        sections += _describe_runs(data, results, scope, stated=opening.metrics)
+        sections += _describe_runs(data, results, jobs, scope, stated=opening.metrics)
     return Report(
         title=data.name,
         question=data.answer.question,
@@ -75,7 +78,9 @@ def _diagnose_old_answer(answer: Mapping[str, Any]) -> Iterator[Diagnostic]:
         )
 
 
-def _describe_runs(data: RunData, results: Results, scope: str, stated: Collection[str]) -> Iterator[Section]:
+def _describe_runs(
+    data: RunData, results: Results, jobs: Sequence[JobTimes], scope: str, stated: Collection[str]
+) -> Iterator[Section]:
     answer = data.answer
     run = results.tables(0)
     queries = _list_query_files(results)
@@ -86,7 +91,12 @@ def _describe_runs(data: RunData, results: Results, scope: str, stated: Collecti
         yield _tabulate_headlines(data, stated)
     for index, path in enumerate(queries):
         yield _tabulate_query(path, scope, Priority.OPTIONAL if index or answer.timeline else Priority.MAIN)
+    is_about_jobs = _are_jobs_the_subject(answer, jobs)
+    if is_about_jobs:
+        yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL if answer.timeline or queries else Priority.MAIN)
     yield from describe_utilisation(results.run_folders[0], scope)
+    if not is_about_jobs:
+        yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL)
     sentences = simulated_sentences([results.metrics])
     if answer.shares_layout:
         sentences.append(shared_layout_sentence())
@@ -95,10 +105,15 @@ def _describe_runs(data: RunData, results: Results, scope: str, stated: Collecti
     yield from describe_details(data, run, results.runs, scope)
 
 
+def _are_jobs_the_subject(answer: Answer, jobs: Sequence[JobTimes]) -> bool:
+    """Return whether every load of a run submits jobs."""
+    return {load.name for load in answer.loads} <= {group.template.load for group in jobs}
+
+
 # The answer
 
 
-def _state_answer(data: RunData, results: Results, scope: str) -> Text:
+def _state_answer(data: RunData, results: Results, jobs: Sequence[JobTimes], scope: str) -> Text:
     if results.violation:
         sentences = [
             f"An invariant was violated: {results.violation}.",
@@ -116,6 +131,8 @@ def _state_answer(data: RunData, results: Results, scope: str) -> Text:
     if not sentences:
         busy = [load for load in answer.loads if load.during and load.during.count > 1]
         sentences = [summarize_load(load, scope) for load in busy[:_MAX_LOAD_SENTENCES]]
+    if _are_jobs_the_subject(answer, jobs) and not answer.timeline:
+        sentences += summarize_jobs(jobs, scope)
     return Text(
         sentences=[" ".join(sentences) or "The simulation finished. The scenario has no expectations to check."],
         verdict="" if not verdicts else "PASS" if all(verdict.held for verdict in verdicts) else "FAILED",

@@ -69,6 +69,8 @@ class QueryStarted(Fact):
     waited_ns: int
     by_size: bool
     plan: str = ""
+    #: Its name in Fuxi.
+    job: str = ""
 
 
 @fact("odps.query_ended")

@@ -17,7 +17,7 @@ def _dominates(key: str, run: MeasuredRun) -> bool:
     costs = run.scenario.odps.costs
     start_s = run.tables.total("fuxi.task_phases", "instances") * costs.start / SECOND
     scan_s = run.tables.total("odps.query_started", "input_bytes") * costs.scan / SECOND
-    rest_s = run.tables.total("fuxi.task_phases", "compute_s") - start_s - scan_s
+    rest_s = run.tables.total("fuxi.task_phases", "work_s") - start_s - scan_s
     times_s = {"odps.costs.start": start_s, "odps.costs.scan": scan_s, "odps.costs": rest_s}
     return key == max(times_s, key=times_s.__getitem__)
 

@@ -156,6 +156,7 @@ class Queries:
             waited_ns=waited_ns,
             by_size=not compiled.has_rows,
             plan=describe_plan(compiled),
+            job=job.name,
         )
         self._sim.emit(started)
         self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)

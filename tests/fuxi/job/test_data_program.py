@@ -126,7 +126,7 @@ def test_f7_a_job_on_data_counts_every_word_once() -> None:
     assert _counted(harness, keep) == Counter(TEXT)
     # Instances compute as long as the program says of the words that they have got, not of an estimate.
     (reduce,) = [row for row in harness.table("fuxi.task_phases") if row["task"] == "reduce"]
-    assert reduce["compute_s"] == pytest.approx(7 * 2 + 0.01 * len(set(TEXT)))
+    assert reduce["work_s"] == pytest.approx(7 * 2 + 0.01 * len(set(TEXT)))
 
 
 @pytest.mark.parametrize("seed", range(6))

@@ -59,7 +59,7 @@ def test_a_sort_takes_the_time_of_its_bytes_and_of_the_moves_of_the_head() -> No
     transfer_s, seek_s = 4000 / 150, 0.0127
     fetch_s = transfer_s + 2 * 4000 * seek_s
     spill_s = 2 * transfer_s + 4 * GB / (128 * KIB) * seek_s
-    assert phases["reduce"]["read_s"] == pytest.approx(fetch_s + spill_s, rel=0.001)
+    assert phases["reduce"]["shuffle_s"] == pytest.approx(fetch_s + spill_s, rel=0.001)
 
 
 @pytest.mark.slow
