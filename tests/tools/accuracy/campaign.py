@@ -25,6 +25,7 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.platform.wiring import RunResult
 from tests.support.metric_rules import caused_by, violations
 from tests.tools.accuracy import agreement, bounds, health, metamorphic, properties, samples
+from tests.tools.accuracy.data_jobs import check_job_times
 from tests.tools.accuracy.differential import (
     BATCHED_FUXI,
     BATCHED_PLATFORM,
@@ -79,6 +80,7 @@ def _check_each_model(check: Callable[..., Iterator[Finding]], trial: Trial) -> 
 ORACLES: dict[str, Callable[[Trial], Iterator[Finding]]] = {
     **{shortcut.name.replace(" ", "-"): partial(check_shortcut, shortcut) for shortcut in SHORTCUTS},
     "saturated-repair": check_saturated_repair,
+    "job-times": check_job_times,
     "sample-sizes": samples.check_sample_sizes,
     "subclass": properties.check_subclass,
     "slowdown": properties.check_slowdown,

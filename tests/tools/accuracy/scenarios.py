@@ -14,6 +14,7 @@ from feitian_sim.fuxi.scheduler.fairness import FAIRNESS
 from feitian_sim.hardware import DISKS
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.pangu.redundancy import redundancy_from
+from tests.tools.accuracy.data_jobs import draw_data_jobs
 from tests.tools.accuracy.load_scenarios import TEMPLATES, draw_load_scenario
 from tests.tools.accuracy.saturated_repair import draw_saturated_repair
 from tests.tools.accuracy.sql_work import draw_warehouse
@@ -33,11 +34,11 @@ _JOBS = 50
 
 
 def draw(seed: int, number: int) -> Node:
-    """Return scenario ``number`` of a campaign. The families take turns, so that 36 scenarios have every family."""
+    """Return scenario ``number`` of a campaign. The families take turns, so that 37 scenarios have every family."""
     random = Random(f"{seed}/{number}")
     family = _FAMILIES[number % len(_FAMILIES)]
-    if family is draw_saturated_repair:
-        return draw_saturated_repair(random)
+    if family in (draw_saturated_repair, draw_data_jobs):
+        return family(random)
     # The services and the kinds of load take turns too.
     turn = sum(_FAMILIES[earlier % len(_FAMILIES)] is family for earlier in range(number))
     if family is draw_load_scenario:
@@ -710,4 +711,5 @@ _FAMILIES: tuple[Callable[..., Node], ...] = (
     _requests, _copies, _service, _saturation, _copies, _requests, _incident, _service, _copies, _shuffle,
     _requests, _copies, _service, _saturation, _copies, _requests, _incident, _service, _copies, _placement,
     _scheduling, _scheduling, _large, _large, *[draw_load_scenario] * 10, _platform, draw_saturated_repair,
+    draw_data_jobs,
 )  # fmt: skip

@@ -18,7 +18,7 @@ from scipy.stats import t as student
 from feitian_sim.experiments.answer.withheld import is_tail_withheld
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import SECOND
-from feitian_sim.kernel.metric import AtLeast
+from feitian_sim.kernel.metric import AtLeast, rows
 from feitian_sim.kernel.request_bins import weights, with_bins
 from feitian_sim.kernel.request_latency import select_within
 from feitian_sim.kernel.shortfall import find_shortfall
@@ -44,6 +44,8 @@ COMPLETIONS = {
 }
 #: The classes of quantities that are compared while a repair saturates the hardware, with their tolerances.
 IN_REPAIR = {"repair time": 0.15, "throughput in repair": 0.15}
+#: Those that are compared for jobs that move data: the time of each job, and of a repair beside them.
+BESIDE_JOBS = {"job time": 0.25, "repair time": 0.25}
 #: The utilisation by clients up to which the tolerances apply.
 MAX_BUSY = 0.7
 #: A difference is reported after at least and at most so many seeds, if chance would give it less often than this.
@@ -92,6 +94,10 @@ class Run:
         values = dict(self._pangu_loads()) | dict(self._measure_repair())
         values |= {("duration", name): metrics[name] for name in _DURATIONS if metrics.get(name)}
         values |= {(quantity, "jobs"): metrics[name] for quantity, name in COMPLETIONS.items() if name in metrics}
+        if jobs := rows(self.result.tables.columns("fuxi.app_ended"), ok=True):
+            values |= {
+                ("job time", str(job)): float(ran_s) for job, ran_s in zip(jobs["app"], jobs["ran_s"], strict=True)
+            }
         values |= {("fill", name): metrics[name] for name in _FILLS if name in metrics}
         if scenario.pangu is not None:
             values |= {("outcome", name): float(metrics.get(name, 0) > 0) for name in _OUTCOMES}
@@ -115,6 +121,8 @@ class Run:
     def withholds(self, quantity: str, name: str) -> bool:
         """Whether the run withholds one of its :attr:`quantities`, which then is unknown rather than 0."""
         shortfalls = self.result.shortfalls
+        if quantity == "job time":
+            name = "fuxi.job_completion_s.mean"
         op, is_of_load, load = name.partition("s of load ")
         if is_of_load:
             lacks_tail = is_tail_withheld(shortfalls, op) or self.result.tables.count("run.shortened_backlog") > 0
