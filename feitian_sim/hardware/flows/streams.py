@@ -1,7 +1,7 @@
 """Bulk transfers whose rates are solved once per tick, not at every start and end. The batched models use them.
 
-A *stream* is a sequence of *legs*, and a leg is bytes over disks and links. Each tick, one max-min solve
-(:mod:`.max_min`) gives the rates of all present legs. A leg that starts between two ticks gets its first rate backdated,
+A *stream* is a sequence of *legs*, and a leg is bytes over disks and links. Each tick, one solve (:mod:`.time_shares`)
+gives the rates of all present legs. A leg that starts between two ticks gets its first rate backdated,
 and one that ends between them leaves its rate unused; the two errors cancel on average. Ticks are shorter than a typical
 leg, and stop while there is no stream.
 """
@@ -14,12 +14,10 @@ from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 import numpy as np
 
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
-from feitian_sim.hardware.flows import arrays
+from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.flows.arrays import Floats, Ints
-from feitian_sim.hardware.flows.max_min import solve
+from feitian_sim.hardware.flows.time_shares import Crossings, Flows, divide_by_slowdowns
 from feitian_sim.kernel import LATE, MILLISECOND, SECOND
-from feitian_sim.kernel.compiled import allocating, compiled
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.datacenter import DataCenter
@@ -53,25 +51,14 @@ def pause(delay_ns: int) -> Leg:
 Legs = Generator[Leg, bool, str]
 
 
-class Flows(NamedTuple):
-    """Concurrent transfers. ``links``: all their paths, one after the other. The other arrays have one entry each."""
-
-    links: Ints
-    lengths: Ints
-    #: Relative to a stream.
-    weights: Floats
-    max_bytes_per_s: Floats
-    #: What each counts as for the seeks of a disk (:func:`..disk.timing.weigh_stream`).
-    streams: Floats
-
-
 class LinkUse(NamedTuple):
     """What the streams take of each of the ``links`` that they use, until the next tick."""
 
     links: Ints
     flows: Floats
     streams: Floats
-    bytes_per_s: Floats
+    #: With what a disk could transfer while it positions for them.
+    work_bytes_per_s: Floats
     #: Of the time that is available to bulk transfers.
     time_ratio: Floats
 
@@ -100,76 +87,6 @@ class Stream:
     done: Callable[[str], object] | None
     row: int
     started_ns: int
-
-
-@compiled(lambda streams, *_: len(streams), steady=True)
-def divide_by_slowdowns(streams: Floats, seeks_ns: Ints, capacities: Floats) -> None:
-    """Lower the ``capacities`` of disks, in place, by the seeks between their ``streams``."""
-    for link in range(len(streams)):
-        capacities[link] /= compute_stream_slowdown(streams[link], seeks_ns[link])
-
-
-@compiled(lambda net, _: 4 * len(net.paths), steady=True)
-@allocating
-def _solve(net: arrays.Net, members: Ints) -> None:
-    solve(net, members)
-
-
-class _Crossings:
-    """Which of ``flows`` crosses which link. ``links``: the used ones; ``local`` and ``flow``: for each crossing."""
-
-    def __init__(self, flows: Flows) -> None:
-        self._flows = flows
-        count = len(flows.links)
-        # Distinct keys, so that every sorting algorithm gives the same order.
-        keys = np.sort(flows.links << 32 | np.arange(count))
-        self._order = keys & (1 << 32) - 1
-        is_first = np.ones(count, dtype=np.bool_)
-        is_first[1:] = keys[1:] >> 32 != keys[:-1] >> 32
-        self._heads = np.flatnonzero(is_first)
-        self.links = keys[self._heads] >> 32
-        self.local = np.empty(count, dtype=np.int64)
-        self.local[self._order] = np.cumsum(is_first) - 1
-        self.flow = np.repeat(np.arange(len(flows.lengths)), flows.lengths)
-
-    def add_up(self, values: Floats) -> Floats:
-        """Return by link the sum of ``values``, which are those of the first crossings."""
-        return np.bincount(self.local[: len(values)], values, len(self.links)).astype(np.float64, copy=False)
-
-    def solve(self, capacities: Floats) -> Floats:
-        """Return the max-min fair rate of each flow."""
-        flows = self._flows
-        count = len(flows.lengths)
-        flow_ints = np.zeros((arrays.SINCE_NS + 1, count), dtype=np.int64)
-        flow_ints[arrays.FIRST] = np.cumsum(flows.lengths) - flows.lengths
-        flow_ints[arrays.LENGTH] = flows.lengths
-        flow_floats = np.zeros((arrays.BEFORE + 1, count))
-        flow_floats[arrays.WEIGHT] = flows.weights
-        flow_floats[arrays.CAP] = flows.max_bytes_per_s
-        link_ints = np.zeros((arrays.GROWING + 1, len(self.links)), dtype=np.int64)
-        link_ints[arrays.HEAD] = self._heads
-        link_ints[arrays.TAIL] = np.append(self._heads[1:], len(self.local))
-        link_ints[arrays.LOCAL] = arrays.NONE
-        link_ints[arrays.IS_FREE] = self.add_up(flows.max_bytes_per_s[self.flow]) < capacities
-        unused_ints = np.zeros(0, dtype=np.int64)
-        unused_floats = np.zeros(0)
-        net = arrays.Net(
-            flow_ints=flow_ints,
-            flow_floats=flow_floats,
-            finish_ns=unused_ints,
-            paths=self.local.astype(np.uint32),
-            lists=self.flow[self._order].astype(np.uint32),
-            link_ints=link_ints,
-            capacity=capacities,
-            max_capacity=unused_floats,
-            maximum=unused_floats,
-            link_floats=unused_floats,
-            heap_share=unused_floats,
-            heap_entry=unused_ints,
-        )
-        _solve(net, np.arange(count))
-        rates: Floats = flow_floats[arrays.RATE]
-        return rates
 
 
 class Streams:
@@ -298,29 +215,34 @@ class Streams:
         paths = self._paths[rows]
         states = self._states[rows].T
         is_link = paths != _NO_LINK
-        own = Flows(paths[is_link], is_link.sum(axis=1), np.ones(len(rows)), np.full(len(rows), np.inf), states[_STREAMS])
+        own = Flows(
+            links=paths[is_link],
+            lengths=is_link.sum(axis=1),
+            weights=np.ones(len(rows)),
+            max_bytes_per_s=np.full(len(rows), np.inf),
+            streams=states[_STREAMS],
+            part_bytes=states[_PART],
+        )
         flows = Flows._make(map(np.concatenate, zip(own, self._others.list_flows(), strict=True)))
-        crossings = _Crossings(flows)
+        crossings = Crossings(flows, self._positioning_bytes)
         links = crossings.links
         own_flow = crossings.flow[: len(own.links)]
+        own_costs = crossings.costs[: len(own.links)]
         capacities = self._network.links.capacity[links] * self._is_up[links]
         divide_by_slowdowns(crossings.add_up(flows.streams[crossings.flow]), self._seeks_ns[links], capacities)
-        # The flows of a saturated disk have rates in proportion to their weights, and so have their positionings.
-        seek_ratios = self._positioning_bytes[own.links] / states[_PART, own_flow]
-        capacities /= 1 + crossings.add_up(seek_ratios) / crossings.add_up(flows.weights[crossings.flow])
         available = capacities * self._others.find_available(links)
         rates = crossings.solve(available)[: len(rows)]
         tick_ns = _choose_tick_ns(rates / states[_SIZE])
-        moved_bytes = crossings.add_up(self._move(rows, rates, self._sim.now + tick_ns)[own_flow])
-        self.carried_bytes[links] += moved_bytes
-        self.busy_ns[links] += moved_bytes * SECOND / np.maximum(capacities, 1)
-        link_rates = crossings.add_up(rates[own_flow])
+        moved_bytes = self._move(rows, rates, self._sim.now + tick_ns)[own_flow]
+        self.carried_bytes[links] += crossings.add_up(moved_bytes)
+        self.busy_ns[links] += crossings.add_up(moved_bytes * own_costs) * SECOND / np.maximum(capacities, 1)
+        link_rates = crossings.add_up(rates[own_flow] * own_costs)
         used = np.flatnonzero(link_rates)
         return tick_ns, LinkUse(
             links=links[used],
             flows=crossings.add_up((rates > 0)[own_flow].astype(np.float64))[used],
             streams=crossings.add_up(own.streams[own_flow])[used],
-            bytes_per_s=link_rates[used],
+            work_bytes_per_s=link_rates[used],
             time_ratio=link_rates[used] / available[used],
         )
 

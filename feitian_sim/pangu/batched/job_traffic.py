@@ -1,6 +1,6 @@
 """How the streams of jobs share disks and links with the copies and the clients of a batched cell.
 
-Jobs get what the clients' mean load leaves. Running copies take part in the max-min solve of the streams, and the copy
+Jobs get what the clients' mean load leaves. Running copies take part in the solve of the streams, and the copy
 loop then gets what the streams leave of each link, or its fair share if that is more.
 """
 
@@ -13,14 +13,15 @@ import numpy as np
 
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.disk.timing import weigh_stream
-from feitian_sim.hardware.flows.streams import NO_USE, Flows, LinkUse, Streams, divide_by_slowdowns
+from feitian_sim.hardware.flows.streams import NO_USE, LinkUse, Streams
+from feitian_sim.hardware.flows.time_shares import Flows, compute_time_left, divide_by_slowdowns
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.copies.scheduler import Scheduler
 from feitian_sim.pangu.batched.copies.state import FAILING, STREAMING, WRITING
 from feitian_sim.pangu.config import PanguConfig
 
-_NO_FLOWS = Flows(NO_USE.links, NO_USE.links, *np.zeros((3, 0)))
+_NO_FLOWS = Flows(NO_USE.links, NO_USE.links, *np.zeros((4, 0)))
 
 
 class JobTraffic:
@@ -73,6 +74,7 @@ class JobTraffic:
             weights=self._copy_weight * transfers,
             max_bytes_per_s=np.where(is_writing, np.inf, transfers * running["rate_bps"] / 8 * piece_ratios),
             streams=self._copy_streams * transfers,
+            part_bytes=np.maximum(running["written_bytes"] / running["weight"], 1),
         )
 
     def find_available(self, links: Ints) -> Floats:
@@ -91,7 +93,7 @@ class JobTraffic:
         self.use = use
         rows = self._scheduler.copies.links
         copies = np.maximum(rows["streams"][use.links], 1)
-        left = np.maximum(1 - use.time_ratio, copies / (copies + use.flows / self._copy_weight))
+        left = compute_time_left(self._copy_weight * copies, use.flows, use.time_ratio)
         # The copy loop counts only the seeks between its own streams.
         counted = np.ones(len(left))
         seeks_ns = rows["stream_seek_ns"][use.links]

@@ -6,7 +6,8 @@ import numpy as np
 import pytest
 
 from feitian_sim.hardware import ClusterConfig, DataCenter
-from feitian_sim.hardware.flows.streams import NO_USE, Flows, Leg, Legs, Streams, pause
+from feitian_sim.hardware.flows.streams import NO_USE, Leg, Legs, Streams, pause
+from feitian_sim.hardware.flows.time_shares import Flows
 from feitian_sim.kernel import SECOND, Simulation
 
 MB = 10**6
@@ -21,7 +22,7 @@ class Harness:
         self.datacenter = DataCenter(self.sim, ClusterConfig.model_validate(cluster))
         self.route = self.datacenter.network.topology.route
         self.streams = Streams(self.datacenter, self)
-        self.rivals = Flows(NO_USE.links, NO_USE.links, *np.zeros((3, 0)))
+        self.rivals = Flows(NO_USE.links, NO_USE.links, *np.zeros((4, 0)))
         self.available = 1.0
         self.ends: list[tuple[float, str]] = []
 
@@ -69,11 +70,22 @@ def test_short_legs_get_short_ticks_and_pay_their_seeks():
     assert harness.finish() == pytest.approx([1 + 150 * (0.0127 + 1 / 150)], rel=0.01)
 
 
+def test_a_scan_gets_a_fifth_of_a_disk_beside_four_streams_of_small_parts():
+    harness = Harness()
+    links = harness.datacenter.machines[0].disks[0].read_links
+    harness.start(Leg(links, 600 * MB, 600 * MB))
+    for _ in range(4):
+        harness.start(Leg(links, 50 * MB, 50_000))
+    work_s = 800 / 150 + 4001 * 0.0127
+    assert harness.finish() == pytest.approx([5 * 600 / 150, *[work_s] * 4], rel=0.01)
+    assert harness.streams.busy_ns[links[-1]] / SECOND == pytest.approx(work_s, rel=0.001)
+
+
 @pytest.mark.parametrize(("max_mb_per_s", "left_mb_per_s"), [(np.inf, 25), (20, 80)])
 def test_other_transfers_take_their_weighted_share_of_what_is_available(max_mb_per_s, left_mb_per_s):
     harness = Harness()
     harness.available = 0.8
-    harness.rivals = Flows(np.array(harness.route(2, 0)), np.array([2]), *np.array([[3], [max_mb_per_s * MB], [1]]))
+    harness.rivals = Flows(np.array(harness.route(2, 0)), np.array([2]), *np.array([[3], [max_mb_per_s * MB], [1], [MB]]))
     harness.start(harness.send(1, 400))
     assert harness.finish() == pytest.approx([400 / left_mb_per_s])
 

@@ -132,7 +132,8 @@ def _draw_fault(random: Random, machine: str) -> Node:
 
 def _draw_fuxi(random: Random) -> Node:
     waits = ({}, {"machine_wait": "3s", "rack_wait": "3s"}, {"machine_wait": "1s", "rack_wait": "10s"})
-    return {"schedule": random.choice(waits)}
+    shuffles = ({}, {"read_ahead": "1MiB"}, {"page_cache": False}, {"page_cache": False, "fetches": 2})
+    return {"schedule": random.choice(waits), "jobs": {"shuffle": random.choice(shuffles)}}
 
 
 def compute_bound_s(run: Run, load: Node) -> float:

@@ -302,7 +302,7 @@ class RequestHardware:
         """List the streams of jobs on each link as one more copy, in the last rows of ``copy_transfers``."""
         traffic = self.traffic
         # What they would take without the requests, which the loop takes off again.
-        rates = use.bytes_per_s / self._cell.scheduler.speeds.left_by_clients[use.links] / SECOND
+        rates = use.work_bytes_per_s / self._cell.scheduler.speeds.left_by_clients[use.links] / SECOND
         weights = use.flows * self._datacenter.network.weights["normal"]
         is_listed = ~traffic.links["is_between_switches"][use.links]
         traffic.links["copy_rate"][use.links[~is_listed]] += rates[~is_listed]
