@@ -33,8 +33,8 @@ IGNORED_KEYS = (
 )
 #: The keys that it reads only beside Pangu.
 DATA_KEYS = (
-    "schedule.machine_wait schedule.rack_wait jobs.locality jobs.shuffle.fetches jobs.shuffle.retry jobs.shuffle.attempts "
-    "jobs.shuffle.page_cache jobs.shuffle.read_ahead"
+    "schedule.machine_wait schedule.rack_wait jobs.locality jobs.shuffle.fetches jobs.shuffle.retry "
+    "jobs.shuffle.attempts jobs.shuffle.page_cache jobs.shuffle.read_ahead"
 )
 #: CPU seconds of the explicit model for a job and for an instance, measured on SWF and Alibaba traces.
 _PER_JOB_S = 10e-3
