@@ -1,4 +1,4 @@
-"""Constants: Fuxi's ports, its role names for fault targets, and the Nuwa directory for job snapshots."""
+"""Constants: Fuxi's ports, its role names for fault targets, and its directories in Nuwa."""
 
 from __future__ import annotations
 
@@ -20,6 +20,8 @@ APPLICATION_ROLE = "fuxi.jobmaster"
 #: In Nuwa: snapshots of jobs. JobMasters write them (:mod:`feitian_sim.fuxi.job.snapshot_file`), the FuxiMaster deletes
 #: them.
 SNAPSHOTS = "/fuxi/jobs/"
+#: In Nuwa: the outcomes of ended applications.
+ENDED = "/fuxi/ended/"
 
 
 def tubo_at(machine: str) -> str:

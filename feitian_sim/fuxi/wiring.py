@@ -17,7 +17,7 @@ from feitian_sim.fuxi.job.data_program import Content
 from feitian_sim.fuxi.machine_host import MachineHost
 from feitian_sim.fuxi.master.context import MachineState
 from feitian_sim.fuxi.master.hard_records import Recovered
-from feitian_sim.fuxi.master.hard_state import APPS, DISABLED, ENDED, EPOCH, DescriptionStore
+from feitian_sim.fuxi.master.hard_state import APPS, DISABLED, EPOCH, DescriptionStore
 from feitian_sim.fuxi.master.master import Master
 from feitian_sim.fuxi.master.server import ELECTION, SERVICE, FuxiMasterContext, FuxiMasterServer
 from feitian_sim.fuxi.observer.isolation import WorkerIsolation
@@ -26,7 +26,7 @@ from feitian_sim.fuxi.observer.masters import ActiveMaster
 from feitian_sim.fuxi.observer.sampling import Sampling
 from feitian_sim.fuxi.operator import FuxiOperator
 from feitian_sim.fuxi.packages.pangu_source import package_path
-from feitian_sim.fuxi.ports import APPLICATION_ROLE, FIRST_CLIENT_PORT, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
+from feitian_sim.fuxi.ports import APPLICATION_ROLE, ENDED, FIRST_CLIENT_PORT, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.config import fairness_from
 from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
@@ -84,6 +84,7 @@ class FuxiCell:
             on_turn=self._turn,
             on_change=self._observe,
             emit=LossFilter(sim).emit,
+            pangu=self._pangu.client_of if self._pangu is not None else None,
         )
         self.masters = context.servers(MASTER_ROLE, lambda machine, number: FuxiMasterServer(sim, machine, number, parts))
         self.active_master = ActiveMaster(datacenter, self.masters)

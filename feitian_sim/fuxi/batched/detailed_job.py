@@ -238,8 +238,11 @@ class DetailedJob:
             for run in reading.values():
                 self._read(run)
         if effects.ended is not None:
-            self._record.ended(*effects.ended, self._snapshots)
-            cell.end(self._plan.name, *effects.ended)
+            ok, reason = effects.ended
+            if ok and self._storage is not None:
+                self._storage.commit(self._plan.name, core.tasks)
+            self._record.ended(ok, reason, self._snapshots)
+            cell.end(self._plan.name, ok, reason)
             return
         wake_ns = core.next_check_ns(now_ns)
         if wake_ns is not None and wake_ns != self._wake_ns:

@@ -16,13 +16,15 @@ import numpy as np
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.job.inputs import NoSuchInput, cut
-from feitian_sim.fuxi.job.instance_work import InstanceWork, bit_mask, output_file
+from feitian_sim.fuxi.job.instance_work import InstanceWork, bit_mask
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
+from feitian_sim.fuxi.job.output_commit import plan_commit, select_renames, staged_file, staging_directory
 from feitian_sim.fuxi.job.plan import TaskPlan
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles, estimate_misses
 from feitian_sim.fuxi.job.split import Split, first_bytes
+from feitian_sim.fuxi.job.task_master import TaskMaster
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.hardware.flows.streams import Leg, Legs, Stream, pause
@@ -90,8 +92,15 @@ class JobStorage:
         decks[offer.task] = deck, dealt + count
         return np.concatenate([deck[dealt:], deck[:dealt]])
 
+    def commit(self, app: str, tasks: Sequence[TaskMaster]) -> None:
+        """Make the output of a job visible whose ``tasks`` are all done (:mod:`..job.output_commit`)."""
+        staged = self.files.list_written(staging_directory(app))
+        for path, final_path in select_renames(staged, plan_commit(app, tasks)).items():
+            self.files.rename(path, final_path)
+
     def end(self, app: str) -> None:
-        """Delete the local outputs of a job that has ended."""
+        """Delete the local outputs and the staged files of a job that has ended."""
+        self.files.delete_directory(staging_directory(app))
         self.outputs.end(app)
         self._decks.pop(app, None)
 
@@ -280,7 +289,7 @@ class InstanceData:
 
     def _write_file(self) -> Legs:
         work = self._work
-        path = output_file(work.task.output_path, work.piece)
+        path = staged_file(work.task.app, work.piece)
         failure = yield from self._storage.files.write(self._machine.index, path, work.output_bytes)
         return failure and f"output cannot be written: {failure}"
 

@@ -16,6 +16,7 @@ from feitian_sim.fuxi.invariants.jobs import (
     OnlyFailuresCount,
 )
 from feitian_sim.fuxi.invariants.outcomes import EndedApplicationsLeave, OutcomesAreTrue
+from feitian_sim.fuxi.invariants.outputs import OneAttemptIsVisible, UncommittedOutputIsDeleted
 from feitian_sim.fuxi.invariants.packages import OnlyStoredBlocksAreSent, PackageCompleteBeforeUse
 from feitian_sim.fuxi.invariants.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
 from feitian_sim.fuxi.invariants.preemption import LowestPriorityIsPreempted, PreemptionsAreNeeded
@@ -39,6 +40,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Fuxi."""
     commits, chains, pieces = CommittedOnce(), CriticalPathBound(), PackageCompleteBeforeUse()
     gangs = GangsStartTogether()
+    outputs = OneAttemptIsVisible(commits)
     safety: list[Invariant] = [
         NoOvercommit(),
         QuotaIsKept(),
@@ -51,6 +53,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         commits,
         InputsFirst(commits),
         CommitsAreDurable(commits),
+        outputs,
         BadMachinesAreAvoided(),
         OnlyFailuresCount(),
         OutcomesAreTrue(),
@@ -76,6 +79,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         *safety,
         JobsEnd(context.config, context.recoverable),
         EndedApplicationsLeave(context.core),
+        UncommittedOutputIsDeleted(context.core, outputs),
         BrokenGangsStop(context.core, gangs),
         DisabledMachinesReturn(context.core),
         partitions,

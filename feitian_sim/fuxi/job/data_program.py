@@ -71,7 +71,10 @@ class DataProgram(Protocol):
 
 @runtime_checkable
 class JobCommitter(Protocol):
-    """Commits the output files of a job. The job succeeds only after that."""
+    """Takes over the output files of a job once they have their final names. The job succeeds only after that.
+
+    The job can still fail after the commit, so Fuxi never deletes these files: their new owner does.
+    """
 
     def commit(self, host: ApplicationHost, files: Sequence[str]) -> Generator[Any, Any, str]:
         """Commit the files of all instances that write to Pangu, in the process of the JobMaster.

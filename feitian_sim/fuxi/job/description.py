@@ -182,7 +182,8 @@ class OutputConfig(StrictModel):
     )
     path: str = Field(
         default="",
-        description="Directory in Pangu for the files; default /fuxi/NAME OF THE JOB/NAME OF THE TASK. Source: none.",
+        description="Directory in Pangu to which the job adds its files when it succeeds; "
+        "default /fuxi/NAME OF THE JOB/NAME OF THE TASK. Source: none.",
     )
 
 

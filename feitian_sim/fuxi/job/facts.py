@@ -223,6 +223,19 @@ class InstanceCommitted(Fact):
     incarnation: int
 
 
+@fact("fuxi.output_started", canonical=False, detail=True)
+class OutputStarted(Fact):
+    """An attempt starts to write the file ``path``, which is meant for the output directory ``directory`` in Pangu."""
+
+    app: str
+    task: int
+    instance: int
+    attempt: int
+    path: str
+    directory: str
+    has_committer: bool
+
+
 @fact("fuxi.output_lost", canonical=False, detail=True)
 class OutputLost(Fact):
     """The output of a committed instance is lost while a consumer needs it: the instance will run again."""

@@ -2,7 +2,7 @@
 
 Input comes from Pangu files, including earlier tasks' outputs, and from producers' machines (:mod:`.shuffle`): all at
 once on a barrier edge, incrementally on a stream edge. Output goes to a local disk, or into a Pangu file named after
-instance and attempt, so that two attempts never write the same file. The snapshot records which file is valid. An
+instance and attempt, so that two attempts never write the same file. :mod:`.output_commit` makes one visible. An
 instance that sorts (:mod:`.external_sort`) merges its input before it computes; that is shuffle time. The phases do not
 overlap. A program that runs on real data (:mod:`.data_program`) receives the content that its instance has read, and
 determines the compute time and the output.
@@ -24,8 +24,10 @@ from feitian_sim.fuxi.job.data_program import Content, DataRead, DataWork
 from feitian_sim.fuxi.job.description import Pattern
 from feitian_sim.fuxi.job.effects import Piece
 from feitian_sim.fuxi.job.external_sort import ExternalSort
+from feitian_sim.fuxi.job.facts import OutputStarted
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
+from feitian_sim.fuxi.job.output_commit import staged_file
 from feitian_sim.fuxi.job.run_merge import RunMerge
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Parts, Shuffles
 from feitian_sim.fuxi.job.split import Split
@@ -68,6 +70,8 @@ class TaskInput:
     sort: ExternalSort | None = None
     #: The share of the instances that can run at the same time.
     wave_ratio: float = 1.0
+    #: Whether a :class:`~.data_program.JobCommitter` takes over the output.
+    has_committer: bool = False
 
     def describe_parts(self, instance: int) -> Parts:
         """Return how an instance reads upstream outputs. A part on disk costs one seek, or more if the task sorts."""
@@ -341,10 +345,14 @@ class _Run:
 
     def _write_file(self) -> Generator[Any, Any, None]:
         work = self._work
-        path = output_file(work.task.output_path, work.piece)
+        task = work.task
+        path = staged_file(task.app, work.piece)
         sizes = [(name, max(1, content.size_bytes)) for name, content in self._files] or [("", self._output_bytes)]
         try:
             for name, size_bytes in sizes:
+                self._context.sim.trace(
+                    OutputStarted, task.app, *work.piece, path + name, task.output_path, task.has_committer
+                )
                 yield from self._context.pangu().write_file(path + name, size_bytes)
         except SimulatedError as error:
             self._done(False, f"output cannot be written: {error}", None)
@@ -401,9 +409,3 @@ def bit_mask(positions: Ints) -> int:
     """Return an integer with exactly the bits at ``positions`` set."""
     bits = np.bincount(positions).astype(np.bool_)
     return int.from_bytes(np.packbits(bits, bitorder="little").tobytes(), "little")
-
-
-def output_file(path: str, piece: Piece) -> str:
-    """Return the path of the Pangu output file for one attempt of a task instance."""
-    _, instance, attempt = piece
-    return f"{path}/part-{instance:06d}.{attempt}"

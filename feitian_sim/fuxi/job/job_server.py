@@ -17,10 +17,10 @@ from feitian_sim.fuxi.job.data_program import JobCommitter
 from feitian_sim.fuxi.job.effects import Effects
 from feitian_sim.fuxi.job.inputs import splits_of
 from feitian_sim.fuxi.job.instance_sizes import sizes_of
-from feitian_sim.fuxi.job.instance_work import output_file
 from feitian_sim.fuxi.job.job_facts import JobRecorder
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.job_messages import ListOutputs
+from feitian_sim.fuxi.job.output_commit import commit_files, plan_commit
 from feitian_sim.fuxi.job.plan import JobPlan
 from feitian_sim.fuxi.job.shared import JobCell
 from feitian_sim.fuxi.job.snapshot import Snapshot, too_large
@@ -34,6 +34,7 @@ from feitian_sim.fuxi.worker_messages import Results, WorkerList, WorkerSpec, Wo
 from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import SimulatedError, Timer
 from feitian_sim.kuafu import IncomingCall
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 
 
 class JobServer(AppMasterServer):
@@ -262,8 +263,8 @@ class JobServer(AppMasterServer):
             self.link.bad_machine(self._machine(place), reason)
         if effects.ended is not None:
             ok, reason = effects.ended
-            if ok and self._plan.committer is not None:
-                self._owner.process(self._commit(self._plan.committer))
+            if ok and (self._plan.committer is not None or any(task.output_path for task in self._plan.tasks)):
+                self._owner.process(self._commit(plan_commit(self._app, core.tasks)))
             else:
                 self._end(ok, reason)
             return
@@ -293,15 +294,33 @@ class JobServer(AppMasterServer):
                 gang=Gang(plan.requested_ns) if plan.is_gang else None,
             )
 
-    def _commit(self, committer: JobCommitter) -> Generator[Any, Any, None]:
-        """Commit the files that the job has written, then end it."""
-        assert self.core is not None, "only a core decides"
-        files = [
-            output_file(task.plan.output_path, (task.number, instance, attempt))
-            for task in self.core.tasks
-            if task.plan.output_path
-            for instance, attempt in enumerate(task.table.attempt)
-        ]
+    def _commit(self, final_paths: dict[str, str]) -> Generator[Any, Any, None]:
+        """Make the job's output visible, pass it to the committer if there is one, and end the job."""
+        reason = yield from self._rename_output(final_paths)
+        committer = self._plan.committer
+        if reason or committer is None:
+            self._end(not reason, reason)
+        else:
+            # If the FuxiMaster has ended the job, it may have deleted files before they were listed.
+            files = list(final_paths.values())
+            self._file.confirm_running(lambda: self._owner.process(self._run_committer(committer, files)))
+
+    def _rename_output(self, final_paths: dict[str, str]) -> Generator[Any, Any, str]:
+        """Rename the committed files, waiting out an outage of Pangu. Return the reason of a failure, or ""."""
+        if self._host.pangu is None:
+            return ""
+        client = self._host.pangu(f"fuxi.commit.{self._app}.{self._attempt}")
+        while True:
+            try:
+                yield from commit_files(self._sim, client, self._app, final_paths, self._cell.files)
+            except PanguRejected as error:
+                return f"output cannot be committed: {error}"
+            except PanguError:
+                yield self._sim.timeout(self._host.config.retry)
+            else:
+                return ""
+
+    def _run_committer(self, committer: JobCommitter, files: list[str]) -> Generator[Any, Any, None]:
         reason = yield from committer.commit(self._host, files)
         self._end(not reason, reason)
 

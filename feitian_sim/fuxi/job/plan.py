@@ -121,7 +121,7 @@ class JobPlan:
     user: str = "user"
     group: str = ""
     priority: int = 0
-    #: None: the files that its instances write to Pangu need no commit.
+    #: None: its output is complete once it is in the output directories.
     committer: JobCommitter | None = None
 
     @property
@@ -194,6 +194,25 @@ def plan_of(
     return JobPlan(job.name, tuple(tasks), job.user, job.group or job.user, job.priority)
 
 
+def plan_rollback(description: object, *, ok: bool) -> tuple[str, ...] | None:
+    """Return the directories from which an ended application's output must be removed; None if it writes to none."""
+    paths: list[str] = []
+    is_kept = ok
+    if isinstance(description, JobPlan):
+        paths = [task.output_path for task in description.tasks]
+        is_kept = ok or description.committer is not None
+    elif isinstance(description, JobDescription):
+        paths = [_find_output_path(description, name) for name in description.tasks]
+    if not any(paths):
+        return None
+    return () if is_kept else tuple(dict.fromkeys(filter(None, paths)))
+
+
+def _find_output_path(job: JobDescription, name: str) -> str:
+    output = job.tasks[name].output
+    return (output.path.rstrip("/") or f"/fuxi/{job.name}/{name}") if output.to == "pangu" else ""
+
+
 def _task(
     job: JobDescription,
     name: str,
@@ -215,7 +234,7 @@ def _task(
         rate_bytes_per_s=int(bytes_per_s(task.rate)) if task.rate is not None else 0,
         output_bytes=int(output.bytes.value) if isinstance(output.bytes, Constant) else output.bytes,
         output_ratio=output.ratio,
-        output_path=(output.path or f"/fuxi/{job.name}/{name}") if output.to == "pangu" else "",
+        output_path=_find_output_path(job, name),
         workers=task.workers or 0,
         threads=task.threads,
         package=task.package,

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from feitian_sim.fuxi.job.snapshot import Snapshot, decoded
-from feitian_sim.fuxi.ports import SNAPSHOTS
+from feitian_sim.fuxi.ports import ENDED, SNAPSHOTS
 from feitian_sim.kernel import Owner
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.results import Answer
@@ -38,6 +38,7 @@ class SnapshotFile:
     ) -> None:
         self._owner = owner
         self.path = f"{FOLDERS[-1]}{app}"
+        self._app = app
         self._attempt = attempt
         self._make = client
         self._replaced = replaced
@@ -121,6 +122,20 @@ class SnapshotFile:
                 self.write(snapshot, then)
 
         self._read(found)
+
+    def confirm_running(self, then: Callable[[], object]) -> None:
+        """Call ``then`` unless the end of the job is recorded in Nuwa; if it is, this JobMaster stops."""
+        assert self._client is not None, "no session was opened"
+
+        def answered(answer: Answer) -> None:
+            if answer.ok:
+                self._replaced()
+            elif answer.error == "no-node":
+                then()
+            else:
+                self._again(answer, lambda: self.confirm_running(then))
+
+        self._client.read("get", ENDED + self._app, answered, fresh=True)
 
     def _again(self, answer: Answer, step: Callable[[], object]) -> None:
         """Retry a step, in a new session if this one has expired."""

@@ -9,9 +9,10 @@ from feitian_sim.fuxi.job.data_program import Content, DataProgram, DataRead, Da
 from feitian_sim.fuxi.job.effects import Order
 from feitian_sim.fuxi.job.instance_sizes import sources_of
 from feitian_sim.fuxi.job.instance_table import COMMITTED
-from feitian_sim.fuxi.job.instance_work import InstanceWork, TaskInput, output_file
+from feitian_sim.fuxi.job.instance_work import InstanceWork, TaskInput
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
+from feitian_sim.fuxi.job.output_commit import staged_file
 from feitian_sim.fuxi.job.plan import EdgePlan
 from feitian_sim.fuxi.job.program import MayFail, failure
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles
@@ -56,6 +57,7 @@ class WorkBuilder:
                 wave_ratio=shuffles.outputs.cache.estimate_wave_ratio(
                     task.plan.vector, instances=task.table.count, max_workers=task.plan.workers
                 ),
+                has_committer=core.plan.committer is not None,
             )
             for task in core.tasks
         ]
@@ -135,7 +137,7 @@ class WorkBuilder:
             start, end = size * part // parts, size * (part + 1) // parts
             if end > start:
                 attempt = source.table.attempt[producer]
-                path = output_file(source.plan.output_path, (edge.source, producer, attempt))
+                path = staged_file(self._app, (edge.source, producer, attempt))
                 found.append(Split(path, start, end - start))
         return tuple(found)
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from feitian_sim.fuxi.appmaster.application import Kinds
 from feitian_sim.fuxi.facts import AppEnded, AppMasterEnded, AppStarted, AppSubmitted, MasterPlaced
-from feitian_sim.fuxi.job.plan import JobPlan
+from feitian_sim.fuxi.job.plan import JobPlan, plan_rollback
 from feitian_sim.fuxi.master.context import AppState, MachineState, MasterContext, UnitState
 from feitian_sim.fuxi.master.effects import Keep, Reject, Reply, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord, EndRecord
@@ -353,7 +353,8 @@ class Applications:
             app.tickets.append(ticket)
         if app.state != "ending":
             app.state = "ending"
-            self._context.do(Keep(EndRecord(app.record.number, app.name, ok, reason)))
+            rollback = plan_rollback(app.record.description, ok=ok)
+            self._context.do(Keep(EndRecord(app.record.number, app.name, ok, reason, rollback)))
 
     def end_kept(self, record: EndRecord, now_ns: int) -> None:
         """Finish an application once its end record is durable: answer waiting requests and stop its processes."""

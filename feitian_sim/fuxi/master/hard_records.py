@@ -34,6 +34,8 @@ class EndRecord:
     app: str
     ok: bool
     reason: str
+    #: The directories from which a failed job's output is removed. None: it writes nothing to Pangu.
+    rollback: tuple[str, ...] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,3 +62,5 @@ class Recovered:
     ended: tuple[tuple[str, bool, str], ...] = ()
     disabled: tuple[tuple[str, int, str], ...] = ()
     tokens: tuple[str, ...] = ()
+    #: The name and the :attr:`EndRecord.rollback` of each ended job that has one.
+    rollbacks: tuple[tuple[str, tuple[str, ...]], ...] = ()

@@ -14,7 +14,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.master.hard_records import AppRecord, DisabledRecord, EndRecord, HardRecord, Recovered
-from feitian_sim.fuxi.ports import SNAPSHOTS
+from feitian_sim.fuxi.ports import ENDED, SNAPSHOTS
 from feitian_sim.kernel import noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.commands import Create, Delete
@@ -23,7 +23,6 @@ from feitian_sim.nuwa.versioned_file import VersionedFile
 
 EPOCH = "/fuxi/epoch"
 APPS = "/fuxi/apps/"
-ENDED = "/fuxi/ended/"
 DISABLED = "/fuxi/disabled"
 #: Files that a new FuxiMaster reads concurrently. Source: own assumption.
 _AT_ONCE = 64
@@ -79,7 +78,8 @@ class Writer:
                 self._shelf.put(record.app, record.description)
                 self._client.create(APPS + record.app, _app_bytes(record), ended)
             case EndRecord():
-                value = json.dumps([record.number, record.ok, record.reason]).encode()
+                optional = [] if record.rollback is None else [record.rollback]
+                value = json.dumps([record.number, record.ok, record.reason, *optional]).encode()
                 changes = (Create(ENDED + record.app, value), Delete(APPS + record.app))
 
                 def gone(answer: Answer) -> None:
@@ -118,6 +118,7 @@ class StateRecovery:
         self._in_flight = 0
         self._apps: dict[str, AppRecord] = {}
         self._ended: list[tuple[str, bool, str]] = []
+        self._rollbacks: list[tuple[str, tuple[str, ...]]] = []
         self._numbers = 0
         self._disabled: tuple[tuple[str, int, str], ...] = ()
         self._tokens: tuple[str, ...] = ()
@@ -150,7 +151,9 @@ class StateRecovery:
 
     def _read_ended(self, files: Sequence[tuple[str, bytes]]) -> None:
         for name, value in files:
-            number, ok, reason = json.loads(value)
+            number, ok, reason, *optional = json.loads(value)
+            if optional:
+                self._rollbacks.append((name, tuple(optional[0])))
             self._numbers = max(self._numbers, number)
             self._ended.append((name, ok, reason))
         self._client.read("names", APPS, self._then(self._read_names), fresh=True)
@@ -168,7 +171,10 @@ class StateRecovery:
         if not self._in_flight:
             apps = sorted(self._apps.values(), key=lambda record: record.number)
             numbers = max(self._numbers, apps[-1].number if apps else 0)
-            self._done(self, Recovered(numbers, tuple(apps), tuple(self._ended), self._disabled, self._tokens))
+            recovered = Recovered(
+                numbers, tuple(apps), tuple(self._ended), self._disabled, self._tokens, rollbacks=tuple(self._rollbacks)
+            )
+            self._done(self, recovered)
             self._client.read("names", SNAPSHOTS, self._clear, fresh=True)
 
     def _read_app(self, name: str, value: bytes) -> None:

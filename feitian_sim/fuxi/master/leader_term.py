@@ -14,9 +14,10 @@ from functools import partial
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import Decided, Decisions, MasterReady, UnitsGranted
 from feitian_sim.fuxi.master.effects import Effect, Emit, Keep, Reject, Reply, Send
-from feitian_sim.fuxi.master.hard_records import HardRecord
+from feitian_sim.fuxi.master.hard_records import EndRecord, HardRecord
 from feitian_sim.fuxi.master.hard_state import Writer
 from feitian_sim.fuxi.master.master import Master
+from feitian_sim.fuxi.master.output_cleaner import OutputCleaner
 from feitian_sim.fuxi.master.trace import emit_waiting, trace_decisions
 from feitian_sim.fuxi.messages import (
     NOT_SERVING,
@@ -32,9 +33,11 @@ from feitian_sim.fuxi.messages import (
     Submit,
 )
 from feitian_sim.fuxi.trace_facts import GroupCharged
+from feitian_sim.hardware import Machine
 from feitian_sim.hardware.resources import open_meter
-from feitian_sim.kernel import Fact, Simulation, Timer, Unfinished
+from feitian_sim.kernel import Fact, Owner, Simulation, Timer, Unfinished
 from feitian_sim.kuafu import CallError, IncomingCall
+from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.admission import Admission, Reason
 from feitian_sim.runtime.retry_contract import Execution, RequestTable
 from feitian_sim.runtime.server_process import ServerProcess
@@ -47,7 +50,7 @@ class LeaderTerm:
     """The term of an elected FuxiMaster. ``step_down()`` is called when it could not write to Nuwa.
 
     ``on_change()`` is called after each change of its state, for an observer. ``emit(fact, epoch)`` publishes the
-    facts of its decisions.
+    facts of its decisions. ``pangu`` creates a client; it is None in a cell without Pangu.
     """
 
     def __init__(
@@ -61,6 +64,7 @@ class LeaderTerm:
         step_down: Callable[[], object],
         on_change: Callable[[], object],
         emit: Callable[[Fact, int], object],
+        pangu: Callable[[Owner, Machine, str], PanguClient] | None,
     ) -> None:
         self._sim = sim
         self._machine = process.machine
@@ -77,6 +81,10 @@ class LeaderTerm:
         # The term ends before its process does when another FuxiMaster is elected.
         self._owner = process.owner.part(f"fuxi.term@{process.machine.name}#{core.context.epoch}")
         self._owner.on_resume(core.machines.discount_pause)
+        self._cleaner: OutputCleaner | None = None
+        if pangu is not None:
+            create_client = partial(pangu, self._owner, process.machine, f"fuxi.cleaner.{self.epoch}")
+            self._cleaner = OutputCleaner(sim, self._owner, create_client, config.retry)
         self._process = process.owner
         self._calls: dict[int, tuple[IncomingCall, int]] = {}
         self._tickets = 0
@@ -122,6 +130,11 @@ class LeaderTerm:
             return
         for call, _ in calls.values():
             call.fail(NOT_SERVING)
+
+    def clean_output(self, app: str, rollback: tuple[str, ...]) -> None:
+        """Delete what an ended job has not committed. See :meth:`.OutputCleaner.add`."""
+        if self._cleaner is not None:
+            self._cleaner.add(app, rollback)
 
     # Requests
 
@@ -285,6 +298,8 @@ class LeaderTerm:
             return
         if not error:
             self.run(self.core.kept(record, self._sim.now))
+            if isinstance(record, EndRecord) and record.rollback is not None:
+                self.clean_output(record.app, record.rollback)
         elif error == "too-large":
             self.run(self.core.not_kept(record, "its description is too large"))
         else:

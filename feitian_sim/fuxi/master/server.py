@@ -20,8 +20,9 @@ from feitian_sim.fuxi.master.master import Master
 from feitian_sim.fuxi.permissions import CHANGE_MACHINES, NOTIFY_MASTER, READ_STATUS, STOP, SUBMIT
 from feitian_sim.fuxi.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import Fact, Simulation
+from feitian_sim.kernel import Fact, Owner, Simulation
 from feitian_sim.kuafu import Identities, Kuafu, Need
+from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
@@ -63,6 +64,8 @@ class FuxiMasterContext:
     on_turn: Callable[[], object]
     on_change: Callable[[], object]
     emit: Callable[[Fact, int], object]
+    #: Creates a client of Pangu; None in a cell without Pangu.
+    pangu: Callable[[Owner, Machine, str], PanguClient] | None
 
 
 class FuxiMasterServer(ElectedServer[LeaderTerm]):
@@ -121,8 +124,11 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
             step_down=self.step_down,
             on_change=parts.on_change,
             emit=parts.emit,
+            pangu=parts.pangu,
         )
         self.term.start()
+        for app, rollback in recovered.rollbacks:
+            self.term.clean_output(app, rollback)
         parts.on_turn()
         self.announce()
 

@@ -251,6 +251,17 @@ class BatchedCell:
         if is_planned.any() or self.scheduler.open_count != waiting:
             self._requeue_soon()
 
+    def delete_eventually(self, groups: Numbers) -> None:
+        """As :meth:`delete`, but without a later call: those that must wait are retried at growing intervals."""
+        self._deleted = np.concatenate([self._deleted, groups])
+        self._retry_deletion(self._sim.now)
+
+    def _retry_deletion(self, since_ns: int) -> None:
+        if len(self._deleted):
+            self._requeue_soon()
+            delay_ns = max(SECOND, int(_REVIEW_RATIO * (self._sim.now - since_ns)))
+            self._sim.call_later(delay_ns, self._retry_deletion, since_ns)
+
     def _free_deleted(self) -> None:
         if not len(groups := self._deleted):
             return

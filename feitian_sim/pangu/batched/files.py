@@ -44,6 +44,10 @@ class _Read(NamedTuple):
     distances: list[int]
 
 
+def _find_directory(path: str) -> str:
+    return path[: path.rfind("/") + 1]
+
+
 class BatchedFiles:
     """The dataset, and the files that jobs write. With weighted rows, file n is sampled file n modulo their number.
 
@@ -65,7 +69,10 @@ class BatchedFiles:
         self._count, complete = layout.estimate_real_sizes(config, sizes)
         self._sizes = sizes[: len(complete)]
         self._first_chunks = first_chunks(self._sizes, config.chunk_size, config.stripe_chunks)
-        self._written: dict[str, list[int]] = {}
+        # By directory and by path: the chunks that have been placed for a file.
+        self._written: dict[str, dict[str, list[int]]] = {}
+        #: Whether a job has written a file.
+        self.has_written = False
         self._server_of: list[int] = layout.server_of.tolist()
         self._racks: list[int] = cell.view.rack.tolist()
         self._zones: list[int] = cell.view.zone.tolist()
@@ -125,16 +132,32 @@ class BatchedFiles:
         """Return the size of a file of the dataset."""
         return int(self._sizes[number % len(self._sizes)])
 
-    @property
-    def has_written(self) -> bool:
-        """Whether a job has written a file."""
-        return bool(self._written)
+    def list_written(self, directory: str) -> list[str]:
+        """Return the sorted paths of the files that jobs have put into ``directory``, which ends in a slash."""
+        return sorted(self._written.get(directory, ()))
+
+    def rename(self, path: str, new_path: str) -> None:
+        """Move a written file to a free path."""
+        self._add_file(new_path, self._written[_find_directory(path)].pop(path))
+
+    def delete_directory(self, directory: str) -> None:
+        """Delete the written files in ``directory`` and free their space. Their reads and writes must have ended."""
+        files = self._written.pop(directory, {})
+        if first_chunks_of_rows := [chunk for chunks in files.values() for chunk in chunks[:: self._data_count]]:
+            self._cell.delete_eventually((np.array(first_chunks_of_rows) // self._data_count).astype(np.int32))
+
+    def _add_file(self, path: str, chunks: list[int]) -> None:
+        files = self._written.setdefault(_find_directory(path), {})
+        assert path not in files, "each attempt has a file of its own, and one of each instance is committed"
+        files[path] = chunks
+        self.has_written = True
 
     def match(self, folder: str, pattern: str) -> list[str]:
         """Return the paths of the files in ``folder`` whose names match the wildcards of ``pattern``."""
-        paths = map(dataset_path, range(self._count)) if f"{folder}/" == DATASET_DIRECTORY else sorted(self._written)
-        parts = (path.rpartition("/") for path in paths)
-        return [f"{folder}/{name}" for parent, _, name in parts if parent == folder and fnmatchcase(name, pattern)]
+        paths = self.list_written(f"{folder}/")
+        if f"{folder}/" == DATASET_DIRECTORY:
+            paths = [*map(dataset_path, range(self._count)), *paths]
+        return [path for path in paths if fnmatchcase(path.rpartition("/")[2], pattern)]
 
     def locate(self, path: str) -> list[ChunkPlace]:
         """Return the chunks of a file; none if there is no such file."""
@@ -155,7 +178,7 @@ class BatchedFiles:
         if name.isdigit() and int(name) < self._count and dataset_path(int(name)) == path:
             number = int(name) % len(self._sizes)
             return range(self._first_chunks.item(number), self._first_chunks.item(number + 1))
-        return self._written.get(path, ())
+        return self._written.get(_find_directory(path), {}).get(path, ())
 
     # Reading
 
@@ -261,11 +284,14 @@ class BatchedFiles:
 
     def write(self, machine: int, path: str, size_bytes: int) -> Legs:
         """Write a file. A write that stalls continues on the servers that are left, and repair restores the others."""
-        chunks = self._written[path] = []
+        chunks: list[int] = []
+        self._add_file(path, chunks)
         stripe_bytes = self._config.chunk_size * self._data_count
         for offset_bytes in range(0, size_bytes, _GROUPS_AT_ONCE * stripe_bytes):
             step_bytes = min(_GROUPS_AT_ONCE * stripe_bytes, size_bytes - offset_bytes)
             rows = self._cell.ingest.place(np.array([step_bytes]), writer=machine).tolist()
+            for row in rows:
+                chunks += range(row * self._data_count, (row + 1) * self._data_count)
             if len(rows) * stripe_bytes < step_bytes:
                 return f"{path}: too few servers have room"
             for row in rows:
@@ -278,7 +304,6 @@ class BatchedFiles:
                     waited_ns += self._stall_timeout_ns
                     if leg is None or waited_ns >= self._config.client.deadline:
                         return f"{path}: too few servers can be reached"
-                chunks += range(row * self._data_count, (row + 1) * self._data_count)
         return ""
 
     def _plan_write(self, machine: int, row: int) -> Leg | None:

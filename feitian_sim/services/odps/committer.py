@@ -1,6 +1,6 @@
 """The committer of a query: its JobMaster reports the result files to the master before the job ends.
 
-A job may also leave files from attempts that failed or lost a race, so only the files of committed attempts are reported.
+The files of the committed attempts are in the query's folder by then (:mod:`feitian_sim.fuxi.job.output_commit`).
 Their footers are read for the number of rows, as with any columnar file.
 """
 

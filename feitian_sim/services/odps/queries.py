@@ -73,6 +73,8 @@ class Queries:
             elif query.id in parts.ends:
                 # The previous master may have died between the write and its acknowledgement.
                 self._emit_end(query)
+            if query.state == "failed":
+                self._discard_result(query)
 
     @property
     def waiting(self) -> int:
@@ -136,12 +138,11 @@ class Queries:
             fixed=fixed,
             is_for_table=target is not None,
         )
-        folder = f"{FOLDER}/{project}/{query.id}"
         job = self._parts.builder.job(
             _app(query.id),
             compiled.plan,
             compiled.tables,
-            folder=folder,
+            folder=_folder(query),
             committer=committer,
             target=target,
             own=compiled.own,
@@ -219,8 +220,15 @@ class Queries:
             if self._waiting[project]:
                 self._admit(self._log.all(Query)[self._waiting[project].popleft()])
         self._emit_end(query)
+        if query.state == "failed":
+            self._discard_result(query)
         for call in self._requested.pop(query.id, ()):
             call.reply(m.StatementStatus(query))
+
+    def _discard_result(self, query: Query) -> None:
+        """Delete the files of a query whose failure is durable, once its job has ended."""
+        warehouse = self._warehouse
+        self._fuxi.end_of(_app(query.id), lambda _: warehouse.owner.process(warehouse.delete_files_in(_folder(query))))
 
     def query(self, call: IncomingCall) -> None:
         """Handle a long poll for a query: reply when the query has ended, or when the poll expires."""
@@ -343,6 +351,11 @@ class Queries:
             self._warehouse.size_bytes(project),
             -1 if config.storage is None else config.storage,
         )
+
+
+def _folder(query: Query) -> str:
+    """The output directory of a query's job."""
+    return f"{FOLDER}/{query.project}/{query.id}"
 
 
 def _app(query: str) -> str:

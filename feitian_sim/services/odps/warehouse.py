@@ -6,16 +6,20 @@ Every change is logged before it is acknowledged. Files that no partition refere
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Sequence
+from contextlib import suppress
 from typing import Any
 
-from feitian_sim.kernel import DAY, Owner, Simulation, Timer
+from feitian_sim.kernel import DAY, SECOND, Owner, Simulation, Timer
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.client.directories import list_paths
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.common.record_log import Change, RecordLog
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.facts import TableChanged
 from feitian_sim.services.odps.records import Partition, Table
 from feitian_sim.services.odps.stored_table import StoredTable
+
+_RETRY_NS = SECOND
 
 
 class Warehouse:
@@ -133,6 +137,16 @@ class Warehouse:
         if files:
             self.owner.process(self._delete(files))
         then()
+
+    def delete_files_in(self, folder: str) -> Generator[Any, Any, None]:
+        """Delete the files in a folder that no table references, waiting out an outage of Pangu."""
+        while True:
+            with suppress(PanguError):
+                files = yield from list_paths(self._pangu, f"{folder}/")
+                if not files:
+                    return
+                yield from self._delete(files)
+            yield self._sim.timeout(_RETRY_NS)
 
     def _delete(self, files: Sequence[str]) -> Generator[Any, Any, None]:
         """Delete unreferenced files. A query that is still reading such a file fails, as in the real service."""

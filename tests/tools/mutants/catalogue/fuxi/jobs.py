@@ -12,11 +12,13 @@ from feitian_sim.fuxi.job.commit_tracker import CommitTracker
 from feitian_sim.fuxi.job.instance_table import ENDED
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.job_server import JobServer
+from feitian_sim.fuxi.job.output_commit import plan_commit
 from feitian_sim.fuxi.job.shuffle import _Pull
 from feitian_sim.fuxi.job.snapshot_file import SnapshotFile
 from feitian_sim.fuxi.master.applications import Applications
 from feitian_sim.fuxi.master.hard_state import StateRecovery
 from feitian_sim.fuxi.master.machines import Machines
+from feitian_sim.fuxi.master.output_cleaner import OutputCleaner
 from feitian_sim.fuxi.process_table import RUNNING, STARTING, LocalUnit, Process, WorkerProcess
 from feitian_sim.fuxi.scheduler.allocations import Accounting
 from feitian_sim.fuxi.scheduler.granting import Granting
@@ -433,6 +435,10 @@ MUTANTS: tuple[Mutant, ...] = (
        edit(Applications.stop, 'False, "stopped"', 'True, ""'), _FUXI),
     _m("FX-31", "a new FuxiMaster forgets the outcomes of ended jobs", "generic", ("FX21",),
        edit(StateRecovery._read_ended, "self._ended.append((name, ok, reason))", "pass"), _FUXI),
+    _m("FX-60", "the first attempt's file is committed, whichever has won", "generic", ("FX29",),
+       edit(plan_commit, "instance, attempt))", "instance, 1))"), "scenarios/check/outputs.yaml"),
+    _m("FX-61", "the files of losing attempts stay in Pangu", "own", ("FX30",),
+       edit(OutputCleaner.add, "self._request_sweep()", "pass"), "scenarios/check/outputs.yaml"),
     _m("FX-32", "the workers of a stopped job run on", "generic", ("FX22",),
        edit(Tubo._end, 'self._end_process(worker, "ended")', "pass"), _FUXI),
     Mutant(

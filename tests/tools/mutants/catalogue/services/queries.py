@@ -7,6 +7,8 @@ from dataclasses import replace
 from typing import Any
 
 from feitian_sim.fuxi.job.instance_work import _Run
+from feitian_sim.fuxi.job.output_commit import staging_directory
+from feitian_sim.pangu.client.directories import list_paths
 from feitian_sim.services.odps.committer import QueryCommitter
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.queries import Queries
@@ -23,13 +25,11 @@ _m = Mutant
 
 def _every_attempt_counts(patch: Patch, hit: Hit) -> None:
     def check(self: QueryCommitter, pangu: Any, files: Sequence[str]) -> Generator[Any, Any, Any]:
-        folder = files[0].rpartition("/")[0]
-        names = yield from pangu.list(f"{folder}/")
-        found = [f"{folder}/{name.partition(',')[0]}" for name in names]
-        if len(dict.fromkeys(found)) > len(files):
+        written = yield from right(self, pangu, files)
+        if staged := (yield from list_paths(pangu, staging_directory(f"odps.{self.query}"))):
             hit()
-        # A query with an empty result writes no file.
-        return (yield from right(self, pangu, list(dict.fromkeys(found or files))))
+            written += yield from right(self, pangu, [path.partition(",")[0] for path in staged])
+        return written
 
     right = QueryCommitter._check
     patch.setattr(QueryCommitter, "_check", check)
