@@ -32,8 +32,9 @@ def _diagnose_compute_times(run: MeasuredRun) -> Iterator[Diagnostic]:
     if not len(phases.get("job", ())):
         return
     templates = run.tables.lookup("fuxi.job_sent", "job", "template")
+    loads = run.tables.lookup("fuxi.job_sent", "job", "load")
     tasks = zip(phases["job"].tolist(), phases["task"].tolist(), strict=True)
-    names = list(dict.fromkeys(f"{templates[job]}.{task}" for job, task in tasks if templates.get(job)))
+    names = list(dict.fromkeys(f"{loads[job]}.{templates[job]}.{task}" for job, task in tasks if templates.get(job)))
     if names:
         more = f" and {len(names) - _MAX_NAMED_TASKS} more" if names[_MAX_NAMED_TASKS:] else ""
         yield Diagnostic(

@@ -67,11 +67,11 @@ def _tabulate(groups: Sequence[JobTimes], run: Tables, scope: str, priority: Pri
             times = [f"{time_s / factor:,.{decimals}f}" for time_s in (part.total_s, *part.phases_s[: len(phases)])]
             rows.append(Row([label, *times, _format_waves(part)] if has_tasks else [label, *times], _METRICS))
     columns = ["", "total", *phases, "waves"] if has_tasks else ["", "total", *phases]
-    legend = ["Each moment is shared among a task's busy workers, and is a wait if it has none."]
+    legend = ["Busy workers share each moment. Wait: none is busy."]
     if has_other:
-        legend.append("Other: attempts that failed, were stopped or had not ended.")
+        legend.append("Other: failed, stopped or open attempts.")
     if any(sum(part.total_s for part in group.parts) > group.whole.total_s + 1e-6 for group in groups) and has_tasks:
-        legend.append("Where tasks overlap, the earlier one counts for the job.")
+        legend.append("Overlapping tasks count once.")
     if any(group.whole.phases_s[phase] for group in groups for phase in _DATA_PHASES):
         legend += _describe_disks(run)
     mean = " per job" if any(group.count > 1 for group in groups) else ""
@@ -103,4 +103,4 @@ def _describe_disks(run: Tables) -> list[str]:
     mean = run.lookup("hardware.busiest", "resource_type", "mean_ratio").get("disk")
     if not busiest or not mean:
         return []
-    return [f"During the load, the busiest disk was {100 * busiest:.0f} % busy, {busiest / mean:.1f} times the mean."]
+    return [f"The busiest disk was {100 * busiest:.0f} % busy, {busiest / mean:.1f} times the mean."]

@@ -93,7 +93,7 @@ def test_the_report_groups_jobs_and_names_a_task_without_compute_time(tmp_path: 
     assert "The mean successful job took 10 s: 60 % computing, 40 % starting processes." in screen
     assert "etl, 3 jobs 10.0 0.0 4.0 0.0 0.0 6.0 0.0" in screen
     assert "map 7.0 0.0 1.0 0.0 0.0 6.0 0.0 2.0" in screen
-    assert "no compute time is stated for j.idle, so" in screen
+    assert "no compute time is stated for etl.j.idle, so" in screen
     assert results.job_times["total_s"].tolist() == pytest.approx([10, 2, 7, 1])
 
 
@@ -109,6 +109,7 @@ def test_data_phases_take_their_bytes_over_the_bandwidth(tmp_path: Path, model: 
     disk = "cluster.machine.disk={read_bandwidth: 30MB/s, write_bandwidth: 30MB/s, seek: 1us}"
     times = read_times(simulate(path, model, *STARTS, disk, "cluster.machine.disks=1"), "sort")
     assert times["scan"] == expect(start=1, read=2, compute=3, write=1)
+    assert times["scan"]["shuffle"] == times["sort"]["read"] == 0
     assert times["sort"] == expect(start=1, shuffle=2, write=2)
 
 

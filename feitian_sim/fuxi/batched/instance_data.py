@@ -150,11 +150,15 @@ class InstanceData:
 
     def read(self, done: Done) -> None:
         """Read the files, fetch the outputs of earlier tasks edge by edge, and sort."""
-        self._run([self._read_files()] if self._work.splits else [], done, partial(self._start_edge, 0, done))
+        streams = [self._read_files()] if self._work.splits else []
+        self._run(streams, done, partial(self._end_files, self._machine.sim.now, done))
+
+    def _end_files(self, started_ns: int, done: Done) -> None:
+        self.read_ns = self._machine.sim.now - started_ns
+        self._start_edge(0, done)
 
     def _read_files(self) -> Legs:
         files = self._storage.files
-        started_ns = self._machine.sim.now
         for split in self._work.splits:
             if failure := (
                 yield from files.read(
@@ -162,7 +166,6 @@ class InstanceData:
                 )
             ):
                 return f"input cannot be read: {failure}"
-        self.read_ns = self._machine.sim.now - started_ns
         return ""
 
     def _start_edge(self, edge: int, done: Done) -> None:
