@@ -4,10 +4,15 @@ A *stream* is a sequence of *legs*, and a leg is bytes over disks and links. Eac
 gives the rates of all present legs. A leg that starts between two ticks gets its first rate backdated,
 and one that ends between them leaves its rate unused; the two errors cancel on average. Ticks are shorter than a typical
 leg, and stop while there is no stream.
+
+A leg that fits between two ticks does not wait for a solve: it gets the share that the last one leaves to a further
+stream, beside other such legs. In the solves, the short legs that happen to span a tick stand for those that do not.
 """
 
 from __future__ import annotations
 
+from bisect import bisect, insort
+from collections import Counter, defaultdict
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple, Protocol
@@ -16,7 +21,7 @@ import numpy as np
 
 from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.flows.arrays import Floats, Ints
-from feitian_sim.hardware.flows.time_shares import Crossings, Flows, divide_by_slowdowns
+from feitian_sim.hardware.flows.time_shares import Crossings, Flows, compute_costs, divide_by_slowdowns
 from feitian_sim.kernel import LATE, MILLISECOND, SECOND
 
 if TYPE_CHECKING:
@@ -118,6 +123,13 @@ class Streams:
         # The legs that the arrays have yet to get, with their starts, by row.
         self._changes: dict[int, tuple[Leg, int]] = {}
         self._is_ticking = False
+        # Of the last solve: until when it holds, its links, and by link the share of the capacity for a further stream.
+        self._solved_until_ns = 0
+        self._solved_links = NO_USE.links
+        self._left_ratios = np.ones(count)
+        # By link: the sorted ends of the legs that pass before the next tick, and when it has had time for them all.
+        self._passing_ends_ns: defaultdict[int, list[int]] = defaultdict(list)
+        self._passed_until_ns = np.zeros(count)
         datacenter.on_change(self._note_machine)
 
     def __len__(self) -> int:
@@ -156,9 +168,48 @@ class Streams:
             self.late_ns += max(0, now_ns - MAX_TICK_NS - at_ns)
             self._sim.call_at(max(now_ns, at_ns), self._end, stream, stop.value)
             return
-        self._changes[stream.row] = leg, at_ns + leg.delay_ns
+        start_ns = at_ns + leg.delay_ns
+        self._changes[stream.row] = leg, start_ns
         if not leg.links:
-            self._sim.call_at(max(now_ns, at_ns + leg.delay_ns), self._resume, stream)
+            self._sim.call_at(max(now_ns, start_ns), self._resume, stream)
+        elif self._may_pass(leg, start_ns):
+            self._sim.call_at(max(now_ns, start_ns), self._pass, stream)
+
+    def _may_pass(self, leg: Leg, start_ns: int) -> bool:
+        """Return whether a leg would end before the next tick, apart from seeks, clients and other short legs."""
+        if max(start_ns, self._sim.now) >= self._solved_until_ns:
+            return False
+        needed_bytes_per_s = leg.size_bytes * SECOND / (self._solved_until_ns - start_ns)
+        capacities = self._network.links.capacities
+        return all(capacities[link] * self._left_ratios.item(link) > needed_bytes_per_s for link in leg.links)
+
+    def _pass(self, stream: Stream) -> None:
+        """Complete the leg that a stream starts now, if it ends before the next tick."""
+        if stream.row < 0:
+            return
+        leg, start_ns = self._changes[stream.row]
+        crossings = Counter(leg.links)
+        links = np.array(list(crossings))
+        capacities = self._network.links.capacity[links] * self._is_up[links]
+        available = self._others.find_available(links)
+        if not (capacities * available).all():
+            return
+        sizes = leg.size_bytes * np.array(list(crossings.values()))
+        work_ns = sizes * compute_costs(self._positioning_bytes[links], leg.part_bytes) * SECOND / capacities
+        starts_ns = np.maximum(self._passed_until_ns[links], start_ns)
+        served_ns = starts_ns + work_ns / available
+        passing = [self._passing_ends_ns[link] for link in crossings]
+        sharers = 1 / self._left_ratios[links] + [len(ends_ns) - bisect(ends_ns, start_ns) for ends_ns in passing]
+        end_ns = int(np.maximum(served_ns, start_ns + sharers * work_ns / available).max())
+        if end_ns >= self._solved_until_ns:
+            self._changes[stream.row] = leg, int(starts_ns.max())
+            return
+        for ends_ns in passing:
+            insort(ends_ns, end_ns)
+        self._passed_until_ns[links] = served_ns
+        self.carried_bytes[links] += sizes
+        self.busy_ns[links] += work_ns
+        self._advance(stream, end_ns, True)
 
     def _resume(self, stream: Stream) -> None:
         if stream.row >= 0:
@@ -196,6 +247,7 @@ class Streams:
         ]
 
     def _tick(self) -> None:
+        self._passing_ends_ns.clear()
         if self._changes:
             self._apply_changes()
         starts_ns = np.where(self._paths[:, 0] == _NO_LINK, np.inf, self._states[:, _SINCE_NS])
@@ -228,12 +280,21 @@ class Streams:
         links = crossings.links
         own_flow = crossings.flow[: len(own.links)]
         own_costs = crossings.costs[: len(own.links)]
-        capacities = self._network.links.capacity[links] * self._is_up[links]
-        divide_by_slowdowns(crossings.add_up(flows.streams[crossings.flow]), self._seeks_ns[links], capacities)
+        speed_ratios = np.ones(len(links))
+        divide_by_slowdowns(crossings.add_up(flows.streams[crossings.flow]), self._seeks_ns[links], speed_ratios)
+        capacities = self._network.links.capacity[links] * self._is_up[links] * speed_ratios
         available = capacities * self._others.find_available(links)
-        rates = crossings.solve(available)[: len(rows)]
+        all_rates = crossings.solve(available)
+        rates = all_rates[: len(rows)]
         tick_ns = _choose_tick_ns(rates / states[_SIZE])
-        moved_bytes = self._move(rows, rates, self._sim.now + tick_ns)[own_flow]
+        ends_ns = self._find_ends_ns(rows, rates)
+        active_ratios = (all_rates > 0).astype(np.float64)
+        active_ratios[: len(rows)] *= ((ends_ns - self._sim.now) / tick_ns).clip(0, 1)
+        self._left_ratios[self._solved_links] = 1.0
+        self._left_ratios[links] = speed_ratios * crossings.find_time_left(available, all_rates, active_ratios)
+        self._solved_links = links
+        self._solved_until_ns = self._sim.now + tick_ns
+        moved_bytes = self._move(rows, rates, ends_ns, self._solved_until_ns)[own_flow]
         self.carried_bytes[links] += crossings.add_up(moved_bytes)
         self.busy_ns[links] += crossings.add_up(moved_bytes * own_costs) * SECOND / np.maximum(capacities, 1)
         link_rates = crossings.add_up(rates[own_flow] * own_costs)
@@ -246,13 +307,17 @@ class Streams:
             time_ratio=link_rates[used] / available[used],
         )
 
-    def _move(self, rows: Ints, rates: Floats, until_ns: int) -> Floats:
+    def _find_ends_ns(self, rows: Ints, rates: Floats) -> Floats:
+        """Return when legs end at these rates, or time out."""
+        left_ns = self._states[rows, _LEFT] * SECOND / np.maximum(rates, 1e-9)
+        timeouts_ns = self._states[rows, _MOVED_NS] + self._stall_timeout_ns
+        return np.where(rates > 0, self._states[rows, _SINCE_NS] + left_ns, timeouts_ns)
+
+    def _move(self, rows: Ints, rates: Floats, ends_ns: Floats, until_ns: int) -> Floats:
         """Advance legs at these rates, replace those that end or time out, and return the bytes that each has moved."""
         left_bytes = self._states[rows, _LEFT]
         since_ns = self._states[rows, _SINCE_NS]
         is_moving = rates > 0
-        timeouts_ns = self._states[rows, _MOVED_NS] + self._stall_timeout_ns
-        ends_ns = np.where(is_moving, since_ns + left_bytes * SECOND / np.maximum(rates, 1e-9), timeouts_ns)
         moved_bytes: Floats = np.minimum(left_bytes, rates * (until_ns - since_ns) / SECOND)
         self._states[rows, _LEFT] -= moved_bytes
         self._states[rows, _SINCE_NS] = until_ns

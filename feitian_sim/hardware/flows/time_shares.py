@@ -79,7 +79,7 @@ class Crossings:
         self._local[self._order] = np.cumsum(is_first) - 1
         #: By crossing: its flow, and the cost of a byte.
         self.flow = np.repeat(np.arange(len(flows.lengths)), flows.lengths)
-        self.costs: Floats = 1 + positioning_bytes[flows.links] / flows.part_bytes[self.flow]
+        self.costs = compute_costs(positioning_bytes[flows.links], flows.part_bytes[self.flow])
 
     def add_up(self, values: Floats) -> Floats:
         """Return by link the sum of ``values``, which are those of the first crossings."""
@@ -104,6 +104,17 @@ class Crossings:
         _settle(graph, capacities, order, levels)
         return levels * flows.weights
 
+    def find_time_left(self, capacities: Floats, rates: Floats, active_ratios: Floats) -> Floats:
+        """Return by link the share of time for a further stream, if the flows run for ``active_ratios`` of the time."""
+        weights = self.add_up((active_ratios * self._flows.weights)[self.flow])
+        loads = self.add_up(rates[self.flow] * self.costs)
+        return compute_time_left(1.0, weights, loads / np.maximum(capacities, 1))
+
+
+def compute_costs(positioning_bytes: Floats, part_bytes: Floats | int) -> Floats:
+    """Return the cost of a byte on links that position once for each part."""
+    return 1 + positioning_bytes / part_bytes
+
 
 @compiled(lambda streams, *_: len(streams), steady=True)
 def divide_by_slowdowns(streams: Floats, seeks_ns: Ints, capacities: Floats) -> None:
@@ -112,7 +123,7 @@ def divide_by_slowdowns(streams: Floats, seeks_ns: Ints, capacities: Floats) -> 
         capacities[link] /= compute_stream_slowdown(streams[link], seeks_ns[link])
 
 
-def compute_time_left(weights: Floats, other_weights: Floats, other_time_ratios: Floats) -> Floats:
+def compute_time_left(weights: Floats | float, other_weights: Floats, other_time_ratios: Floats) -> Floats:
     """Return the share of each link's time that flows can get beside others, which now take ``other_time_ratios``."""
     left: Floats = np.maximum(1 - other_time_ratios, weights / (weights + other_weights))
     return left

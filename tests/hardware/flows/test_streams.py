@@ -81,6 +81,22 @@ def test_a_scan_gets_a_fifth_of_a_disk_beside_four_streams_of_small_parts():
     assert harness.streams.busy_ns[links[-1]] / SECOND == pytest.approx(work_s, rel=0.001)
 
 
+@pytest.mark.parametrize("short_streams", [1, 3])
+@pytest.mark.parametrize("long_streams", [0, 2])
+def test_legs_that_are_shorter_than_a_tick_get_their_share_and_no_more(short_streams, long_streams):
+    harness = Harness()
+    # These keep the ticks long.
+    for _ in range(20):
+        harness.start(Leg(harness.route(0, 2), 1000 * MB, MB))
+    for _ in range(long_streams):
+        harness.start(harness.send(1, 400))
+    for _ in range(short_streams):
+        harness.start(*[harness.send(1, 1)] * 300)
+    expected_s = [(short_streams + long_streams) * 300 / 125] * short_streams
+    expected_s += [(short_streams * 300 + long_streams * 400) / 125] * long_streams
+    assert harness.finish()[:-20] == pytest.approx(expected_s, rel=0.1)
+
+
 @pytest.mark.parametrize(("max_mb_per_s", "left_mb_per_s"), [(np.inf, 25), (20, 80)])
 def test_other_transfers_take_their_weighted_share_of_what_is_available(max_mb_per_s, left_mb_per_s):
     harness = Harness()
