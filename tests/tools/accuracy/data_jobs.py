@@ -107,14 +107,20 @@ def draw_data_jobs(random: Random) -> Node:
     if random.random() < 0.5:
         faults.append(_draw_fault(random, f"r{racks - 1}/m{per_rack - 1}"))
         pangu["repair"] = random.choice(({}, {"rate": "25MB/s"}, {"rate": "150MB/s"}))
+    seed = random.randrange(1000)
+    fuxi = _draw_fuxi(random)
+    if random.random() < 0.25:
+        # Workers take most of the memory, so that only a part of the outputs is cached.
+        machine["memory"] = f"{4 * per_machine + 4}GiB"
+        fuxi["resources"] = {"reserved_memory": "3900MiB"}
     return {
         "name": NAME,
-        "seed": random.randrange(1000),
+        "seed": seed,
         "duration": f"{_CHAIN_S + 120}s",
         "sample_every": "30s",
         "cluster": cluster,
         "pangu": pangu,
-        "fuxi": _draw_fuxi(random),
+        "fuxi": fuxi,
         "load": loads,
         "faults": faults,
     }
@@ -133,7 +139,10 @@ def _draw_fault(random: Random, machine: str) -> Node:
 def _draw_fuxi(random: Random) -> Node:
     waits = ({}, {"machine_wait": "3s", "rack_wait": "3s"}, {"machine_wait": "1s", "rack_wait": "10s"})
     shuffles = ({}, {"read_ahead": "1MiB"}, {"page_cache": False}, {"page_cache": False, "fetches": 2})
-    return {"schedule": random.choice(waits), "jobs": {"shuffle": random.choice(shuffles)}}
+    fuxi: Node = {"schedule": random.choice(waits), "jobs": {"shuffle": random.choice(shuffles)}}
+    if not fuxi["schedule"] and random.random() < 0.5:
+        fuxi["jobs"]["locality"] = False
+    return fuxi
 
 
 def compute_bound_s(run: Run, load: Node) -> float:
