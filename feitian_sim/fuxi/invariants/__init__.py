@@ -40,7 +40,7 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     """The invariants of Fuxi."""
     commits, chains, pieces = CommittedOnce(), CriticalPathBound(), PackageCompleteBeforeUse()
     gangs = GangsStartTogether()
-    outputs = OneAttemptIsVisible(commits)
+    outputs = OneAttemptIsVisible()
     safety: list[Invariant] = [
         NoOvercommit(),
         QuotaIsKept(),

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.checking.eventual_invariant import Core, EventualInvariant, Open
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.fuxi.invariants.jobs import CommittedOnce, Instance
+from feitian_sim.fuxi.invariants.jobs import Instance
 from feitian_sim.kernel import SECOND
 
 if TYPE_CHECKING:
@@ -31,6 +31,7 @@ def _describe(file: job_facts.OutputStarted) -> str:
 
 @dataclass(slots=True)
 class _JobOutput:
+    committed: set[Instance] = field(default_factory=set)
     #: The attempt that counts. If a JobMaster has died before it could emit the commit, the first that becomes visible.
     winners: dict[Instance, int] = field(default_factory=dict)
     #: The files that have never been visible, by the path to which they were written.
@@ -48,9 +49,9 @@ class OneAttemptIsVisible(Invariant):
     claim = "only files of committed attempts appear in an output directory, and all have when their job succeeds"
     remedy = _REMEDY
 
-    def __init__(self, commits: CommittedOnce) -> None:
+    def __init__(self) -> None:
         super().__init__()
-        self._commits = commits
+        self._task_numbers: dict[tuple[str, str], int] = {}
         self._jobs: dict[str, _JobOutput] = {}
         self._announced: dict[str, job_facts.OutputStarted] = {}
         self._last_index = -1
@@ -66,10 +67,20 @@ class OneAttemptIsVisible(Invariant):
         self._announced[fact.path] = fact
         self._jobs.setdefault(fact.app, _JobOutput()).hidden[fact.path] = fact
 
+    @on("fuxi.task_planned")
+    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
+        self._task_numbers[fact.app, fact.task] = fact.number
+
+    @on("fuxi.instance_restored")
+    def _restored(self, now_ns: int, fact: job_facts.InstanceRestored) -> None:
+        if fact.app in self._jobs:
+            self._jobs[fact.app].committed.add((fact.task, fact.instance))
+
     @on("fuxi.instance_committed")
     def _committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
         if fact.app in self._jobs:
-            task = self._commits.jobs[fact.app].numbers[fact.task]
+            task = self._task_numbers[fact.app, fact.task]
+            self._jobs[fact.app].committed.add((task, fact.instance))
             self._jobs[fact.app].winners.setdefault((task, fact.instance), fact.attempt)
 
     @on("pangu.record_chosen")
@@ -95,7 +106,7 @@ class OneAttemptIsVisible(Invariant):
         self.evaluated += 1
         job = self._jobs[file.app]
         job.hidden.pop(file.path, None)
-        if not self._commits.jobs[file.app].is_committed(file.task, file.instance):
+        if (file.task, file.instance) not in job.committed:
             self.violate(now_ns, f"{path} of {_describe(file)}, is visible before the instance is committed")
         winner = job.winners.setdefault((file.task, file.instance), file.attempt)
         if winner != file.attempt:

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.fuxi.invariants.jobs import CommittedOnce
 from feitian_sim.fuxi.invariants.outputs import OneAttemptIsVisible
 from feitian_sim.fuxi.job import instance_work
 from feitian_sim.fuxi.job.job_file import job_of
@@ -22,6 +21,8 @@ MODELS = ("explicit", "batched")
 WRITE = {"instances": 8, "time": "1s", "output": {"to": "pangu", "bytes": "256MiB", "path": "/table"}}
 FAULTS = {
     "outage": {"kind": "rack-power-loss", "duration": "20s", "target": {"rack": "r3"}},
+    # A backup instance wins before the machine is declared lost.
+    "crash": {"kind": "machine-crash", "target": {"machine": "r1/m1"}},
     "partition": {"kind": "switch-loss", "duration": "100s", "target": {"rack": "r3"}},
 }
 #: More than one batch of renames.
@@ -70,10 +71,8 @@ def test_jobs_add_to_a_shared_directory(model):
 
 
 def _subscribe(sim: Simulation) -> None:
-    commits = CommittedOnce()
-    for invariant in (commits, OneAttemptIsVisible(commits)):
-        for kind, handler in invariant.subscriptions().items():
-            sim.facts.subscribe(kind, handler)
+    for kind, handler in OneAttemptIsVisible().subscriptions().items():
+        sim.facts.subscribe(kind, handler)
 
 
 def _submit(**options: Any) -> JobHarness:

@@ -135,6 +135,11 @@ def test_a_project_over_its_quota_rejects_what_would_not_fit(folder: Path) -> No
     with pytest.raises(OdpsError, match="QuotaExceeded"):
         harness.run("CREATE TABLE many AS SELECT * FROM sales")
     assert harness.run("SHOW TABLES") == [("few",), ("sales",)]
+    harness.sim.run_until(harness.sim.now + 5 * SECOND)
+    kept, rejected = (f"/odps/default/{row['query']}/" for row in harness.table("odps.query_started"))
+    namespace = harness.pangu.masters.core.context.state.namespace
+    assert namespace.names(kept)
+    assert not namespace.names(rejected)
 
 
 def test_a_query_survives_its_master_its_job_master_and_its_workers(folder: Path) -> None:
