@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
+from itertools import chain
 from typing import TYPE_CHECKING, Protocol
 
 import numpy as np
@@ -197,12 +198,25 @@ class InstanceData:
         offer = reply.offer
         fetches = min(self._work.task.shuffles.config.fetches, len(offer.by_machine()))
         count = min(len(offer.instances), max(_LEGS_PER_FETCH * fetches, offer.total_bytes // _LEG_BYTES))
-        order = self._storage.deal(offer, count)
-        shares = (order[first::count] for first in range(count))
+        visits = self._plan_visits(offer, self._storage.deal(offer, count), count)
         # By machine whose outputs could not be fetched: whether it was silent.
         lost: dict[int, bool] = {}
-        streams = [self._fetch(offer, shares, lost) for _ in range(fetches)]
+        streams = [self._fetch(offer, chain.from_iterable(visits), lost) for _ in range(fetches)]
         self._run(streams, done, partial(self._end_round, edge, reply, lost, done))
+
+    def _plan_visits(self, offer: Offer, order: Ints, count: int) -> Iterator[list[Ints]]:
+        """Divide the positions in ``order`` into about ``count`` legs. Yield those that one fetch takes in a row.
+
+        With a leg for every machine, machines need no sampling: the consumer visits each once, starting with its own.
+        """
+        if count < len(offer.by_machine()):
+            yield from ([order[first::count]] for first in range(count))
+            return
+        distances = (offer.machines[order] - self._machine.index) % len(self._storage.datacenter.machines)
+        ranks = np.argsort(distances, kind="stable")
+        for positions in np.split(order[ranks], np.flatnonzero(np.diff(distances[ranks])) + 1):
+            legs = max(1, count * len(positions) // len(order))
+            yield [positions[first::legs] for first in range(legs)]
 
     def _fetch(self, offer: Offer, shares: Iterator[Ints], lost: dict[int, bool]) -> Legs:
         """Fetch the next of ``shares`` until none is left. Each is a leg, as positions in the offer."""
