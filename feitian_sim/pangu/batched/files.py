@@ -26,9 +26,6 @@ from feitian_sim.pangu.read_locality import ReadLocality
 if TYPE_CHECKING:
     from feitian_sim.pangu.batched.cell import BatchedCell
 
-#: The chunks or stripes of a file that are placed in one step, before they are written.
-_GROUPS_AT_ONCE = 8
-
 
 class ChunkPlace(NamedTuple):
     """A chunk of a file, and the servers that the master lists for it."""
@@ -287,23 +284,22 @@ class BatchedFiles:
         chunks: list[int] = []
         self._add_file(path, chunks)
         stripe_bytes = self._config.chunk_size * self._data_count
-        for offset_bytes in range(0, size_bytes, _GROUPS_AT_ONCE * stripe_bytes):
-            step_bytes = min(_GROUPS_AT_ONCE * stripe_bytes, size_bytes - offset_bytes)
-            rows = self._cell.ingest.place(np.array([step_bytes]), writer=machine).tolist()
-            for row in rows:
-                chunks += range(row * self._data_count, (row + 1) * self._data_count)
-            if len(rows) * stripe_bytes < step_bytes:
+        for offset_bytes in range(0, size_bytes, stripe_bytes):
+            # Each chunk is placed when it is written, so that concurrent writers take turns on a server's disks.
+            rows = self._cell.ingest.place(np.array([min(stripe_bytes, size_bytes - offset_bytes)]), writer=machine)
+            if not len(rows):
                 return f"{path}: too few servers have room"
-            for row in rows:
-                if self._cell.silent:
-                    # The master would have drawn the servers beside the writer's among the silent ones too.
-                    count = self._scheme.width if self._is_striped else self._config.replicas - 1
-                    yield from self._wait_for(machine, [self._draws.integer(len(self._racks)) for _ in range(count)])
-                waited_ns = 0
-                while (leg := self._plan_write(machine, row)) is None or not (yield leg):
-                    waited_ns += self._stall_timeout_ns
-                    if leg is None or waited_ns >= self._config.client.deadline:
-                        return f"{path}: too few servers can be reached"
+            row = rows.item()
+            chunks += range(row * self._data_count, (row + 1) * self._data_count)
+            if self._cell.silent:
+                # The master would have drawn the servers beside the writer's among the silent ones too.
+                count = self._scheme.width if self._is_striped else self._config.replicas - 1
+                yield from self._wait_for(machine, [self._draws.integer(len(self._racks)) for _ in range(count)])
+            waited_ns = 0
+            while (leg := self._plan_write(machine, row)) is None or not (yield leg):
+                waited_ns += self._stall_timeout_ns
+                if leg is None or waited_ns >= self._config.client.deadline:
+                    return f"{path}: too few servers can be reached"
         return ""
 
     def _plan_write(self, machine: int, row: int) -> Leg | None:
