@@ -8,7 +8,7 @@ from typing import Any, Protocol, runtime_checkable
 from feitian_sim.fuxi.batched import lint as batched
 from feitian_sim.fuxi.batched.limits import ADD_PANGU, REMEDY
 from feitian_sim.fuxi.config import FuxiConfig
-from feitian_sim.fuxi.config.jobs import BlacklistConfig, JobConfig
+from feitian_sim.fuxi.config.jobs import BlacklistConfig, JobConfig, ShuffleConfig
 from feitian_sim.fuxi.config.services import ServiceConfig
 from feitian_sim.fuxi.job.description import InputConfig, JobDescription, OutputConfig, TaskConfig
 from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
@@ -435,6 +435,7 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
          "on this format, which does not have the durations of whole tasks"),
     Rule(FuxiServiceLoad, "popularity", lambda load, _: load.service.partitions.count == 1,
          "with one initial partition, because it ranks partitions and not keys: raise service.partitions.count"),
+    Rule(ShuffleConfig, "read_ahead", lambda shuffle, _: not shuffle.page_cache, "while page_cache is false"),
     Rule(ScheduleConfig, "preemption", lambda schedule, _: not schedule.preempts, "while preempts is false"),
     Rule(ScheduleConfig, "reclaim_every", _reclaims_nothing,
          "while reclaims is false or fairness is fifo: no workers are reclaimed"),

@@ -9,6 +9,9 @@ description: >-
   one move the sort takes about 440 s. Machines work through the 17 MB/s that section 5.2 measured for a scan (30 GB/s on
   1,764 machines), maps two at a time. The published time includes about a minute for starting the program on all
   machines, which is not simulated. Stragglers are the subject of mapreduce-sort.
+  The page cache is turned off, which is a calibration and not a published fact: a machine's 590 MB of output would fit
+  into the memory that is assumed free here, and the sort would take a quarter of the measured time. So seeks are one
+  possible explanation of that time; mapreduce-sort fits it with the reduces' computation instead.
 seed: 42
 duration: 40m
 sample_every: 10s
@@ -31,6 +34,7 @@ pangu:
 
 fuxi:
   resources: {reserved_memory: 1.5GB, storage: 40GB, virtual: {map: 2, reduce: 1}}
+  jobs: {shuffle: {page_cache: false}}
 
 load:
   - kind: fuxi-jobs
@@ -59,6 +63,8 @@ expect:
   - fuxi.jobs_finished_count == 1
   - fuxi.jobs_unaccounted_count == 0
 
+calibrated: [fuxi.jobs.shuffle.page_cache]
+
 validation:
   source: Dean, Ghemawat, "MapReduce", OSDI 2004, section 5.3
   quick: false
@@ -69,3 +75,13 @@ validation:
       published: 891s
       tolerance: 10%
       source: section 5.3
+    - quantity: time with the page cache
+      class: calibrated
+      metric: fuxi.job_completion_s.max
+      published: 891s
+      given: {fuxi.jobs.shuffle.page_cache: true}
+      tolerance: 10%
+      source: section 5.3
+      known_gap:
+        simulated: 223s
+        reason: the workers' memory is not published, and neither files nor other tasks evict output from the cache here

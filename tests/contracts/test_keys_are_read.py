@@ -51,7 +51,7 @@ NOT_REACHED = {
     "faults.fault:Target": "disk link value",
     "fuxi.config:FuxiConfig": "drain",
     "fuxi.config:MasterProcessConfig": "attempts",
-    "fuxi.config.jobs:ShuffleConfig": "attempts window",
+    "fuxi.config.jobs:ShuffleConfig": "attempts read_ahead window",
     "fuxi.config.services:ServiceConfig": "attempts",
     "fuxi.job.description:SortConfig": "moves part",
     "fuxi.job.description:TaskConfig": "checkpoint_cost restore_cost",

@@ -141,6 +141,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].default_duration", *_trace("bytes", "default_duration: 2s")),
     ("load[0].instances_per_worker", *_trace("bytes", "instances_per_worker: 2")),
     ("load[0].popularity", "fuxi={}", f"load=[{{kind: fuxi-service, clients: 1, popularity: zipf, service: {SERVICE}}}]"),
+    ("fuxi.jobs.shuffle.read_ahead", "fuxi={jobs: {shuffle: {page_cache: false, read_ahead: 1MiB}}}"),
     ("fuxi.schedule.preemption", "fuxi={schedule: {preempts: false, preemption: largest}}"),
     ("fuxi.schedule.reclaim_every", "fuxi={schedule: {reclaim_every: 1s}}"),
     ("fuxi.schedule.reserve_after", "fuxi={schedule: {backfill: greedy, reserve_after: 1s}}"),

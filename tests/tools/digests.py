@@ -129,6 +129,7 @@ OVERRIDES = {
     "validation/hedged-reads": "duration=25s",
     "validation/live-migration": "duration=40s",
     "validation/mapreduce-sort": "pangu.dataset.bytes=6400MiB",
+    "validation/spark-terasort": "duration=2m pangu.dataset.bytes=2632MB load[0].jobs[0].tasks.reduce.instances=20",
     "validation/openb-packing": "load[0].policy=best-fit",
     "validation/paxos-made-live": "duration=4s",
     "validation/rebuild": "cluster.machines_per_rack=4 pangu.dataset.bytes=1TB",

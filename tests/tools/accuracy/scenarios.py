@@ -466,6 +466,8 @@ def _shuffle(random: Random) -> Node:
         "reduce": task | {"instances": servers * random.choice((1, 2, 3)), "after": "map"},
     }
     load = {"kind": "fuxi-jobs", "name": "sort", "clients": 1, "limit": 1, "jobs": [{"name": "sort", "tasks": tasks}]}
+    # Little, some or all of the output is cached.
+    cluster["machine"]["memory"] = random.choice(("12GiB", "16GiB", "96GiB"))
     return {"duration": "20m", "sample_every": "20s", "cluster": cluster, "fuxi": {}, "load": [load]}
 
 

@@ -218,7 +218,7 @@ def _draw_shuffle(random: Random) -> Node:
         "reduce": {"instances": 1, "time": "100ms", "after": "map"},
     }
     scenario = set_value(_draw_jobs("explicit", random), "load[0].jobs[0].tasks", tasks)
-    return scenario | {"cluster": cluster, "fuxi": {"jobs": {"shuffle": {"fetches": 8}}}}
+    return scenario | {"cluster": cluster, "fuxi": {"jobs": {"shuffle": {"fetches": 8, "page_cache": False}}}}
 
 
 def _draw_cached_rows(random: Random) -> Node:
