@@ -47,7 +47,8 @@ def test_every_byte_is_moved_once_and_only_the_stored_output_stays(settings, ove
     platform = build(describe(ETL, *settings))
     metrics = platform.run().metrics
     assert metrics["fuxi.instances_count"] == 16 + 2
-    assert metrics["hardware.disk_read_bytes"] == pytest.approx(1.5 * GIB)
+    # The shuffle reads from the page cache.
+    assert metrics["hardware.disk_read_bytes"] == pytest.approx(GIB)
     assert metrics["hardware.disk_write_bytes"] == pytest.approx(0.5 * GIB * (1 + overhead))
     assert sum(disk.used_bytes for disk in platform.pangu.disks) == 4.5 * GIB * overhead
 

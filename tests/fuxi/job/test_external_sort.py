@@ -52,7 +52,7 @@ def test_a_sort_takes_the_time_of_its_bytes_and_of_the_moves_of_the_head() -> No
         TaskPlan("map", 1, one, output_bytes=4 * GB),
         TaskPlan("reduce", 1, one, (EdgePlan(0),), sort=sort),
     )
-    harness = JobHarness(racks=1, machine={"disks": 1})
+    harness = JobHarness(racks=1, machine={"disks": 1}, jobs={"shuffle": {"page_cache": False}})
     harness.submit(JobPlan("sort", tasks))
     harness.run("sort")
     phases = {row["task"]: row for row in harness.table("fuxi.task_phases")}
@@ -72,7 +72,7 @@ def test_a_sort_survives_a_machine_that_goes_down(at_s: int) -> None:
         TaskPlan("map", 40, one, time_ns=10 * SECOND, output_bytes=GB // 4),
         TaskPlan("reduce", 40, one, (EdgePlan(0, stream=True),), sort=sort),
     )
-    harness = JobHarness()
+    harness = JobHarness(jobs={"shuffle": {"page_cache": False}})
     harness.submit(JobPlan("sort", tasks))
     harness.run_until(lambda: harness.sim.now >= at_s * SECOND, within_s=at_s + 1)
     # One in the middle: the first machines have masters.
