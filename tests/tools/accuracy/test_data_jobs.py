@@ -19,13 +19,13 @@ SHUFFLE = {
 SCAN = {"scan": {"instances": 1, "input": {"bytes": "512MiB"}}}
 
 
-def create_trial(*loads: Node, racks: int = 4, faults: tuple[Node, ...] = ()) -> Trial:
+def create_trial(*loads: Node, racks: int = 4, disks: int = 1, faults: tuple[Node, ...] = ()) -> Trial:
     return Trial(
         {
             "name": NAME,
             "duration": "150s",
             "sample_every": "30s",
-            "cluster": {"racks": racks, "machines_per_rack": 1, "machine": {"disks": 1}},
+            "cluster": {"racks": racks, "machines_per_rack": 1, "machine": {"disks": disks}},
             "pangu": {"dataset": {"bytes": "4GiB", "file_size": "512MiB"}, "heartbeat": {"timeout": "10s"}},
             "fuxi": {"jobs": {"shuffle": {"page_cache": False}}},
             "load": loads,
@@ -45,9 +45,16 @@ def test_a_scan_beside_a_shuffle_gets_its_share_of_the_disks_time(models):
 @pytest.mark.slow
 def test_the_models_agree_on_a_repair_beside_a_shuffle_and_a_scan():
     fault = {"kind": "machine-loss", "at": "2s", "target": {"machine": "r5/m0"}}
-    trial = create_trial(describe_load("shuffle", 10, SHUFFLE), describe_load("scan", 18, SCAN), racks=6, faults=(fault,))
+    trial = create_trial(describe_load("shuffle", 5, SHUFFLE), describe_load("scan", 18, SCAN), racks=6, faults=(fault,))
     assert not list(check_job_times(trial))
     assert [comparison.status for comparison in trial.comparisons["data jobs"]] == ["agrees"] * 3
+
+
+def test_batched_writers_on_one_machine_start_on_different_disks():
+    write = {"write": {"instances": 4, "output": {"to": "pangu", "bytes": "512MiB"}}}
+    trial = create_trial(describe_load("write", 2, write), racks=3, disks=4)
+    # Each writer has a disk of each machine to itself.
+    assert trial.run(BATCHED_PLATFORM).quantities["job time", "write.job-0"] == pytest.approx(537 / 150 + 1.8, rel=0.1)
 
 
 @pytest.mark.slow
