@@ -21,6 +21,7 @@ from feitian_sim.fuxi.facts import (
     AppMasterEnded,
     AppStarted,
     AppSubmitted,
+    MasterPlaced,
     MasterReady,
     QueueSampled,
     UnitsRevoked,
@@ -138,6 +139,7 @@ class BatchedFuxi:
         for machine in hardware:
             moves = self._scheduler.machine_up(machine.index, self._capacities[machine.index])
             assert not moves, "no job has been submitted yet"
+            machine.free_memory.reserved_bytes = config.resources.reserved_memory
             machine.occupied.append(partial(self._occupied, machine.index))
         if leader.account is not None:
             master = Daemon(leader, f"{MASTER_ROLE}@{leader.name}", MASTER_ROLE, noop)
@@ -278,6 +280,7 @@ class BatchedFuxi:
     def _start_master(self, job: _Job, machine: int | None) -> None:
         job.attempt += 1
         job.machine = machine
+        self.sim.emit(MasterPlaced(job.plan.name))
         start_ns = self._master_start.draw(job.plan.name, 0)
         if machine is None:
             self.sim.call_later(start_ns, self._master_up, job)
@@ -351,6 +354,8 @@ class BatchedFuxi:
                 self.sim.emit(UnitsRevoked(move.app, -move.count, move.reason))
                 self._expand(job).core.taken_back(move.unit - 1, move.machine, -move.count, self.sim.now)
             jobs[job] = None
+            if self.storage is not None:
+                self._hardware[move.machine].free_memory.reclaim()
             if move.machine in self._sampled:
                 self._sampled[move.machine]()
         for job in jobs:

@@ -21,6 +21,7 @@ from feitian_sim.fuxi.job.instance_work import InstanceOutput
 from feitian_sim.fuxi.job.job_facts import JobRecorder
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
+from feitian_sim.fuxi.job.phase_log import Phase
 from feitian_sim.fuxi.job.plan import JobPlan, TaskPlan
 from feitian_sim.fuxi.job.program import MayFail
 from feitian_sim.fuxi.job.snapshot import Snapshot, TaskRecord
@@ -125,8 +126,10 @@ class DetailedJob:
             task.table.finished_ns = before.done * before.time_ns
             np.asarray(task.table.started)[: before.started] = np.asarray(task.table.attempt)[: before.started] = 1
             self._scheduled += before.started
-        self._record.take_over(job.started_ns, job.ready, job.start_ns, [task.done for task in job.tasks])
+        self._record.take_over(job.started_ns, job.ready, job.start_ns, job.logs)
         for wave in waves:
+            if wave.first is None:
+                job.log_wave(wave, Phase.START)
             for machine, first, count in wave.list_instances():
                 for instance in range(first, first + count):
                     order = Order(len(self._tasks), machine, wave.task.number, instance, 1, False)
@@ -195,6 +198,7 @@ class DetailedJob:
     def stop(self) -> None:
         """Stop all workers of a job that has ended."""
         self._is_stopped = True
+        self._record.close_logs()
         for worker in list(self.core.pool.workers.values()):
             self.core.pool.stop(worker)
         self._stop_workers(self.core.take_effects())
@@ -234,8 +238,11 @@ class DetailedJob:
             for run in reading.values():
                 self._read(run)
         if effects.ended is not None:
-            self._record.ended(*effects.ended, self._snapshots)
-            cell.end(self._plan.name, *effects.ended)
+            ok, reason = effects.ended
+            if ok and self._storage is not None:
+                self._storage.commit(self._plan.name, core.tasks)
+            self._record.ended(ok, reason, self._snapshots)
+            cell.end(self._plan.name, ok, reason)
             return
         wake_ns = core.next_check_ns(now_ns)
         if wake_ns is not None and wake_ns != self._wake_ns:
@@ -458,8 +465,15 @@ class DetailedJob:
         output = None
         if not failure:
             size_bytes = 0 if run.data is None else self.core.tasks[order.task].sizes.output_bytes.item(order.instance)
-            read_ns = run.computes_ns - run.started_ns
-            output = InstanceOutput(size_bytes, read_ns, computed_ns - run.computes_ns, now_ns - computed_ns)
+            read_ns = 0 if run.data is None else run.data.read_ns
+            output = InstanceOutput(
+                output_bytes=size_bytes,
+                read_ns=read_ns,
+                shuffle_ns=run.computes_ns - run.started_ns - read_ns,
+                compute_ns=computed_ns - run.computes_ns,
+                write_ns=now_ns - computed_ns,
+                locality=None if run.data is None else run.data.locality,
+            )
         result = Result(order.worker, order.piece, not failure, failure, run.started_ns, output, now_ns)
         self._machines.report(
             order.machine, self._machines.incarnations[order.machine], self._report, order.machine, result

@@ -2,28 +2,34 @@
 
 The shuffle is sampled. A consumer fetches about one leg per 32 MiB, from producers that are dealt from a shuffled deck.
 Each leg stands for several producers: it carries their bytes, pays their seeks, and finds their outputs lost. So the cost
-follows the bytes rather than producers times consumers, and real disks carry the load.
+follows the bytes rather than producers times consumers, and real disks carry the load. Cached bytes cross only the
+network (:mod:`..job.output_cache`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
+from itertools import chain
 from typing import TYPE_CHECKING, Protocol
 
 import numpy as np
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.job.inputs import NoSuchInput, cut
-from feitian_sim.fuxi.job.instance_work import InstanceWork, bit_mask, output_file
+from feitian_sim.fuxi.job.instance_work import InstanceWork, bit_mask
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
 from feitian_sim.fuxi.job.local_outputs import LocalOutputs
+from feitian_sim.fuxi.job.output_commit import plan_commit, select_renames, staged_file, staging_directory
 from feitian_sim.fuxi.job.plan import TaskPlan
-from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles
+from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles, estimate_misses
 from feitian_sim.fuxi.job.split import Split, first_bytes
+from feitian_sim.fuxi.job.task_master import TaskMaster
 from feitian_sim.hardware import DataCenter, Machine
+from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.hardware.flows.streams import Leg, Legs, Stream, pause
+from feitian_sim.pangu.read_locality import ReadLocality
 
 if TYPE_CHECKING:
     from feitian_sim.pangu.batched.cell import BatchedCell
@@ -51,7 +57,7 @@ class JobStorage:
         self.datacenter = datacenter
         self.files = pangu.files
         self.streams = pangu.jobs.streams
-        self.outputs = LocalOutputs(datacenter)
+        self.outputs = LocalOutputs(datacenter, config)
         self.shuffles = Shuffles(datacenter, self.outputs, config)
         #: By machine: whether it has ever been silent or lost a disk. The outputs of the others need no check.
         self.is_suspect = np.zeros(len(datacenter.machines), dtype=np.bool_)
@@ -87,8 +93,15 @@ class JobStorage:
         decks[offer.task] = deck, dealt + count
         return np.concatenate([deck[dealt:], deck[:dealt]])
 
+    def commit(self, app: str, tasks: Sequence[TaskMaster]) -> None:
+        """Make the output of a job visible whose ``tasks`` are all done (:mod:`..job.output_commit`)."""
+        staged = self.files.list_written(staging_directory(app))
+        for path, final_path in select_renames(staged, plan_commit(app, tasks)).items():
+            self.files.rename(path, final_path)
+
     def end(self, app: str) -> None:
-        """Delete the local outputs of a job that has ended."""
+        """Delete the local outputs and the staged files of a job that has ended."""
+        self.files.delete_directory(staging_directory(app))
         self.outputs.end(app)
         self._decks.pop(app, None)
 
@@ -101,9 +114,13 @@ class InstanceData:
         self._source = source
         self._work = work
         self._machine = machine
+        #: What it has read from files.
+        self.locality = ReadLocality()
         self._streams: list[Stream] = []
         self._open_streams = 0
         self._is_cancelled = False
+        #: How long it took to read its files.
+        self.read_ns = 0
         # Of the present edge: a bit for each producer whose output has been read, and the timeouts by machine.
         self._have = 0
         self._timeouts: dict[int, int] = {}
@@ -134,13 +151,20 @@ class InstanceData:
 
     def read(self, done: Done) -> None:
         """Read the files, fetch the outputs of earlier tasks edge by edge, and sort."""
-        self._run([self._read_files()] if self._work.splits else [], done, partial(self._start_edge, 0, done))
+        streams = [self._read_files()] if self._work.splits else []
+        self._run(streams, done, partial(self._end_files, self._machine.sim.now, done))
+
+    def _end_files(self, started_ns: int, done: Done) -> None:
+        self.read_ns = self._machine.sim.now - started_ns
+        self._start_edge(0, done)
 
     def _read_files(self) -> Legs:
         files = self._storage.files
         for split in self._work.splits:
             if failure := (
-                yield from files.read(self._machine.index, split.path, split.offset_bytes, split.length_bytes)
+                yield from files.read(
+                    self._machine.index, split.path, split.offset_bytes, split.length_bytes, self.locality
+                )
             ):
                 return f"input cannot be read: {failure}"
         return ""
@@ -174,19 +198,30 @@ class InstanceData:
         offer = reply.offer
         fetches = min(self._work.task.shuffles.config.fetches, len(offer.by_machine()))
         count = min(len(offer.instances), max(_LEGS_PER_FETCH * fetches, offer.total_bytes // _LEG_BYTES))
-        order = self._storage.deal(offer, count)
-        shares = (order[first::count] for first in range(count))
+        visits = self._plan_visits(offer, self._storage.deal(offer, count), count)
         # By machine whose outputs could not be fetched: whether it was silent.
         lost: dict[int, bool] = {}
-        streams = [self._fetch(offer, shares, lost) for _ in range(fetches)]
+        streams = [self._fetch(offer, chain.from_iterable(visits), lost) for _ in range(fetches)]
         self._run(streams, done, partial(self._end_round, edge, reply, lost, done))
+
+    def _plan_visits(self, offer: Offer, order: Ints, count: int) -> Iterator[list[Ints]]:
+        """Divide the positions in ``order`` into about ``count`` legs. Yield those that one fetch takes in a row.
+
+        With a leg for every machine, machines need no sampling: the consumer visits each once, starting with its own.
+        """
+        if count < len(offer.by_machine()):
+            yield from ([order[first::count]] for first in range(count))
+            return
+        distances = (offer.machines[order] - self._machine.index) % len(self._storage.datacenter.machines)
+        ranks = np.argsort(distances, kind="stable")
+        for positions in np.split(order[ranks], np.flatnonzero(np.diff(distances[ranks])) + 1):
+            legs = max(1, count * len(positions) // len(order))
+            yield [positions[first::legs] for first in range(legs)]
 
     def _fetch(self, offer: Offer, shares: Iterator[Ints], lost: dict[int, bool]) -> Legs:
         """Fetch the next of ``shares`` until none is left. Each is a leg, as positions in the offer."""
         storage = self._storage
         network = storage.datacenter.network
-        sort = self._work.task.sort
-        part_bytes = offer.mean_bytes if sort is None else max(1, (sort.part_bytes or offer.mean_bytes) // sort.moves)
         for share in shares:
             machines = offer.machines[share]
             for source in machines[storage.is_suspect[machines]].tolist():
@@ -206,9 +241,25 @@ class InstanceData:
             source = offer.machines.item(position)
             disk = storage.outputs.disk_of(offer.app, source, offer.task, offer.instances.item(position))
             route = network.topology.route(source, self._machine.index, position)
-            if disk is None or not (yield Leg(disk.read_links + route, size_bytes, min(size_bytes, part_bytes))):
-                lost[source] = disk is not None
+            if disk is None:
+                lost[source] = False
+                continue
+            for leg in self._plan_legs(offer, disk, route, size_bytes):
+                if not (yield leg):
+                    lost[source] = True
+                    break
         return ""
+
+    def _plan_legs(self, offer: Offer, disk: Disk, route: tuple[int, ...], size_bytes: int) -> Iterator[Leg]:
+        """Yield the legs that fetch ``size_bytes`` over ``route``: from the page cache, then from ``disk``."""
+        parts = self._work.task.describe_parts(self._work.piece[1])
+        misses = estimate_misses(self._storage.outputs, offer, disk.machine.index, parts)
+        disk_bytes = round(size_bytes * misses.bytes_ratio)
+        if route and disk_bytes < size_bytes:
+            yield Leg(route, size_bytes - disk_bytes, size_bytes)
+        if disk_bytes:
+            part_bytes = min(size_bytes, parts.contiguous_bytes(offer) // parts.moves) if parts.moves else size_bytes
+            yield Leg(disk.read_links + route, disk_bytes, max(1, round(part_bytes / misses.reads_ratio)))
 
     def _end_round(self, edge: int, reply: OutputList, lost: dict[int, bool], done: Done) -> None:
         if reply.is_all and not lost:
@@ -255,7 +306,7 @@ class InstanceData:
 
     def _write_file(self) -> Legs:
         work = self._work
-        path = output_file(work.task.output_path, work.piece)
+        path = staged_file(work.task.app, work.piece)
         failure = yield from self._storage.files.write(self._machine.index, path, work.output_bytes)
         return failure and f"output cannot be written: {failure}"
 

@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, Ratio, StrictModel, written
+from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
 from feitian_sim.kernel.setting_marks import Acts, Basis
 
@@ -24,7 +24,8 @@ class BackupConfig(StrictModel):
     )
     finished: Annotated[Ratio, OneOf(0.25, 0.5)] = Field(
         default=0.9,
-        description="Share of the task's instances that are finished; default 90%. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
+        description="Share of the task's instances that are finished. All but one always suffice, so that small "
+        "tasks get backups too; default 90%. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
     )
     factor: Annotated[float, OneOf(1.1, 1.5)] = Field(
         default=2.0,
@@ -84,6 +85,17 @@ class ShuffleConfig(StrictModel):
         description="Output that fails this many pulls counts as lost, and is made again (count); default 10. "
         "Source: Hadoop, mapreduce.reduce.shuffle.maxfetchfailures.",
     )
+    page_cache: bool = Field(
+        default=True,
+        description="Whether output stays in the memory that workers and resources.reserved_memory leave free, and is "
+        "read from there; default true. If false, every part is read from disk, without read-ahead. Source: Linux; "
+        "Hadoop and Spark use buffered I/O.",
+    )
+    read_ahead: Size = Field(
+        default=written("128KiB"),
+        description="Bytes of an uncached output that a disk reads at a time, so that smaller parts share a seek while "
+        "free memory can keep them, in size units; default 128KiB. Source: Linux, read_ahead_kb.",
+    )
     bundle_above: Annotated[int, OneOf(1, 8)] = Field(
         default=20_000,
         ge=0,
@@ -139,6 +151,12 @@ class JobConfig(StrictModel):
         "about this time. All workers together get at most half of the instances that wait. Instances whose input has a "
         "location, or whose output is read while their task runs, are assigned one by one; 0s: all are; default 30s. "
         "Source: own assumption; for the half Hummel et al., Factoring, CACM 1992.",
+    )
+    locality: bool = Field(
+        default=True,
+        description="Whether jobs request workers near their input, and give each worker the nearest instance. false is "
+        "the baseline for a study of locality; reads still take the nearest replica; default true. Source: requirement "
+        "F8 in docs/explanation/systems/fuxi.md.",
     )
     track_instances: bool = Field(
         default=False,

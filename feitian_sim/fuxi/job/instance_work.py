@@ -2,8 +2,8 @@
 
 Input comes from Pangu files, including earlier tasks' outputs, and from producers' machines (:mod:`.shuffle`): all at
 once on a barrier edge, incrementally on a stream edge. Output goes to a local disk, or into a Pangu file named after
-instance and attempt, so that two attempts never write the same file. The snapshot records which file is valid. An
-instance that sorts (:mod:`.external_sort`) merges its input before it computes; that counts as reading. The phases do not
+instance and attempt, so that two attempts never write the same file. :mod:`.output_commit` makes one visible. An
+instance that sorts (:mod:`.external_sort`) merges its input before it computes; that is shuffle time. The phases do not
 overlap. A program that runs on real data (:mod:`.data_program`) receives the content that its instance has read, and
 determines the compute time and the output.
 
@@ -24,14 +24,17 @@ from feitian_sim.fuxi.job.data_program import Content, DataRead, DataWork
 from feitian_sim.fuxi.job.description import Pattern
 from feitian_sim.fuxi.job.effects import Piece
 from feitian_sim.fuxi.job.external_sort import ExternalSort
+from feitian_sim.fuxi.job.facts import OutputStarted
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import ListOutputs, OutputList
+from feitian_sim.fuxi.job.output_commit import staged_file
 from feitian_sim.fuxi.job.run_merge import RunMerge
 from feitian_sim.fuxi.job.shuffle import Ints, Offer, Parts, Shuffles
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.fuxi.worker.work import Done, WorkContext
 from feitian_sim.hardware.disk.disk import Disk
 from feitian_sim.kernel import SimulatedError, record
+from feitian_sim.pangu.read_locality import ReadLocality
 
 #: The most machines that are probed to find the larger side of a partition.
 _PROBES = 16
@@ -39,12 +42,15 @@ _PROBES = 16
 
 @record
 class InstanceOutput:
-    """The output size and the read, compute and write times that a successful task instance reports."""
+    """The output size and the times of the consecutive phases that a successful task instance reports."""
 
     output_bytes: int
     read_ns: int
+    shuffle_ns: int
     compute_ns: int
     write_ns: int
+    #: What it has read from files.
+    locality: ReadLocality | None = None
 
 
 @record
@@ -62,6 +68,16 @@ class TaskInput:
     output_path: str = ""
     #: None: instances do not sort what they read.
     sort: ExternalSort | None = None
+    #: The share of the instances that can run at the same time.
+    wave_ratio: float = 1.0
+    #: Whether a :class:`~.data_program.JobCommitter` takes over the output.
+    has_committer: bool = False
+
+    def describe_parts(self, instance: int) -> Parts:
+        """Return how an instance reads upstream outputs. A part on disk costs one seek, or more if the task sorts."""
+        if self.sort is None:
+            return Parts(instance, size_bytes=0, moves=1, wave_ratio=self.wave_ratio)
+        return Parts(instance, size_bytes=self.sort.part_bytes, moves=self.sort.moves, wave_ratio=self.wave_ratio)
 
 
 @record
@@ -92,7 +108,12 @@ class InstanceWork:
         elif self.failure:
             context.compute(self.compute_ns, done, False, self.failure, None)
         else:
-            context.compute(self.compute_ns, done, True, "", InstanceOutput(0, 0, self.compute_ns, 0))
+            context.compute(self.compute_ns, _report_computed, context, context.sim.now, done)
+
+
+def _report_computed(context: WorkContext, started_ns: int, done: Done) -> None:
+    compute_ns = context.sim.now - started_ns
+    done(True, "", InstanceOutput(output_bytes=0, read_ns=0, shuffle_ns=0, compute_ns=compute_ns, write_ns=0))
 
 
 class _Run:
@@ -106,8 +127,10 @@ class _Run:
         "_files",
         "_gone",
         "_have",
+        "_locality",
         "_output_bytes",
         "_read_ns",
+        "_shuffled_ns",
         "_started_ns",
         "_taken",
         "_timeouts",
@@ -119,8 +142,10 @@ class _Run:
         self._work = work
         self._context = context
         self._done = done
+        self._locality = ReadLocality()
         self._started_ns = context.sim.now
-        self._read_ns = self._computed_ns = 0
+        # The ends of its phases.
+        self._read_ns = self._shuffled_ns = self._computed_ns = self._started_ns
         # One bit for each producer of the present edge: whether its output has been read.
         self._have = 0
         # Machines on which an expected output was missing; reported with the next request.
@@ -147,10 +172,11 @@ class _Run:
         try:
             client = self._context.pangu()
             for split in self._work.splits:
-                yield from client.read_file(split.path, split.offset_bytes, split.length_bytes)
+                yield from client.read_file(split.path, split.offset_bytes, split.length_bytes, locality=self._locality)
         except SimulatedError as error:
             self._done(False, f"input cannot be read: {error}", None)
             return
+        self._read_ns = self._context.sim.now
         self._pull(0)
 
     def _pull(self, number: int) -> None:
@@ -237,16 +263,15 @@ class _Run:
         return [None if content is None else content.part(read.pattern, read.number, read.parts) for content in found]
 
     def _pull_offer(self, offer: Offer, pulled: Callable[[tuple[int, ...]], object]) -> None:
-        """Fetch this instance's part of each upstream output; each costs one disk seek, or more if the task sorts."""
+        """Fetch this instance's part of each upstream output."""
         task, instance = self._work.task, self._work.piece[1]
-        parts = Parts(instance, 0, 1) if task.sort is None else Parts(instance, task.sort.part_bytes, task.sort.moves)
         task.shuffles.pull(
             self._context.machine,
             self._context.owner,
             offer,
             consumers=task.instances,
             done=pulled,
-            parts=parts,
+            parts=task.describe_parts(instance),
             on_silent=self._count_timeout,
         )
 
@@ -277,7 +302,7 @@ class _Run:
     # Computing and writing
 
     def _compute(self) -> None:
-        self._read_ns = self._context.sim.now
+        self._shuffled_ns = self._context.sim.now
         compute_ns = self._work.compute_ns
         data = self._work.data
         if data is not None:
@@ -320,10 +345,14 @@ class _Run:
 
     def _write_file(self) -> Generator[Any, Any, None]:
         work = self._work
-        path = output_file(work.task.output_path, work.piece)
+        task = work.task
+        path = staged_file(task.app, work.piece)
         sizes = [(name, max(1, content.size_bytes)) for name, content in self._files] or [("", self._output_bytes)]
         try:
             for name, size_bytes in sizes:
+                self._context.sim.trace(
+                    OutputStarted, task.app, *work.piece, path + name, task.output_path, task.has_committer
+                )
                 yield from self._context.pangu().write_file(path + name, size_bytes)
         except SimulatedError as error:
             self._done(False, f"output cannot be written: {error}", None)
@@ -358,9 +387,15 @@ class _Run:
             self._done(False, "the disk does not take the output", None)
 
     def _end(self) -> None:
-        read_ns, computed_ns = self._read_ns - self._started_ns, self._computed_ns - self._read_ns
-        written_ns = self._context.sim.now - self._computed_ns
-        self._done(True, "", InstanceOutput(self._output_bytes, read_ns, computed_ns, written_ns))
+        output = InstanceOutput(
+            output_bytes=self._output_bytes,
+            read_ns=self._read_ns - self._started_ns,
+            shuffle_ns=self._shuffled_ns - self._read_ns,
+            compute_ns=self._computed_ns - self._shuffled_ns,
+            write_ns=self._context.sim.now - self._computed_ns,
+            locality=self._locality,
+        )
+        self._done(True, "", output)
 
 
 def _reaches_storage(context: WorkContext) -> bool:
@@ -374,9 +409,3 @@ def bit_mask(positions: Ints) -> int:
     """Return an integer with exactly the bits at ``positions`` set."""
     bits = np.bincount(positions).astype(np.bool_)
     return int.from_bytes(np.packbits(bits, bitorder="little").tobytes(), "little")
-
-
-def output_file(path: str, piece: Piece) -> str:
-    """Return the path of the Pangu output file for one attempt of a task instance."""
-    _, instance, attempt = piece
-    return f"{path}/part-{instance:06d}.{attempt}"

@@ -6,20 +6,19 @@ instance is in several queues; entries for instances already taken from another 
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Literal
 
-Near = Literal["machine", "rack", "any"]
 #: The test of whether an instance may be taken; None: all may.
 May = Callable[[int], bool] | None
 
 
 class PendingInstances:
     """The waiting instances of one task. ``places``: the machines with each instance's input, or empty if no input has
-    a location."""
+    a location. Without ``uses_locality``, they start in order and prefer no machine."""
 
-    def __init__(self, places: Sequence[Sequence[int]], racks: Sequence[int]) -> None:
+    def __init__(self, places: Sequence[Sequence[int]], racks: Sequence[int], *, uses_locality: bool = True) -> None:
+        self._uses_places = uses_locality and bool(places)
         self._places = places
         self._racks = racks
         self._waits: dict[int, None] = {}
@@ -43,7 +42,7 @@ class PendingInstances:
         new = [instance for instance in instances if instance not in self._waits]
         self._waits.update(dict.fromkeys(new))
         self._order.extend(new)
-        for instance in new if self._places else ():
+        for instance in new if self._uses_places else ():
             self._line_up(instance, first=False)
 
     def put_back(self, instance: int) -> None:
@@ -51,7 +50,8 @@ class PendingInstances:
         if instance not in self._waits:
             self._waits[instance] = None
             self._order.appendleft(instance)
-            self._line_up(instance, first=True)
+            if self._uses_places:
+                self._line_up(instance, first=True)
 
     def _line_up(self, instance: int, *, first: bool) -> None:
         """Add an instance to the queues of the machines and racks that hold its input."""
@@ -64,19 +64,19 @@ class PendingInstances:
             line = self._by_rack.setdefault(rack, deque())
             (line.appendleft if first else line.append)(instance)
 
-    def take(self, machine: int, may: May) -> tuple[int, Near] | None:
-        """Dequeue an instance for a worker on ``machine``; return it with its locality, or None if none may run."""
+    def take(self, machine: int, may: May) -> int | None:
+        """Dequeue an instance for a worker on ``machine``; return None if none may run."""
         if not self._waits:
             return None
-        if self._places:
+        if self._uses_places:
             line = self._by_machine.get(machine)
             if line is not None and (found := self._first(line, 1, may)):
-                return found[0], "machine"
+                return found[0]
             line = self._by_rack.get(self._racks[machine])
             if line is not None and (found := self._first(line, 1, may)):
-                return found[0], "rack"
+                return found[0]
         found = self._first(self._order, 1, may)
-        return (found[0], "any") if found else None
+        return found[0] if found else None
 
     def take_oldest(self, count: int, may: May) -> list[int]:
         """Dequeue up to ``count`` instances, longest-waiting first."""
@@ -112,24 +112,43 @@ class PendingInstances:
         return found
 
     def preferences(self, maximum: int, every_replica: bool = False) -> dict[int, int]:
-        """Return how many workers to prefer on each machine, for the first ``maximum`` waiting instances.
+        """Return how many workers to prefer on each machine, for up to ``maximum`` waiting instances.
 
         Each instance prefers one machine that stores its input, chosen to spread the load. With ``every_replica``, the
         other machines that store its input are added after these first choices.
         """
-        wanted: dict[int, int] = {}
-        others: list[int] = []
-        if not self._places:
-            return wanted
-        for number, instance in enumerate(self._waits):
-            if number == maximum:
-                break
-            places = self._places[instance]
-            if places:
-                best = min(places, key=lambda machine: wanted.get(machine, 0))
-                wanted[best] = wanted.get(best, 0) + 1
-                if every_replica:
-                    others += [machine for machine in places if machine != best]
-        for machine in others:
-            wanted[machine] = wanted.get(machine, 0) + 1
-        return wanted
+        if not self._uses_places:
+            return {}
+        choices = self._choose_machines(min(maximum, len(self._waits)))
+        wanted = Counter(choices.values())
+        if every_replica:
+            for instance, choice in choices.items():
+                wanted.update(machine for machine in self._places[instance] if machine != choice)
+        return dict(wanted)
+
+    def _choose_machines(self, count: int) -> dict[int, int]:
+        """Return a machine with its input for up to ``count`` waiting instances, as evenly as the input allows.
+
+        An instance is left for a later round if all its machines have their share. Consecutive splits of a chunk would
+        otherwise draw all workers to the same few machines.
+        """
+        choices: dict[int, int] = {}
+        load: Counter[int] = Counter()
+        instances: Iterable[int] = self._waits
+        machine_count = len(self._by_machine)
+        share = 0
+        while machine_count and len(choices) < count:
+            share += max(1, (count - len(choices)) // machine_count)
+            skipped: list[int] = []
+            for instance in instances:
+                machine = min(self._places[instance], key=load.__getitem__, default=None)
+                if machine is None or load[machine] == share:
+                    skipped.append(instance)
+                    continue
+                choices[instance] = machine
+                load[machine] += 1
+                if len(choices) == count:
+                    return choices
+            instances = skipped
+            machine_count = len({place for instance in skipped for place in self._places[instance]})
+        return choices

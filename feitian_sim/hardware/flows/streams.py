@@ -1,25 +1,28 @@
 """Bulk transfers whose rates are solved once per tick, not at every start and end. The batched models use them.
 
-A *stream* is a sequence of *legs*, and a leg is bytes over disks and links. Each tick, one max-min solve
-(:mod:`.max_min`) gives the rates of all present legs. A leg that starts between two ticks gets its first rate backdated,
+A *stream* is a sequence of *legs*, and a leg is bytes over disks and links. Each tick, one solve (:mod:`.time_shares`)
+gives the rates of all present legs. A leg that starts between two ticks gets its first rate backdated,
 and one that ends between them leaves its rate unused; the two errors cancel on average. Ticks are shorter than a typical
 leg, and stop while there is no stream.
+
+A leg that fits between two ticks does not wait for a solve: it gets the share that the last one leaves to a further
+stream, beside other such legs. In the solves, the short legs that happen to span a tick stand for those that do not.
 """
 
 from __future__ import annotations
 
+from bisect import bisect, insort
+from collections import Counter, defaultdict
 from collections.abc import Callable, Generator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 import numpy as np
 
-from feitian_sim.hardware.disk.timing import compute_stream_slowdown, weigh_stream
-from feitian_sim.hardware.flows import arrays
+from feitian_sim.hardware.disk.timing import weigh_stream
 from feitian_sim.hardware.flows.arrays import Floats, Ints
-from feitian_sim.hardware.flows.max_min import solve
+from feitian_sim.hardware.flows.time_shares import Crossings, Flows, compute_costs, divide_by_slowdowns
 from feitian_sim.kernel import LATE, MILLISECOND, SECOND
-from feitian_sim.kernel.compiled import allocating, compiled
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.datacenter import DataCenter
@@ -53,25 +56,14 @@ def pause(delay_ns: int) -> Leg:
 Legs = Generator[Leg, bool, str]
 
 
-class Flows(NamedTuple):
-    """Concurrent transfers. ``links``: all their paths, one after the other. The other arrays have one entry each."""
-
-    links: Ints
-    lengths: Ints
-    #: Relative to a stream.
-    weights: Floats
-    max_bytes_per_s: Floats
-    #: What each counts as for the seeks of a disk (:func:`..disk.timing.weigh_stream`).
-    streams: Floats
-
-
 class LinkUse(NamedTuple):
     """What the streams take of each of the ``links`` that they use, until the next tick."""
 
     links: Ints
     flows: Floats
     streams: Floats
-    bytes_per_s: Floats
+    #: With what a disk could transfer while it positions for them.
+    work_bytes_per_s: Floats
     #: Of the time that is available to bulk transfers.
     time_ratio: Floats
 
@@ -100,76 +92,6 @@ class Stream:
     done: Callable[[str], object] | None
     row: int
     started_ns: int
-
-
-@compiled(lambda streams, *_: len(streams), steady=True)
-def divide_by_slowdowns(streams: Floats, seeks_ns: Ints, capacities: Floats) -> None:
-    """Lower the ``capacities`` of disks, in place, by the seeks between their ``streams``."""
-    for link in range(len(streams)):
-        capacities[link] /= compute_stream_slowdown(streams[link], seeks_ns[link])
-
-
-@compiled(lambda net, _: 4 * len(net.paths), steady=True)
-@allocating
-def _solve(net: arrays.Net, members: Ints) -> None:
-    solve(net, members)
-
-
-class _Crossings:
-    """Which of ``flows`` crosses which link. ``links``: the used ones; ``local`` and ``flow``: for each crossing."""
-
-    def __init__(self, flows: Flows) -> None:
-        self._flows = flows
-        count = len(flows.links)
-        # Distinct keys, so that every sorting algorithm gives the same order.
-        keys = np.sort(flows.links << 32 | np.arange(count))
-        self._order = keys & (1 << 32) - 1
-        is_first = np.ones(count, dtype=np.bool_)
-        is_first[1:] = keys[1:] >> 32 != keys[:-1] >> 32
-        self._heads = np.flatnonzero(is_first)
-        self.links = keys[self._heads] >> 32
-        self.local = np.empty(count, dtype=np.int64)
-        self.local[self._order] = np.cumsum(is_first) - 1
-        self.flow = np.repeat(np.arange(len(flows.lengths)), flows.lengths)
-
-    def add_up(self, values: Floats) -> Floats:
-        """Return by link the sum of ``values``, which are those of the first crossings."""
-        return np.bincount(self.local[: len(values)], values, len(self.links)).astype(np.float64, copy=False)
-
-    def solve(self, capacities: Floats) -> Floats:
-        """Return the max-min fair rate of each flow."""
-        flows = self._flows
-        count = len(flows.lengths)
-        flow_ints = np.zeros((arrays.SINCE_NS + 1, count), dtype=np.int64)
-        flow_ints[arrays.FIRST] = np.cumsum(flows.lengths) - flows.lengths
-        flow_ints[arrays.LENGTH] = flows.lengths
-        flow_floats = np.zeros((arrays.BEFORE + 1, count))
-        flow_floats[arrays.WEIGHT] = flows.weights
-        flow_floats[arrays.CAP] = flows.max_bytes_per_s
-        link_ints = np.zeros((arrays.GROWING + 1, len(self.links)), dtype=np.int64)
-        link_ints[arrays.HEAD] = self._heads
-        link_ints[arrays.TAIL] = np.append(self._heads[1:], len(self.local))
-        link_ints[arrays.LOCAL] = arrays.NONE
-        link_ints[arrays.IS_FREE] = self.add_up(flows.max_bytes_per_s[self.flow]) < capacities
-        unused_ints = np.zeros(0, dtype=np.int64)
-        unused_floats = np.zeros(0)
-        net = arrays.Net(
-            flow_ints=flow_ints,
-            flow_floats=flow_floats,
-            finish_ns=unused_ints,
-            paths=self.local.astype(np.uint32),
-            lists=self.flow[self._order].astype(np.uint32),
-            link_ints=link_ints,
-            capacity=capacities,
-            max_capacity=unused_floats,
-            maximum=unused_floats,
-            link_floats=unused_floats,
-            heap_share=unused_floats,
-            heap_entry=unused_ints,
-        )
-        _solve(net, np.arange(count))
-        rates: Floats = flow_floats[arrays.RATE]
-        return rates
 
 
 class Streams:
@@ -201,6 +123,13 @@ class Streams:
         # The legs that the arrays have yet to get, with their starts, by row.
         self._changes: dict[int, tuple[Leg, int]] = {}
         self._is_ticking = False
+        # Of the last solve: until when it holds, its links, and by link the share of the capacity for a further stream.
+        self._solved_until_ns = 0
+        self._solved_links = NO_USE.links
+        self._left_ratios = np.ones(count)
+        # By link: the sorted ends of the legs that pass before the next tick, and when it has had time for them all.
+        self._passing_ends_ns: defaultdict[int, list[int]] = defaultdict(list)
+        self._passed_until_ns = np.zeros(count)
         datacenter.on_change(self._note_machine)
 
     def __len__(self) -> int:
@@ -239,9 +168,48 @@ class Streams:
             self.late_ns += max(0, now_ns - MAX_TICK_NS - at_ns)
             self._sim.call_at(max(now_ns, at_ns), self._end, stream, stop.value)
             return
-        self._changes[stream.row] = leg, at_ns + leg.delay_ns
+        start_ns = at_ns + leg.delay_ns
+        self._changes[stream.row] = leg, start_ns
         if not leg.links:
-            self._sim.call_at(max(now_ns, at_ns + leg.delay_ns), self._resume, stream)
+            self._sim.call_at(max(now_ns, start_ns), self._resume, stream)
+        elif self._may_pass(leg, start_ns):
+            self._sim.call_at(max(now_ns, start_ns), self._pass, stream)
+
+    def _may_pass(self, leg: Leg, start_ns: int) -> bool:
+        """Return whether a leg would end before the next tick, apart from seeks, clients and other short legs."""
+        if max(start_ns, self._sim.now) >= self._solved_until_ns:
+            return False
+        needed_bytes_per_s = leg.size_bytes * SECOND / (self._solved_until_ns - start_ns)
+        capacities = self._network.links.capacities
+        return all(capacities[link] * self._left_ratios.item(link) > needed_bytes_per_s for link in leg.links)
+
+    def _pass(self, stream: Stream) -> None:
+        """Complete the leg that a stream starts now, if it ends before the next tick."""
+        if stream.row < 0:
+            return
+        leg, start_ns = self._changes[stream.row]
+        crossings = Counter(leg.links)
+        links = np.array(list(crossings))
+        capacities = self._network.links.capacity[links] * self._is_up[links]
+        available = self._others.find_available(links)
+        if not (capacities * available).all():
+            return
+        sizes = leg.size_bytes * np.array(list(crossings.values()))
+        work_ns = sizes * compute_costs(self._positioning_bytes[links], leg.part_bytes) * SECOND / capacities
+        starts_ns = np.maximum(self._passed_until_ns[links], start_ns)
+        served_ns = starts_ns + work_ns / available
+        passing = [self._passing_ends_ns[link] for link in crossings]
+        sharers = 1 / self._left_ratios[links] + [len(ends_ns) - bisect(ends_ns, start_ns) for ends_ns in passing]
+        end_ns = int(np.maximum(served_ns, start_ns + sharers * work_ns / available).max())
+        if end_ns >= self._solved_until_ns:
+            self._changes[stream.row] = leg, int(starts_ns.max())
+            return
+        for ends_ns in passing:
+            insort(ends_ns, end_ns)
+        self._passed_until_ns[links] = served_ns
+        self.carried_bytes[links] += sizes
+        self.busy_ns[links] += work_ns
+        self._advance(stream, end_ns, True)
 
     def _resume(self, stream: Stream) -> None:
         if stream.row >= 0:
@@ -279,6 +247,7 @@ class Streams:
         ]
 
     def _tick(self) -> None:
+        self._passing_ends_ns.clear()
         if self._changes:
             self._apply_changes()
         starts_ns = np.where(self._paths[:, 0] == _NO_LINK, np.inf, self._states[:, _SINCE_NS])
@@ -298,39 +267,57 @@ class Streams:
         paths = self._paths[rows]
         states = self._states[rows].T
         is_link = paths != _NO_LINK
-        own = Flows(paths[is_link], is_link.sum(axis=1), np.ones(len(rows)), np.full(len(rows), np.inf), states[_STREAMS])
+        own = Flows(
+            links=paths[is_link],
+            lengths=is_link.sum(axis=1),
+            weights=np.ones(len(rows)),
+            max_bytes_per_s=np.full(len(rows), np.inf),
+            streams=states[_STREAMS],
+            part_bytes=states[_PART],
+        )
         flows = Flows._make(map(np.concatenate, zip(own, self._others.list_flows(), strict=True)))
-        crossings = _Crossings(flows)
+        crossings = Crossings(flows, self._positioning_bytes)
         links = crossings.links
         own_flow = crossings.flow[: len(own.links)]
-        capacities = self._network.links.capacity[links] * self._is_up[links]
-        divide_by_slowdowns(crossings.add_up(flows.streams[crossings.flow]), self._seeks_ns[links], capacities)
-        # The flows of a saturated disk have rates in proportion to their weights, and so have their positionings.
-        seek_ratios = self._positioning_bytes[own.links] / states[_PART, own_flow]
-        capacities /= 1 + crossings.add_up(seek_ratios) / crossings.add_up(flows.weights[crossings.flow])
+        own_costs = crossings.costs[: len(own.links)]
+        speed_ratios = np.ones(len(links))
+        divide_by_slowdowns(crossings.add_up(flows.streams[crossings.flow]), self._seeks_ns[links], speed_ratios)
+        capacities = self._network.links.capacity[links] * self._is_up[links] * speed_ratios
         available = capacities * self._others.find_available(links)
-        rates = crossings.solve(available)[: len(rows)]
+        all_rates = crossings.solve(available)
+        rates = all_rates[: len(rows)]
         tick_ns = _choose_tick_ns(rates / states[_SIZE])
-        moved_bytes = crossings.add_up(self._move(rows, rates, self._sim.now + tick_ns)[own_flow])
-        self.carried_bytes[links] += moved_bytes
-        self.busy_ns[links] += moved_bytes * SECOND / np.maximum(capacities, 1)
-        link_rates = crossings.add_up(rates[own_flow])
+        ends_ns = self._find_ends_ns(rows, rates)
+        active_ratios = (all_rates > 0).astype(np.float64)
+        active_ratios[: len(rows)] *= ((ends_ns - self._sim.now) / tick_ns).clip(0, 1)
+        self._left_ratios[self._solved_links] = 1.0
+        self._left_ratios[links] = speed_ratios * crossings.find_time_left(available, all_rates, active_ratios)
+        self._solved_links = links
+        self._solved_until_ns = self._sim.now + tick_ns
+        moved_bytes = self._move(rows, rates, ends_ns, self._solved_until_ns)[own_flow]
+        self.carried_bytes[links] += crossings.add_up(moved_bytes)
+        self.busy_ns[links] += crossings.add_up(moved_bytes * own_costs) * SECOND / np.maximum(capacities, 1)
+        link_rates = crossings.add_up(rates[own_flow] * own_costs)
         used = np.flatnonzero(link_rates)
         return tick_ns, LinkUse(
             links=links[used],
             flows=crossings.add_up((rates > 0)[own_flow].astype(np.float64))[used],
             streams=crossings.add_up(own.streams[own_flow])[used],
-            bytes_per_s=link_rates[used],
+            work_bytes_per_s=link_rates[used],
             time_ratio=link_rates[used] / available[used],
         )
 
-    def _move(self, rows: Ints, rates: Floats, until_ns: int) -> Floats:
+    def _find_ends_ns(self, rows: Ints, rates: Floats) -> Floats:
+        """Return when legs end at these rates, or time out."""
+        left_ns = self._states[rows, _LEFT] * SECOND / np.maximum(rates, 1e-9)
+        timeouts_ns = self._states[rows, _MOVED_NS] + self._stall_timeout_ns
+        return np.where(rates > 0, self._states[rows, _SINCE_NS] + left_ns, timeouts_ns)
+
+    def _move(self, rows: Ints, rates: Floats, ends_ns: Floats, until_ns: int) -> Floats:
         """Advance legs at these rates, replace those that end or time out, and return the bytes that each has moved."""
         left_bytes = self._states[rows, _LEFT]
         since_ns = self._states[rows, _SINCE_NS]
         is_moving = rates > 0
-        timeouts_ns = self._states[rows, _MOVED_NS] + self._stall_timeout_ns
-        ends_ns = np.where(is_moving, since_ns + left_bytes * SECOND / np.maximum(rates, 1e-9), timeouts_ns)
         moved_bytes: Floats = np.minimum(left_bytes, rates * (until_ns - since_ns) / SECOND)
         self._states[rows, _LEFT] -= moved_bytes
         self._states[rows, _SINCE_NS] = until_ns

@@ -21,12 +21,10 @@ from feitian_sim.pangu.batched.table.state import READABLE, SILENT
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.dataset import first_chunks
 from feitian_sim.pangu.master.namespace import DATASET_DIRECTORY, dataset_path
+from feitian_sim.pangu.read_locality import ReadLocality
 
 if TYPE_CHECKING:
     from feitian_sim.pangu.batched.cell import BatchedCell
-
-#: The chunks or stripes of a file that are placed in one step, before they are written.
-_GROUPS_AT_ONCE = 8
 
 
 class ChunkPlace(NamedTuple):
@@ -34,6 +32,17 @@ class ChunkPlace(NamedTuple):
 
     length_bytes: int
     servers: tuple[int, ...]
+
+
+class _Read(NamedTuple):
+    """A step of a read, and for each wanted piece the network distance to the farthest server that takes part."""
+
+    leg: Leg
+    distances: list[int]
+
+
+def _find_directory(path: str) -> str:
+    return path[: path.rfind("/") + 1]
 
 
 class BatchedFiles:
@@ -48,6 +57,8 @@ class BatchedFiles:
         self._scheme = config.scheme
         self._data_count = self._scheme.data_count
         self._is_striped = config.codes_on_write
+        self._machines = datacenter.machines
+        self._distance = datacenter.network.distance
         self._route = datacenter.network.topology.route
         self._stall_timeout_ns = datacenter.config.network.stall_timeout
         self._draws = datacenter.sim.stream("pangu.client", "", "jobs")
@@ -55,7 +66,10 @@ class BatchedFiles:
         self._count, complete = layout.estimate_real_sizes(config, sizes)
         self._sizes = sizes[: len(complete)]
         self._first_chunks = first_chunks(self._sizes, config.chunk_size, config.stripe_chunks)
-        self._written: dict[str, list[int]] = {}
+        # By directory and by path: the chunks that have been placed for a file.
+        self._written: dict[str, dict[str, list[int]]] = {}
+        #: Whether a job has written a file.
+        self.has_written = False
         self._server_of: list[int] = layout.server_of.tolist()
         self._racks: list[int] = cell.view.rack.tolist()
         self._zones: list[int] = cell.view.zone.tolist()
@@ -115,16 +129,32 @@ class BatchedFiles:
         """Return the size of a file of the dataset."""
         return int(self._sizes[number % len(self._sizes)])
 
-    @property
-    def has_written(self) -> bool:
-        """Whether a job has written a file."""
-        return bool(self._written)
+    def list_written(self, directory: str) -> list[str]:
+        """Return the sorted paths of the files that jobs have put into ``directory``, which ends in a slash."""
+        return sorted(self._written.get(directory, ()))
+
+    def rename(self, path: str, new_path: str) -> None:
+        """Move a written file to a free path."""
+        self._add_file(new_path, self._written[_find_directory(path)].pop(path))
+
+    def delete_directory(self, directory: str) -> None:
+        """Delete the written files in ``directory`` and free their space. Their reads and writes must have ended."""
+        files = self._written.pop(directory, {})
+        if first_chunks_of_rows := [chunk for chunks in files.values() for chunk in chunks[:: self._data_count]]:
+            self._cell.delete_eventually((np.array(first_chunks_of_rows) // self._data_count).astype(np.int32))
+
+    def _add_file(self, path: str, chunks: list[int]) -> None:
+        files = self._written.setdefault(_find_directory(path), {})
+        assert path not in files, "each attempt has a file of its own, and one of each instance is committed"
+        files[path] = chunks
+        self.has_written = True
 
     def match(self, folder: str, pattern: str) -> list[str]:
         """Return the paths of the files in ``folder`` whose names match the wildcards of ``pattern``."""
-        paths = map(dataset_path, range(self._count)) if f"{folder}/" == DATASET_DIRECTORY else sorted(self._written)
-        parts = (path.rpartition("/") for path in paths)
-        return [f"{folder}/{name}" for parent, _, name in parts if parent == folder and fnmatchcase(name, pattern)]
+        paths = self.list_written(f"{folder}/")
+        if f"{folder}/" == DATASET_DIRECTORY:
+            paths = [*map(dataset_path, range(self._count)), *paths]
+        return [path for path in paths if fnmatchcase(path.rpartition("/")[2], pattern)]
 
     def locate(self, path: str) -> list[ChunkPlace]:
         """Return the chunks of a file; none if there is no such file."""
@@ -145,23 +175,25 @@ class BatchedFiles:
         if name.isdigit() and int(name) < self._count and dataset_path(int(name)) == path:
             number = int(name) % len(self._sizes)
             return range(self._first_chunks.item(number), self._first_chunks.item(number + 1))
-        return self._written.get(path, ())
+        return self._written.get(_find_directory(path), {}).get(path, ())
 
     # Reading
 
-    def read(self, machine: int, path: str, offset_bytes: int, length_bytes: int) -> Legs:
-        """Read a range of a file chunk by chunk, or stripe by stripe if it is striped."""
+    def read(self, machine: int, path: str, offset_bytes: int, length_bytes: int, locality: ReadLocality) -> Legs:
+        """Read a range of a file chunk by chunk, or stripe by stripe if it is striped, and count it in ``locality``."""
         client = self._config.client
         for row, pieces, size_bytes in self._list_steps(path, offset_bytes, length_bytes):
             if self._cell.silent:
                 yield from self._wait_for(machine, self._find_tried(machine, row, pieces))
             waited_ns = 0
             while True:
-                leg = self._plan_read(machine, row, pieces, size_bytes)
-                if leg is None:
+                step = self._plan_read(machine, row, pieces, size_bytes)
+                if step is None:
                     yield pause(client.backoff_max)
                     waited_ns += client.backoff_max
-                elif (yield leg):
+                elif (yield step.leg):
+                    for distance in step.distances:
+                        locality.count(size_bytes, distance)
                     break
                 else:
                     waited_ns += self._stall_timeout_ns
@@ -212,8 +244,8 @@ class BatchedFiles:
                 return self._draws.choice(near)
         return self._draws.choice(servers)
 
-    def _plan_read(self, machine: int, row: int, pieces: list[int], size_bytes: int) -> Leg | None:
-        """Return the leg that reads so many bytes of each of these pieces; None if they are unavailable."""
+    def _plan_read(self, machine: int, row: int, pieces: list[int], size_bytes: int) -> _Read | None:
+        """Return the step that reads so many bytes of each of these pieces; None if they are unavailable."""
         readable = self._list_readable(row)
         if not readable or len(readable) < self._cell.active_pieces:
             return None
@@ -222,43 +254,52 @@ class BatchedFiles:
         decode_ns = 0
         if self._scheme.is_code:
             sources = dict.fromkeys(piece for piece in pieces if piece in readable)
+            disks_by_piece = [[readable[piece]] for piece in sources]
             missing = sum(1 << piece for piece in range(self._scheme.width) if piece not in readable)
             for piece in [piece for piece in pieces if piece not in readable]:
                 if (helpers := self._scheme.reads(piece, missing)) is None:
                     return None
                 sources |= dict.fromkeys(helpers)
+                disks_by_piece.append([readable[helper] for helper in helpers])
                 decode_ns = self._config.coding.compute_cpu_ns(len(sources) * size_bytes)
             disks = [readable[piece] for piece in sources]
         else:
             servers = [self._server_of[disk] for disk in disks]
             disks = [disks[servers.index(self._choose_nearest(gatherer, servers))]]
+            disks_by_piece = [disks]
         links = self._route(gatherer, machine, row) * len(pieces)
         for disk in disks:
             links += self._cell.disks[disk].read_links + self._route(self._server_of[disk], gatherer, row)
-        return Leg(links, size_bytes, size_bytes, decode_ns)
+        distances = [self._find_max_distance(machine, gatherer, own) for own in disks_by_piece]
+        return _Read(Leg(links, size_bytes, size_bytes, decode_ns), distances)
+
+    def _find_max_distance(self, machine: int, gatherer: int, disks: list[int]) -> int:
+        servers = [gatherer, *(self._server_of[disk] for disk in disks)]
+        return max(self._distance(self._machines[machine], self._machines[server]) for server in servers)
 
     # Writing
 
     def write(self, machine: int, path: str, size_bytes: int) -> Legs:
         """Write a file. A write that stalls continues on the servers that are left, and repair restores the others."""
-        chunks = self._written[path] = []
+        chunks: list[int] = []
+        self._add_file(path, chunks)
         stripe_bytes = self._config.chunk_size * self._data_count
-        for offset_bytes in range(0, size_bytes, _GROUPS_AT_ONCE * stripe_bytes):
-            step_bytes = min(_GROUPS_AT_ONCE * stripe_bytes, size_bytes - offset_bytes)
-            rows = self._cell.ingest.place(np.array([step_bytes]), writer=machine).tolist()
-            if len(rows) * stripe_bytes < step_bytes:
+        for offset_bytes in range(0, size_bytes, stripe_bytes):
+            # Each chunk is placed when it is written, so that concurrent writers take turns on a server's disks.
+            rows = self._cell.ingest.place(np.array([min(stripe_bytes, size_bytes - offset_bytes)]), writer=machine)
+            if not len(rows):
                 return f"{path}: too few servers have room"
-            for row in rows:
-                if self._cell.silent:
-                    # The master would have drawn the servers beside the writer's among the silent ones too.
-                    count = self._scheme.width if self._is_striped else self._config.replicas - 1
-                    yield from self._wait_for(machine, [self._draws.integer(len(self._racks)) for _ in range(count)])
-                waited_ns = 0
-                while (leg := self._plan_write(machine, row)) is None or not (yield leg):
-                    waited_ns += self._stall_timeout_ns
-                    if leg is None or waited_ns >= self._config.client.deadline:
-                        return f"{path}: too few servers can be reached"
-                chunks += range(row * self._data_count, (row + 1) * self._data_count)
+            row = rows.item()
+            chunks += range(row * self._data_count, (row + 1) * self._data_count)
+            if self._cell.silent:
+                # The master would have drawn the servers beside the writer's among the silent ones too.
+                count = self._scheme.width if self._is_striped else self._config.replicas - 1
+                yield from self._wait_for(machine, [self._draws.integer(len(self._racks)) for _ in range(count)])
+            waited_ns = 0
+            while (leg := self._plan_write(machine, row)) is None or not (yield leg):
+                waited_ns += self._stall_timeout_ns
+                if leg is None or waited_ns >= self._config.client.deadline:
+                    return f"{path}: too few servers can be reached"
         return ""
 
     def _plan_write(self, machine: int, row: int) -> Leg | None:
