@@ -138,8 +138,12 @@ def _trace_imbalance(run: Tables) -> _Trace | None:
     times_s = samples["time_s"] - start_s
     moved_s = max(run.last(kind, "time_s") or 0.0 for kind in ("pangu.move", "pangu.move_batch")) - start_s
     is_unfinished = any(state != "balanced" for state in run.column("pangu.balance_planned", "state")[-1:])
+    imbalances = samples["maximum"] - samples["minimum"]
+    # Earlier samples lack the added servers, so the first later one stands for the time since the change.
+    if (later := imbalances[times_s > 0]).size:
+        imbalances[times_s <= 0] = later[0]
     return _Trace(
-        steps=Series(times_s, samples["maximum"] - samples["minimum"]),
+        steps=Series(times_s, imbalances),
         settled_s=float(times_s[times_s >= moved_s].min(initial=times_s[-1])),
         known_until_s=run.duration_s - start_s if is_unfinished else np.inf,
     )
