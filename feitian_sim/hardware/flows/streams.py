@@ -311,7 +311,8 @@ class Streams:
         """Return when legs end at these rates, or time out."""
         left_ns = self._states[rows, _LEFT] * SECOND / np.maximum(rates, 1e-9)
         timeouts_ns = self._states[rows, _MOVED_NS] + self._stall_timeout_ns
-        return np.where(rates > 0, self._states[rows, _SINCE_NS] + left_ns, timeouts_ns)
+        ends_ns: Floats = np.where(rates > 0, self._states[rows, _SINCE_NS] + left_ns, timeouts_ns)
+        return ends_ns
 
     def _move(self, rows: Ints, rates: Floats, ends_ns: Floats, until_ns: int) -> Floats:
         """Advance legs at these rates, replace those that end or time out, and return the bytes that each has moved."""

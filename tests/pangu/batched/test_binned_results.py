@@ -174,7 +174,7 @@ def test_a_batched_run_has_its_summary_figures_and_console(tmp_path, capsys):
         ],
     }
     (tmp_path / "windows.yaml").write_text(json.dumps(scenario), encoding="utf-8")
-    assert invoke(["run", str(tmp_path / "windows.yaml"), "-q", "-o", str(tmp_path / "results")]) == 0
+    assert invoke(["run", str(tmp_path / "windows.yaml"), "-q", "--all", "-o", str(tmp_path / "results")]) == 0
     assert "Requests were simulated one by one for 1" in capsys.readouterr().out
     (report,) = tmp_path.glob("results/*/report.html")
     page = report.read_text(encoding="utf-8")

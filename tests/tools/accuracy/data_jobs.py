@@ -137,8 +137,17 @@ def _draw_fault(random: Random, machine: str) -> Node:
 
 
 def _draw_fuxi(random: Random) -> Node:
-    waits = ({}, {"machine_wait": "3s", "rack_wait": "3s"}, {"machine_wait": "1s", "rack_wait": "10s"})
-    shuffles = ({}, {"read_ahead": "1MiB"}, {"page_cache": False}, {"page_cache": False, "fetches": 2})
+    waits: tuple[dict[str, str], ...] = (
+        {},
+        {"machine_wait": "3s", "rack_wait": "3s"},
+        {"machine_wait": "1s", "rack_wait": "10s"},
+    )
+    shuffles: tuple[dict[str, object], ...] = (
+        {},
+        {"read_ahead": "1MiB"},
+        {"page_cache": False},
+        {"page_cache": False, "fetches": 2},
+    )
     fuxi: Node = {"schedule": random.choice(waits), "jobs": {"shuffle": random.choice(shuffles)}}
     if not fuxi["schedule"] and random.random() < 0.5:
         fuxi["jobs"]["locality"] = False
