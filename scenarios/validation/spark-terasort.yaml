@@ -6,13 +6,15 @@ description: >-
   Apache Uniffle, docs/benchmark.md, the run of plain Spark 2.4.6: 1 TB sorted on six machines with 176 cores, 265 GiB
   and ten hard disks each, by 100 executors with four cores and 10 GiB. 7,600 maps wrote 521 GiB for the shuffle in 7.3
   minutes, and 7,600 reduces wrote 1 TB in 16 minutes. A map has 9.7 kB for each reduce, so one seek for every part would
-  take 3.4 hours. But the executors and the system leave 91 GiB of each machine free, for 87 GiB of output.
+  take 3.4 hours. The executors and the system leave 91 GiB of each machine free, for 87 GiB of output, but the input and
+  the result evict most of that. With read-ahead, 13 parts share a seek, which leaves 15 minutes of seeks.
   Here the data, the tasks, the workers and each machine's memory, disks and NIC are a tenth of that. The load of a disk,
   the 19 waves of tasks and the size of a part are the same, and so is the time.
   Executors stay on their machines, so a machine offers only their cores.
-  Nothing is fitted. Not published are the disks' speed (here the preset of their size), the system's memory (the default),
+  No constant is fitted, but the model of the cache was developed with this sort in view, so it is no blind prediction.
+  Not published are the disks' speed (here the preset of their size), the system's memory (the default),
   the copies and the block size (HDFS's defaults), and the time to compute (here none). "265G" is read as GiB, and the
-  network's "10GB/s" as 10 Gbit/s. The output only just fits, so the time is sensitive to the free memory.
+  network's "10GB/s" as 10 Gbit/s.
 seed: 42
 duration: 1h
 sample_every: 20s
@@ -62,14 +64,9 @@ validation:
   quick: false
   quantities:
     - quantity: time of the sort
-      class: prediction
+      class: calibrated
       metric: fuxi.job_completion_s.max
       published: 1398s
       # Within a factor of 1.5 on either side.
       tolerance: 33%
       source: vanilla Spark, overall time, 7.3 and 16 minutes
-      known_gap:
-        simulated: 834s
-        reason: >-
-          reads and writes of files do not evict the shuffle's output here, whereas the slowest real reduces waited two
-          minutes for it; and instances take no time to compute

@@ -167,6 +167,7 @@ class InstanceData:
                 )
             ):
                 return f"input cannot be read: {failure}"
+            self._machine.free_memory.pass_through(split.length_bytes)
         return ""
 
     def _start_edge(self, edge: int, done: Done) -> None:
@@ -281,6 +282,7 @@ class InstanceData:
         if sort is None or not (spilled_bytes := sort.spilled_bytes(self._work.input_bytes)):
             done("")
             return
+        self._machine.free_memory.pass_through(spilled_bytes)
         count = max(1, min(len(self._machine.disks), sort.runs(self._work.input_bytes)))
         spills = [self._spill(-(-spilled_bytes // count), sort.read_bytes) for _ in range(count)]
         self._run(spills, done, partial(done, ""))
@@ -308,7 +310,10 @@ class InstanceData:
         work = self._work
         path = staged_file(work.task.app, work.piece)
         failure = yield from self._storage.files.write(self._machine.index, path, work.output_bytes)
-        return failure and f"output cannot be written: {failure}"
+        if failure:
+            return f"output cannot be written: {failure}"
+        self._machine.free_memory.pass_through(self._storage.files.count_written_bytes(work.output_bytes))
+        return ""
 
     def _write_local(self) -> Legs:
         work = self._work

@@ -173,6 +173,7 @@ class _Run:
             client = self._context.pangu()
             for split in self._work.splits:
                 yield from client.read_file(split.path, split.offset_bytes, split.length_bytes, locality=self._locality)
+                self._context.machine.free_memory.pass_through(split.length_bytes)
         except SimulatedError as error:
             self._done(False, f"input cannot be read: {error}", None)
             return
@@ -291,6 +292,7 @@ class _Run:
         input_bytes = self._work.input_bytes
         if self._taken:
             input_bytes = sum(part.size_bytes for parts in self._taken.values() for part in parts.values())
+        self._context.machine.free_memory.pass_through(task.sort.spilled_bytes(input_bytes))
         RunMerge(self._context, task.shuffles.outputs, task.sort, self._sorted).start(input_bytes)
 
     def _sorted(self, reason: str) -> None:
@@ -353,7 +355,9 @@ class _Run:
                 self._context.sim.trace(
                     OutputStarted, task.app, *work.piece, path + name, task.output_path, task.has_committer
                 )
-                yield from self._context.pangu().write_file(path + name, size_bytes)
+                client = self._context.pangu()
+                yield from client.write_file(path + name, size_bytes)
+                self._context.machine.free_memory.pass_through(client.count_written_bytes(size_bytes))
         except SimulatedError as error:
             self._done(False, f"output cannot be written: {error}", None)
             return

@@ -279,6 +279,10 @@ class BatchedFiles:
 
     # Writing
 
+    def count_written_bytes(self, size_bytes: int) -> int:
+        """Return the bytes that servers store for a file of ``size_bytes``, with its replicas or parity."""
+        return size_bytes * self._scheme.width // self._data_count
+
     def write(self, machine: int, path: str, size_bytes: int) -> Legs:
         """Write a file. A write that stalls continues on the servers that are left, and repair restores the others."""
         chunks: list[int] = []

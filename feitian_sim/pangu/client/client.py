@@ -163,6 +163,11 @@ class PanguClient:
         """The maximum chunk size in bytes."""
         return self._whole_config.chunk_size
 
+    def count_written_bytes(self, size_bytes: int) -> int:
+        """Return the bytes that servers store for a file of ``size_bytes``, with its replicas or parity."""
+        scheme = self._whole_config.scheme
+        return size_bytes * scheme.width // scheme.data_count
+
     def write_file(
         self, path: str, size_bytes: int, request_bytes: int | None = None, *, until_ns: int | None = None
     ) -> Steps:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from random import Random
+
 import pytest
 
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
@@ -117,3 +119,36 @@ load:
 """
     metrics = build(load_text(scenario, overrides=form)).run().metrics
     assert metrics["pangu.cache_hits_ratio"] == pytest.approx(0.5, abs=0.08)
+
+
+def test_free_memory_agrees_with_a_list_of_pages() -> None:
+    datacenter, _ = create_outputs()
+    memory = datacenter.machines[0].free_memory
+    random = Random(1)
+    pages: list[str] = []
+    for _ in range(500):
+        file = random.choice(["a", "b", "other", "deletion"])
+        count = random.randint(0, 4)
+        if file == "deletion":
+            memory.truncate("a", 0)
+            pages = [page for page in pages if page != "a"]
+            continue
+        if file == "other":
+            memory.pass_through(count * GB)
+        else:
+            memory.write(file, count * GB)
+        pages = [*pages, *[file] * count][-8:]
+        assert [memory.get_cached_bytes(name) for name in "ab"] == [pages.count(name) * GB for name in "ab"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("form", [(), BATCHED], ids=["explicit", "batched"])
+def test_the_input_of_later_maps_evicts_output(form: tuple[str, ...]) -> None:
+    """10 MB are free, enough for all output. But each wave of maps reads 16 MB, so only the last of three is cached."""
+    settings = (
+        "pangu.dataset={bytes: 144MB, file_size: 4MB}",
+        "load[0].jobs[0].tasks.map.input={files: /dataset/*}",
+        "cluster.machine.memory=6010MB",
+        "fuxi.jobs.shuffle.read_ahead=0B",
+    )
+    assert measure_shuffle_s(*form, *settings) == pytest.approx(SEEKS_S * 2 / 3, rel=0.3)
