@@ -90,12 +90,12 @@ class CellContext:
         ]
         diskless = tuple(machine.name for machine in datacenter.machines if not machine.disks)
         clients = [machine.name for machine in datacenter.client_machines]
-        self._layout = Layout(datacenter.config, racks, clients, diskless, added_later)
+        self.layout = Layout(datacenter.config, racks, clients, diskless, added_later)
 
     def build(self, subsystem: Subsystem, config: Any, **options: Any) -> Any:
         """Build a subsystem and start its servers. ``options`` are passed to the subsystem's build function."""
         for role, placement in subsystem.roles.items():
-            self._machines[role] = [self.datacenter.machine(name) for name in placement(config, self._layout)]
+            self._machines[role] = [self.datacenter.machine(name) for name in placement(config, self.layout)]
         self.subsystems[subsystem.name] = subsystem
         for role in subsystem.quorums:
             zones = [machine.zone for machine in self._machines[role]]

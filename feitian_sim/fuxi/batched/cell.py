@@ -14,6 +14,7 @@ from feitian_sim.fuxi.batched.detailed_job import DetailedJob
 from feitian_sim.fuxi.batched.instance_data import JobStorage
 from feitian_sim.fuxi.batched.limits import Omissions, check_plan, moves_data
 from feitian_sim.fuxi.batched.machines import Machines
+from feitian_sim.fuxi.batched.sessions import NuwaSessions
 from feitian_sim.fuxi.batched.uniform_job import Places, UniformJob, is_uniform
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.facts import (
@@ -135,6 +136,7 @@ class BatchedFuxi:
         self._sampled = {machine.index: machine.on_occupied for machine in hardware if machine.on_occupied is not None}
         leader = context.machines(MASTER_ROLE)[0]
         self._omissions = Omissions(sim, config, leader)
+        self._sessions = NuwaSessions(context, config)
         self.machines = Machines(context, config.heartbeat, self)
         for machine in hardware:
             moves = self._scheduler.machine_up(machine.index, self._capacities[machine.index])
@@ -292,9 +294,19 @@ class BatchedFuxi:
         name = job.plan.name
         if name not in self._jobs:
             return
-        job.is_master_up = True
         place = "" if job.machine is None else self.names[job.machine]
         self.sim.emit(AppStarted(name, place, job.attempt, self.sim.now - job.since_ns))
+        if job.machine is not None and (delay_ns := self._sessions.open(self._hardware[job.machine])):
+            incarnation = self.machines.incarnations[job.machine]
+            self.sim.call_later(delay_ns, self.machines.report, job.machine, incarnation, self._run_job, job)
+        else:
+            self._run_job(job)
+
+    def _run_job(self, job: _Job) -> None:
+        name = job.plan.name
+        if self._jobs.get(name) is not job:
+            return
+        job.is_master_up = True
         if job.runner is not None:
             self._expand(job).resume()
             return

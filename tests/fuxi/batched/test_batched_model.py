@@ -80,6 +80,17 @@ def test_both_models_agree(case: str, tmp_path: Path):
         assert ours[name] == pytest.approx(theirs[name], rel=0.05, abs=0.05 * name.endswith("mean")), name
 
 
+@pytest.mark.parametrize("has_pangu", [False, True])
+def test_the_same_job_masters_time_out_on_a_lost_nuwa_server(has_pangu: bool, tmp_path: Path):
+    loads = [job(f"j{number}", f"{50 + 8 * number}s", {"t": task(1, "1s")}) for number in range(10)]
+    keys = fault("machine-loss", "1s", {"machine": "r3/m1"})
+    path = write(tmp_path, loads, (4, 2), duration="135s", fuxi={}, **keys)
+    explicit, batched = (completions_s(simulate(path, model, *[f"pangu.model={model}"] * has_pangu)) for model in MODELS)
+    assert batched == pytest.approx(explicit, abs=0.3)
+    # The request's deadline and one backoff.
+    assert max(batched.values()) - min(batched.values()) == pytest.approx(2.1)
+
+
 def test_the_batched_model_has_the_metrics_of_jobs_and_resources(tmp_path: Path):
     path = write(tmp_path, [job("j", "5s", DIAMOND)], (3, 4), duration="80s")
     explicit, batched = ({name for name in simulate(path, model).metrics if name.startswith("fuxi.")} for model in MODELS)
