@@ -109,5 +109,5 @@ def saves_by_imbalance(metric: str, ours: Mapping[str, float], theirs: Mapping[s
     if metric not in _BALANCING_COSTS or ours.get(effort, 0.0) >= theirs.get(effort, 0.0):
         return False
     if IMBALANCE not in ours or IMBALANCE not in theirs:
-        return not ours.get(MOVED)
+        return not ours.get(MOVED) and bool(theirs.get(MOVED))
     return ours[IMBALANCE] - theirs[IMBALANCE] > MARGIN * ours.get("pangu.fill_ratio", 1.0)
