@@ -51,6 +51,8 @@ class Granting:
         #: The machines that the matcher has left free in this round of offers, as bits; None outside such a round.
         self._declined: int | None = None
         self.latest = -1
+        # What a policy sees as ``latest`` when it places the master of a job.
+        self._master_turn = -1
         self.held = False
         self._several_groups = several
         #: Whether every single grant changes the order of the waiting units.
@@ -260,11 +262,25 @@ class Granting:
     def _put_somewhere(
         self, unit: Unit, maximum: int, candidates: int, among: int, moves: Moves, left: int
     ) -> tuple[int, int]:
-        machine = chosen(self._choice, self, candidates & among, unit.shape)
-        self.latest = machine
+        machine = self._choose_machine(unit, candidates & among)
         fit = self._accounting.machines[machine].fit(unit.shape, self.index.free(machine))
         at_once = min(fit, max(1, self._choice.at_once(self, machine, unit.shape, fit)))
         return self._put(unit, machine, min(maximum, at_once), candidates, moves, left)
+
+    def _choose_machine(self, unit: Unit, candidates: int) -> int:
+        """Ask the policy. The masters of jobs go round the machines independently of workers.
+
+        Otherwise the timing of other jobs' workers would decide whether the crash of a given machine hits a master.
+        """
+        if unit.number != MASTER or unit.app.is_service:
+            self.latest = chosen(self._choice, self, candidates, unit.shape)
+            return self.latest
+        latest_worker = self.latest
+        self.latest = self._master_turn
+        machine = chosen(self._choice, self, candidates, unit.shape)
+        self._master_turn = (self._master_turn + 1) % len(self._accounting.machines)
+        self.latest = machine if latest_worker < 0 else latest_worker
+        return machine
 
     def _put(self, unit: Unit, index: int, maximum: int, candidates: int, moves: Moves, left: int) -> tuple[int, int]:
         """Make up to ``maximum`` grants on machine ``index``; return the updated ``candidates`` and ``left``."""
