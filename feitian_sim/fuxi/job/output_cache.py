@@ -84,6 +84,9 @@ class OutputCache:
         if part_bytes < read_bytes:
             kept_ratio = min(1.0, memory.file_capacity_bytes / (wave_ratio * file.size_bytes))
             reads_ratio -= kept_ratio * (1.0 - part_bytes / read_bytes)
+            # The same memory cannot hold both what is read ahead and what was written.
+            left_bytes = max(0, memory.file_capacity_bytes - round(wave_ratio * disk_bytes))
+            disk_bytes = max(disk_bytes, file.size_bytes - left_bytes)
         return Misses(bytes_ratio=disk_bytes / file.size_bytes, reads_ratio=reads_ratio)
 
     def estimate_wave_ratio(self, vector: Vector, *, instances: int, max_workers: int) -> float:

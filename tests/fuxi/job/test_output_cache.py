@@ -62,7 +62,8 @@ def test_output_that_fits_into_free_memory_costs_no_seeks(form: tuple[str, ...])
             ["cluster.machine.memory=10GB", "load[0].jobs[0].tasks.reduce.resources.memory=2GB"], 1, id="evicted"
         ),
         pytest.param([HALF_FREE, "fuxi.jobs.shuffle.read_ahead=0B"], 1 / 2, id="half cached"),
-        pytest.param([HALF_FREE, "fuxi.jobs.shuffle.read_ahead=30kB"], 1 / 6, id="read ahead"),
+        # A wave reads a quarter of the uncached half ahead, which displaces an eighth. Three parts share a seek.
+        pytest.param([HALF_FREE, "fuxi.jobs.shuffle.read_ahead=30kB"], 5 / 8 / 3, id="read ahead"),
     ],
 )
 def test_output_beyond_memory_costs_seeks(form: tuple[str, ...], settings: list[str], seek_ratio: float) -> None:
@@ -98,6 +99,7 @@ def test_read_ahead_needs_memory_for_a_wave(wave_ratio: float, reads_ratio: floa
     outputs.put("job", 0, 0, datacenter.machines[0].disks[0], 80 * GB)
     misses = outputs.cache.estimate_misses("job", 0, 0, part_bytes=10_000, wave_ratio=wave_ratio)
     assert misses.reads_ratio == pytest.approx(reads_ratio)
+    assert misses.bytes_ratio == pytest.approx(min(1, 0.9 + 0.9 * wave_ratio))
 
 
 @pytest.mark.slow
