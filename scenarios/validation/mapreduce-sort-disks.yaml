@@ -75,6 +75,9 @@ validation:
       published: 891s
       tolerance: 10%
       source: section 5.3
+      known_gap:
+        simulated: 797s
+        reason: the minute that it takes to start the program on all machines is not simulated, nor are stragglers
     - quantity: time with the page cache
       class: calibrated
       metric: fuxi.job_completion_s.max
@@ -83,5 +86,5 @@ validation:
       tolerance: 10%
       source: section 5.3
       known_gap:
-        simulated: 223s
-        reason: the workers' memory is not published, and neither files nor other tasks evict output from the cache here
+        simulated: 212s
+        reason: the workers' memory is not published, and the cluster's other tasks evict no output from the cache here

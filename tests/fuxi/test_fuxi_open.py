@@ -106,7 +106,8 @@ def test_a_group_that_is_short_at_the_end_may_wait_for_longer() -> None:
 
 def test_workers_that_never_come_up_raise_the_mean_start() -> None:
     """Those that have been starting for less than the others took do not."""
-    others = "attempts instance_overhead_s instances failed backups on_machine in_rack elsewhere scheduled deciding_s"
+    others = "attempts instance_overhead_s instances failed backups scheduled deciding_s"
+    others += " on_machine_bytes in_rack_bytes off_rack_bytes"
     names = f"time_s job workers worker_start_s starting starting_s {others}"
     rest = (0,) * len(others.split())
     assert measured(job_open=(names, [(100.0, "l.b", 3, 2.0, 1, 1.0, *rest)]))["fuxi.worker_start_s"] == 2
