@@ -82,11 +82,12 @@ def _list_costs(run: MeasuredRun, costs: Sequence[ServiceCost], related: Sequenc
     for cost, time_s in times_s.items():
         ratio = run.divide_by_requests(cost.elapsed(run, time_s)) if cost.elapsed else time_s / total_s
         if ratio >= _MIN_COST_RATIO:
+            measure = "of a request's time" if cost.elapsed or total_s == run.request_s else "of all service time"
             yield Usage(
                 name=cost.meter,
                 label=cost.label,
                 mean_ratio=min(1.0, ratio),
-                measure="of a request's time" if run.request_s else "of the time in service, without queueing",
+                measure=measure if run.request_s else "of the time in service, without queueing",
                 keys=(*cost.keys, *_list_related_keys(cost.resource_type or cost.meter, run, related)),
                 is_capacity=False,
             )

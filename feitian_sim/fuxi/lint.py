@@ -412,6 +412,14 @@ def _reclaims_nothing(schedule: ScheduleConfig, scenario: LintContext) -> bool:
     return not schedule.reclaims or (fairness is not None and fairness.parties == "nothing")
 
 
+def _reads_nothing(task: TaskConfig, scenario: LintContext) -> bool:
+    if task.program is not None or task.input is not None or task.after or not (task.rate or task.output.ratio):
+        return False
+    # A template, such as mapreduce, adds the edges between its tasks later.
+    jobs = (model for _, model in scenario.models() if isinstance(model, JobDescription))
+    return any(task is own for job in jobs for own in job.tasks.values())
+
+
 def _ends_before_checkpoint(task: TaskConfig, _: LintContext) -> bool:
     if task.checkpoint_every is None or task.rate is not None or task.program is not None:
         return False
@@ -451,6 +459,8 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
     Rule(TaskConfig, "time", lambda task, _: task.times, "when times is set: set only one of them"),
     Rule(TaskConfig, "time times rate output.bytes output.ratio", lambda task, _: task.program is not None,
          "when program is set, which gives the times and the output"),
+    Rule(TaskConfig, "rate output.ratio", _reads_nothing,
+         "on a task that reads nothing: add input or after, or use time and output.bytes"),
     Rule(TaskConfig, "normal_runtime", lambda task, _: task.backup is False, "while backup is false"),
     Rule(TaskConfig, "checkpoint_cost restore_cost", lambda task, _: task.checkpoint_every is None,
          "without checkpoint_every"),

@@ -44,17 +44,34 @@ def summarize_jobs(groups: Sequence[JobTimes], scope: str) -> list[str]:
     return [f"{subject} took {format_seconds(total_s)}{scope}: {', '.join(shares)}."]
 
 
-def describe_jobs(groups: Sequence[JobTimes], run: Tables, scope: str, priority: Priority) -> Iterator[Table]:
-    """Yield the table of the jobs' times. If it is too long for a screen, one without the tasks comes first."""
+def summarize_failures(groups: Sequence[JobTimes], scope: str) -> list[str]:
+    """Return a sentence if any job failed, or else if none finished."""
+    total = sum(group.count for group in groups)
+    if failed := sum(group.count for group in groups if group.outcome == "failed"):
+        return [f"{failed:,} of {total:,} jobs failed{scope}." if total > 1 else f"The job failed{scope}."]
+    if {group.outcome for group in groups} == {"unfinished"}:
+        return [f"None of {total:,} jobs finished{scope}." if total > 1 else f"The job did not finish{scope}."]
+    return []
+
+
+def describe_jobs(
+    groups: Sequence[JobTimes], run: Tables, scope: str, priority: Priority, *, has_cache: bool
+) -> Iterator[Table]:
+    """Yield the table of the jobs' times. If it is too long for a screen, one without the tasks comes first.
+
+    ``has_cache``: whether the shuffle uses the page cache.
+    """
     if not groups:
         return
     if groups[1:] and any(group.parts for group in groups) and sum(1 + len(group.parts) for group in groups) > _MAX_ROWS:
-        yield _tabulate(groups, run, scope, priority, has_tasks=False)
+        yield _tabulate(groups, run, scope, priority, has_tasks=False, has_cache=has_cache)
         priority = Priority.DETAIL
-    yield _tabulate(groups, run, scope, priority, has_tasks=any(group.parts for group in groups))
+    yield _tabulate(groups, run, scope, priority, has_tasks=any(group.parts for group in groups), has_cache=has_cache)
 
 
-def _tabulate(groups: Sequence[JobTimes], run: Tables, scope: str, priority: Priority, *, has_tasks: bool) -> Table:
+def _tabulate(
+    groups: Sequence[JobTimes], run: Tables, scope: str, priority: Priority, *, has_tasks: bool, has_cache: bool
+) -> Table:
     factor, unit = choose_scale([group.whole.total_s for group in groups], "s")
     has_other = any(part.phases_s[-1] for group in groups for part in (group.whole, *group.parts))
     phases = PHASES if has_other else PHASES[:-1]
@@ -74,6 +91,8 @@ def _tabulate(groups: Sequence[JobTimes], run: Tables, scope: str, priority: Pri
         legend.append("Overlapping tasks count once.")
     if any(group.whole.phases_s[phase] for group in groups for phase in _DATA_PHASES):
         legend += _describe_disks(run)
+    if has_cache and any(group.whole.phases_s[PHASES.index("shuffle")] for group in groups):
+        legend.append("Shuffle: from memory where it fits (fuxi.jobs.shuffle.page_cache).")
     mean = " per job" if any(group.count > 1 for group in groups) else ""
     return Table(
         title=f"Where the time of {'jobs and tasks' if has_tasks else 'jobs'} went{scope}, in {unit}{mean}:",

@@ -61,7 +61,7 @@ def summarize_load(load: LoadResult, scope: str = "") -> str:
         return f'Load "{load.name}" completed {succeeded}{scope}, and {f"{errors:,}" if errors else "none"} failed.'
     (stats,) = windows
     outcome = "failed after" if stats.errors else "was unfinished after" if stats.open else "took"
-    return f'{load.noun.capitalize()} "{load.name}" {outcome} {format_seconds(stats.max_s)}{scope}.'
+    return f'The {load.noun} of load "{load.name}" {outcome} {format_seconds(stats.max_s)}{scope}.'
 
 
 def format_phases(answer: Answer, load: LoadResult) -> Cells:

@@ -125,8 +125,18 @@ class PartialScenario:
 
     def problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
         """Create a problem located at the value at ``path``, or at its key if ``at_key`` is set."""
-        place = self.source.key(path) if at_key else self.source.value(path)
-        return Problem(place, message, dotted(path))
+        written = self._find_written_path(path)
+        place = self.source.key(written) if at_key else self.source.value(written)
+        return Problem(place, message.replace(dotted(path), dotted(written)), dotted(written))
+
+    def _find_written_path(self, path: KeyPath) -> KeyPath:
+        """Return ``path`` without the key that a short form in the source leaves out, such as ``job`` of a bare job."""
+        for depth, key in enumerate(path[:-1]):
+            parent = path[:depth]
+            is_skipped = (*parent, key) not in self.source.keys and (*parent, path[depth + 1]) in self.source.keys
+            if is_skipped and getattr(dict(self.models()).get(parent), "short_for", None) == key:
+                return (*parent, *path[depth + 1 :])
+        return path
 
     def _indices(self, section: str) -> Sequence[int]:
         return self.indices.get(section, range(len(getattr(self.scenario, section))))

@@ -55,7 +55,7 @@ TABLE = "ots={tables: [{name: usertable}]}"
 
 def _task(keys: str) -> tuple[str, ...]:
     job = f"{{name: j, tasks: {{t: {{instances: 1, {keys}}}}}}}"
-    return "fuxi={}", f"load=[{{kind: fuxi-jobs, clients: 1, jobs: [{job}]}}]"
+    return "fuxi={}", f"load=[{{kind: fuxi-jobs, clients: 1, jobs: [{{job: {job}}}]}}]"
 
 
 def _trace(duration_of: str, keys: str) -> tuple[str, ...]:
@@ -152,6 +152,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("fuxi.jobs.blacklist.task_after", "fuxi={jobs: {blacklist: {enabled: false, task_after: 1}}}"),
     ("load[0].jobs[0].job.tasks.t.time", *_task("time: 1s, times: [2s]")),
     ("load[0].jobs[0].job.tasks.t.rate", *_task("program: 'program.py:Program', rate: 1MB/s")),
+    ("load[0].jobs[0].job.tasks.t.output.ratio", *_task("output: {ratio: 1}")),
     ("load[0].jobs[0].job.tasks.t.normal_runtime", *_task("backup: false, normal_runtime: 1s")),
     ("load[0].jobs[0].job.tasks.t.checkpoint_cost", *_task("checkpoint_cost: 1s")),
     ("load[0].jobs[0].job.tasks.t.checkpoint_every", *_task("time: 10s, checkpoint_every: 10s")),
@@ -210,6 +211,12 @@ def test_each_rule_warns_and_names_the_key(rule, example, tmp_path):
 )
 def test_effective_options_and_spelled_out_defaults_get_no_warning(settings):
     assert _ineffective(_loaded(*settings)) == []
+
+
+def test_a_key_of_a_bare_job_is_named_as_it_is_written():
+    load = "{kind: fuxi-jobs, clients: 1, jobs: [{name: j, tasks: {t: {instances: 1, rate: 1MB/s}}}]}"
+    (warning,) = _ineffective(_loaded("fuxi={}", f"load=[{load}]"))
+    assert warning.startswith("load[0].jobs[0].tasks.t.rate has no effect on a task that reads nothing")
 
 
 def test_replicas_that_the_redundancy_overrides_get_a_warning():

@@ -185,7 +185,7 @@ def test_a_request_that_has_just_started_does_not_lower_the_error_rate():
 def test_a_single_job_has_only_a_duration():
     job = LoadResult("etl", None, window_stats(requests_at([0.0], [5.0], [False], 10.0), 0, 10), noun="job")
     (section,) = describe_loads(Answer(loads=(job,)))
-    assert section.sentences == ['Job "etl" took 5 s.']
+    assert section.sentences == ['The job of load "etl" took 5 s.']
 
 
 def test_no_table_cuts_a_value(capsys):

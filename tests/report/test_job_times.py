@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import re
 from pathlib import Path
 from typing import Any
 
@@ -130,3 +131,29 @@ def test_a_task_keeps_its_time_from_before_a_failover(tmp_path: Path) -> None:
     assert sum(times.values()) == pytest.approx(completions_s(result)["long.j-0"] - 2, abs=0.25)
     # Only the third instance ran under both masters.
     assert 16 <= times["compute"] <= 20
+
+
+@pytest.mark.parametrize(("time_limit", "opening"), [("5s", "The job failed."), ("1h", "The job did not finish.")])
+def test_the_report_opens_with_a_job_that_did_not_succeed(tmp_path: Path, time_limit: str, opening: str) -> None:
+    loads = [job("cut", "0s", {"t": task(1, "1m")}) | {"time_limit": time_limit}]
+    path = write(tmp_path, loads, duration="10s", sample_every="5s", fuxi={"model": "batched"})
+    assert opening in repr(feitian_sim.run(path, output=tmp_path / "out"))
+
+
+@pytest.mark.parametrize("has_cache", [False, True])
+def test_the_legend_names_the_page_cache_of_a_shuffle(tmp_path: Path, has_cache: bool) -> None:
+    loads = [job("sort", "0s", {"map": task(2, "1s", output={"bytes": "1MB"}), "reduce": task(2, "1s", after="map")})]
+    path = write(
+        tmp_path, loads, duration="10s", sample_every="5s", fuxi={"jobs": {"shuffle": {"page_cache": has_cache}}}
+    )
+    screen = " ".join(repr(feitian_sim.run(path, output=tmp_path / "out")).split())
+    assert ("Shuffle: from memory" in screen) == has_cache
+
+
+def test_a_comparison_of_one_job_states_its_time_in_one_unit(tmp_path: Path) -> None:
+    """The difference is not large, and the two times alone would have different units."""
+    path = write(tmp_path, [job("etl", "0s", {"t": task(1, "280s")})], duration="6m", fuxi={"model": "batched"})
+    vary = {"load[0].jobs[0].tasks.t.time": ["280s", "320s"]}
+    screen = " ".join(repr(feitian_sim.compare(path, vary=vary, runs=1, output=tmp_path / "out")).split())
+    assert re.search(r"Completion time of etl: [\d.]+ (\w+) with time=280s and [\d.]+ \1 with time=320s", screen)
+    assert "throughput" not in screen.lower()

@@ -331,6 +331,7 @@ def _reruns(incident: Incident) -> Iterator[Span]:
     """Yield the span of the backups that won and of all retries, also those that were interrupted again or still run."""
     interrupted = incident.after("fuxi.instance_ended", ok=False)
     starts_s: list[float] = []
+    backups = 0
     end_s = None
     for kind in ("fuxi.instance_ended", "fuxi.instance_open"):
         attempts = incident.after(kind)
@@ -340,9 +341,14 @@ def _reruns(incident: Incident) -> Iterator[Span]:
         is_rerun &= attempts["started_s"] >= incident.start_s
         if is_rerun.any():
             starts_s += attempts["started_s"][is_rerun].tolist()
+            backups += int(np.count_nonzero(attempts["backup"][is_rerun]))
             end_s = float(attempts["time_s"][is_rerun].max()) if "ok" in attempts else None
     if starts_s:
-        yield Span("reruns", min(starts_s), end_s, f"reruns {counted(len(starts_s), 'task instance')}")
+        retries = len(starts_s) - backups
+        clauses = [f"reruns {counted(retries, 'task instance')}"] if retries else []
+        if backups:
+            clauses.append(f"completes {counted(backups, 'backup instance')}")
+        yield Span("reruns", min(starts_s), end_s, ", ".join(clauses))
 
 
 def _is_retry(attempts: Mapping[str, Column], interrupted: Mapping[str, Column]) -> Column:

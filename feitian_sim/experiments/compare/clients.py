@@ -115,7 +115,9 @@ def _measure_run(
             continue
         results.answered += requests.count(requests.answered)
         has_tail = not is_tail_withheld(run.record.shortfalls, op)
-        if stages:
+        if getattr(loads[name], "limit", None) == 1:
+            results.measurements += _list_completion(name, window_stats(requests, tables.warmup_s, tables.duration_s))
+        elif stages:
             for phase, stats in zip(phases, measure_phases(requests, phases), strict=True):
                 is_declared = phase.name is Stage.REPAIR and f"pangu.repair_{op}_latency_s.p99" in run.record.metrics
                 if phase.name in stages:
@@ -128,6 +130,14 @@ def _measure_run(
             stats = window_stats(requests, tables.warmup_s, tables.duration_s)
             results.measurements += _list_values(name, "", stats, with_tail=False)
     return results
+
+
+def _list_completion(load: str, stats: WindowStats | None) -> Iterator[Measurement]:
+    """Yield the time of a load's only job or request, which has no meaningful rate or percentile, unless it failed."""
+    if stats is not None and not stats.errors and (time_s := stats.latency("max_s")) is not None:
+        yield Measurement(
+            Goal(f"load.{load}.completion_s", f"completion time of {load}", "lower", "duration"), "s", time_s
+        )
 
 
 def _list_values(load: str, period: str, stats: WindowStats | None, *, with_tail: bool) -> Iterator[Measurement]:

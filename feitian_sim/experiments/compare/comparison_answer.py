@@ -95,6 +95,8 @@ def answer_of(comparison: Comparison) -> Answer:
         if gap.goal.concern or is_first_drawback or len(shown) + len(advice.unknown) + len(main) < _MAX_GAPS:
             main.append(gap)
     unproven = _list_unproven(comparison, [*shown, *(gap.goal for gap in gaps)])[: max(0, _MAX_LISTED - len(shown))]
+    if not (sameness or shown or gaps or unproven):
+        unproven = _list_unproven(comparison, stated=(), min_size=MARGIN)[:_MAX_LISTED]
     unproven += [goal for goal in advice.unknown if goal not in shown]
     statements = [
         format_gap(comparison, shown_gaps[goal]) if goal in shown_gaps else format_means(comparison, goal)
@@ -127,12 +129,12 @@ def answer_of(comparison: Comparison) -> Answer:
     )
 
 
-def _list_unproven(comparison: Comparison, stated: Sequence[Goal]) -> list[Goal]:
-    """Return the other goals whose means differ much, those of loads first, if the runs are too few for any test."""
+def _list_unproven(comparison: Comparison, stated: Sequence[Goal], min_size: float = LARGE) -> list[Goal]:
+    """Return the other goals whose means differ by ``min_size``, those of loads first, if the runs allow no test."""
     if comparison.selected or count_pairs(comparison) >= MIN_RUNS:
         return []
     gaps = [find_mean_gap(comparison, goal) for goal in comparison.goals if goal.better and goal not in stated]
-    large = [gap for gap in gaps if gap.pairs and gap.size >= LARGE]
+    large = [gap for gap in gaps if gap.pairs and gap.size >= min_size]
     return [gap.goal for gap in sorted(large, key=lambda gap: (gap.goal.metric not in comparison.derived, -gap.size))]
 
 

@@ -139,7 +139,8 @@ def format_means(comparison: Comparison, goal: Goal) -> str:
     values = {label: comparison.mean(goal, label) for label in comparison.finished if comparison.cell(goal.metric, label)}
     unit = comparison.units.get(goal.metric, "")
     labels = sorted(values, key=values.__getitem__)
-    clauses = [f"{format_quantity(values[label], unit)} with {comparison.get_name(label)}" for label in labels]
+    texts = format_row([values[label] for label in labels], unit)
+    clauses = [f"{text} with {comparison.get_name(label)}" for text, label in zip(texts, labels, strict=True)]
     text = join_words(clauses) if len(clauses) <= _MAX_VALUES else f"from {clauses[0]} to {clauses[-1]}"
     if missing := [comparison.get_name(label) for label in comparison.finished if label not in values]:
         text += f"; not measured with {join_words(missing)}"
@@ -160,9 +161,10 @@ def quote_labels(goals: Sequence[Goal], max_count: int = _MAX_VALUES) -> str:
 
 def _format_values(comparison: Comparison, gap: Gap, labels: Sequence[str]) -> str:
     groups: dict[str, list[str]] = {}
+    compared = [label for label in gap.values if any(label in pair for pair in gap.pairs)]
+    texts = format_row([gap.values[label] for label in compared], comparison.units.get(gap.goal.metric, ""))
     for label in labels:
-        text = format_quantity(gap.values[label], comparison.units.get(gap.goal.metric, ""))
-        groups.setdefault(text, []).append(comparison.get_name(label))
+        groups.setdefault(texts[compared.index(label)], []).append(comparison.get_name(label))
     if len(groups) > _MAX_VALUES:
         worst, *others = groups
         groups = {

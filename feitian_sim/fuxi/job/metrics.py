@@ -497,6 +497,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         label="machine-local input bytes",
         category="share",
         better="higher",
+        headline=True,
     ),
     Metric(
         "fuxi.rack_local_ratio",

@@ -29,7 +29,7 @@ from feitian_sim.kernel.number_format import counted, format_seconds
 from feitian_sim.report.model import Link, Priority, Report, Row, Section, Table, Text
 from feitian_sim.report.run_data import Quantity, RunData
 from feitian_sim.report.run_details import INTERVAL_LEGEND, describe_details, format_estimate
-from feitian_sim.report.run_jobs import describe_jobs, summarize_jobs
+from feitian_sim.report.run_jobs import describe_jobs, summarize_failures, summarize_jobs
 from feitian_sim.report.run_loads import describe_backlogs, describe_loads, summarize_load
 from feitian_sim.report.run_timeline import SAME_TIME, describe_other_decisions, describe_timeline
 from feitian_sim.report.utilisation import describe_utilisation
@@ -92,17 +92,24 @@ def _describe_runs(
     for index, path in enumerate(queries):
         yield _tabulate_query(path, scope, Priority.OPTIONAL if index or answer.timeline else Priority.MAIN)
     is_about_jobs = _are_jobs_the_subject(answer, jobs)
+    has_cache = bool(jobs) and _has_shuffle_cache(data.scenario)
     if is_about_jobs:
-        yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL if answer.timeline or queries else Priority.MAIN)
+        priority = Priority.OPTIONAL if answer.timeline or queries else Priority.MAIN
+        yield from describe_jobs(jobs, run, scope, priority, has_cache=has_cache)
     yield from describe_utilisation(results.run_folders[0], scope)
     if not is_about_jobs:
-        yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL)
+        yield from describe_jobs(jobs, run, scope, Priority.OPTIONAL, has_cache=has_cache)
     sentences = simulated_sentences([results.metrics])
     if answer.shares_layout:
         sentences.append(shared_layout_sentence())
     yield Text(sentences=sentences)
     yield describe_other_decisions(answer, scope)
     yield from describe_details(data, run, results.runs, scope)
+
+
+def _has_shuffle_cache(scenario: Mapping[str, Any]) -> bool:
+    fuxi = scenario.get("fuxi") or {}
+    return bool(fuxi.get("jobs", {}).get("shuffle", {}).get("page_cache"))
 
 
 def _are_jobs_the_subject(answer: Answer, jobs: Sequence[JobTimes]) -> bool:
@@ -131,7 +138,9 @@ def _state_answer(data: RunData, results: Results, jobs: Sequence[JobTimes], sco
     if not sentences:
         busy = [load for load in answer.loads if load.during and load.during.count > 1]
         sentences = [summarize_load(load, scope) for load in busy[:_MAX_LOAD_SENTENCES]]
-    if _are_jobs_the_subject(answer, jobs) and not answer.timeline:
+    if not sentences:
+        sentences = summarize_failures(jobs, scope)
+    if _are_jobs_the_subject(answer, jobs) and not (answer.timeline and sentences):
         sentences += summarize_jobs(jobs, scope)
     return Text(
         sentences=[" ".join(sentences) or "The simulation finished. The scenario has no expectations to check."],
