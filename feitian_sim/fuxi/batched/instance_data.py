@@ -259,7 +259,8 @@ class InstanceData:
         if route and disk_bytes < size_bytes:
             yield Leg(route, size_bytes - disk_bytes, size_bytes)
         if disk_bytes:
-            part_bytes = min(size_bytes, parts.contiguous_bytes(offer) // parts.moves) if parts.moves else size_bytes
+            moves = parts.moves + misses.count_wasted_moves(disk.config)
+            part_bytes = min(size_bytes, parts.contiguous_bytes(offer) // moves) if moves else size_bytes
             yield Leg(disk.read_links + route, disk_bytes, max(1, round(part_bytes / misses.reads_ratio)))
 
     def _end_round(self, edge: int, reply: OutputList, lost: dict[int, bool], done: Done) -> None:

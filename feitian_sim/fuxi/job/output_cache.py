@@ -5,7 +5,8 @@ The outputs of one task on one machine count as one file, of which every consume
 
 The rest is read from the disk, with a seek for each part. A read of a small part also brings in the parts of the next
 consumers, which then need no seek if these are still in memory. Consumers start in order, so memory has to hold only the
-parts of one *wave*: the consumers that run at the same time. Read-ahead succeeds for the share of a wave that fits.
+parts of one *wave*: the consumers that run at the same time. Read-ahead succeeds for the share of a wave that fits,
+and only costs the disk time for the rest.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from typing import NamedTuple
 from feitian_sim.fuxi.config.jobs import ShuffleConfig
 from feitian_sim.fuxi.resources import MILLICORES, Vector, count_slots
 from feitian_sim.hardware import DataCenter
+from feitian_sim.hardware.disk.models import DiskConfig
 
 
 class Misses(NamedTuple):
@@ -27,6 +29,13 @@ class Misses(NamedTuple):
     bytes_ratio: float
     #: The share of the parts on disk that needs a read of its own; the others have been read ahead.
     reads_ratio: float
+    #: The bytes of each read that are read ahead in vain, because they are evicted before their consumer asks.
+    wasted_bytes: float = 0.0
+
+    def count_wasted_moves(self, disk: DiskConfig) -> float:
+        """Return the time that ``wasted_bytes`` take of a hard disk, in positionings; 0 for a solid-state disk."""
+        positioning_bytes = disk.positioning_bytes(1)
+        return self.wasted_bytes / positioning_bytes if positioning_bytes else 0.0
 
 
 _ALL_CACHED = Misses(bytes_ratio=0.0, reads_ratio=1.0)
@@ -81,13 +90,15 @@ class OutputCache:
             return _ALL_CACHED
         read_bytes = min(self._config.read_ahead, file.size_bytes // file.outputs)
         reads_ratio = 1.0
+        wasted_bytes = 0.0
         if part_bytes < read_bytes:
             kept_ratio = min(1.0, memory.file_capacity_bytes / (wave_ratio * file.size_bytes))
             reads_ratio -= kept_ratio * (1.0 - part_bytes / read_bytes)
+            wasted_bytes = (1.0 - kept_ratio) * (read_bytes - part_bytes) / reads_ratio
             # The same memory cannot hold both what is read ahead and what was written.
             left_bytes = max(0, memory.file_capacity_bytes - round(wave_ratio * disk_bytes))
             disk_bytes = max(disk_bytes, file.size_bytes - left_bytes)
-        return Misses(bytes_ratio=disk_bytes / file.size_bytes, reads_ratio=reads_ratio)
+        return Misses(bytes_ratio=disk_bytes / file.size_bytes, reads_ratio=reads_ratio, wasted_bytes=wasted_bytes)
 
     def estimate_wave_ratio(self, vector: Vector, *, instances: int, max_workers: int) -> float:
         """Return the share of a task's instances that the cell's cores and memory can run at a time.

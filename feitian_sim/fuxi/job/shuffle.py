@@ -319,9 +319,13 @@ class _Pull:
             return _Read(disk, round(size_bytes * misses.bytes_ratio))
         mean_reads = parts.count(self._offer, size_bytes) * misses.bytes_ratio * misses.reads_ratio
         # Rounding up would charge every fetch a seek on every disk, however little is missing.
-        reads = int(mean_reads + self._datacenter.sim.stream("fuxi.shuffle.cache", self._machine.name).uniform())
+        rounding = self._datacenter.sim.stream("fuxi.shuffle.cache", self._machine.name)
+        reads = int(mean_reads + rounding.uniform())
+        moves = reads * parts.moves
+        if misses.wasted_bytes:
+            moves += int(reads * misses.count_wasted_moves(disk.config) + rounding.uniform())
         disk_bytes = round(size_bytes * misses.bytes_ratio * reads / mean_reads)
-        return _Read(disk, min(size_bytes, disk_bytes), reads * parts.moves)
+        return _Read(disk, min(size_bytes, disk_bytes), moves)
 
     def _fetch(self, source: Machine, reads: list[_Read]) -> None:
         """Transfer from the page cache and the disks of a machine, one after the other."""
@@ -490,7 +494,9 @@ class Bundles:
                 work.rack_bytes[rack] += disk_bytes
                 if parts is not None:
                     reads = parts.count(offer, size_bytes) * misses.bytes_ratio * misses.reads_ratio
-                    work.rack_moves[rack] += reads * parts.moves
+                    disks = self._datacenter.machines[machine].disks
+                    wasted_moves = misses.count_wasted_moves(disks[0].config) if disks else 0.0
+                    work.rack_moves[rack] += reads * (parts.moves + wasted_moves)
         return work
 
     def _close_window(self, rack: int, opened_ns: int) -> None:

@@ -154,3 +154,14 @@ def test_the_input_of_later_maps_evicts_output(form: tuple[str, ...]) -> None:
         "fuxi.jobs.shuffle.read_ahead=0B",
     )
     assert measure_shuffle_s(*form, *settings) == pytest.approx(SEEKS_S * 2 / 3, rel=0.3)
+
+
+@pytest.mark.slow
+@EACH_FORM
+def test_read_ahead_without_free_memory_only_costs_time(form: tuple[str, ...]) -> None:
+    """Each read takes 12.7 ms to position, and 470 kB / 150 MB/s = 3.1 ms for the parts of others."""
+    times_s = [
+        measure_shuffle_s(*form, "cluster.machine.memory=6GB", f"fuxi.jobs.shuffle.read_ahead={size}", "duration=20s")
+        for size in ("0B", "480kB")
+    ]
+    assert times_s[1] / times_s[0] == pytest.approx(1 + 3.1 / 12.7, rel=0.1)
