@@ -438,7 +438,7 @@ def _lose_outputs_at_the_barrier(harness: JobHarness, plan: JobPlan) -> int:
 
 def test_consumers_keep_their_input_while_lost_outputs_are_recomputed() -> None:
     """Only the maps whose output was lost run again, and every part crosses the network once."""
-    harness = JobHarness()
+    harness = JobHarness(jobs={"shuffle": {"page_cache": False}})
     lost = _lose_outputs_at_the_barrier(harness, _plan())
     attempts = harness.table("fuxi.instance_ended")
     assert sum(row["task"] == "map" and row["ok"] for row in attempts) == 40 + lost

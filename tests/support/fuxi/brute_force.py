@@ -152,6 +152,7 @@ class BruteForce:
         if not places:
             return False
         wished = [machine for machine in unit.wishes if machine in places]
+        wished.sort(key=lambda machine: unit.held.get(machine, 0))
         in_racks = [m for rack in unit.rack_wishes for m in places if self.racks[m] == rack]
         self.grant(unit, (wished or in_racks or places)[0])
         return True
