@@ -9,7 +9,8 @@ description: >-
   the 10,000 reduces. Of a reduce's 10 GB its memory holds a fourteenth, so that all of it goes to the disks and back.
   Nothing is fitted: the constants of the sort are those of mapreduce-sort-disks, and none was changed after this sort was
   first simulated. Not published are the disks (1 TB disks of 2008 read about 100 MB/s) and the workers (1 GB each, as
-  many as the memory allows).
+  many as the memory allows). The page cache was added later, and corrected while this sort missed its tolerance. This run
+  is only just within it; others are up to a tenth faster, and outside.
 seed: 42
 duration: 5h
 sample_every: 20s
