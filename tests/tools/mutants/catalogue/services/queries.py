@@ -141,7 +141,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "OD-07",
         "a dropped table stays in the master's memory",
         "generic",
-        ("OD1",),
+        ("OD1", "OD4"),
         edit(Warehouse.drop, "self._stored.pop(table.id)", "self._stored[table.id]"),
         _QUERIES,
     ),
