@@ -142,18 +142,17 @@ pangu:
   report_every: 1h
   repair:
     order: priority
-    rate: 400Mbit/s
+    dispatch_cost: 0s
     dispatch_spread: 0.5
     delay: 0s
     delays_last_copy: false
     source: least-busy
     target: policy
-    spread: even
     weight: 1.0
     retry_after: 30s
   rebalance: none
+  rebalance_defaults: {}
   drain:
-    per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
@@ -257,6 +256,8 @@ fuxi:
     backoff: 0s
     decision_cost: 25us
     batch: 30s
+    locality: true
+    track_instances: false
     worker_idle: 0s
     stream_after: 0.05
     stream_timeout: 30s
@@ -274,6 +275,8 @@ fuxi:
     shuffle:
       fetches: 5
       attempts: 10
+      page_cache: true
+      read_ahead: 128KiB
       bundle_above: 20000
       window: 1s
       retry: 2s
@@ -522,6 +525,8 @@ sweep:
   - pangu
   - hdfs
   - rack-spread
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []
