@@ -98,11 +98,14 @@ def test_the_batched_model_has_the_metrics_of_jobs_and_resources(tmp_path: Path)
 
 
 def test_a_job_whose_master_is_lost_gets_another(tmp_path: Path):
-    """Its first round ends at 21.7 s. The second waits for the timeout at 40 s and a new master."""
+    """Its first round ends at 21.7 s. The second waits for the timeout at 40 s and a new master.
+
+    That master first tries the Nuwa server of the lost machine, which costs 2.1 s.
+    """
     path = write(tmp_path, [job("j", "0s", {"t": task(4, "20s", 4, workers=2)})], (3, 1), duration="3m")
     machine = simulate(path, "batched").tables.column("fuxi.app_started", "machine")[0]
     result = simulate(path, "batched", f"faults=[{{kind: machine-loss, at: 10s, target: {{machine: {machine}}}}}]")
-    assert completions_s(result)["j.j-0"] == pytest.approx(39 + 1.2 + 20, abs=2)
+    assert completions_s(result)["j.j-0"] == pytest.approx(39 + 1.2 + 2.1 + 20, abs=2)
     assert result.tables.column("fuxi.app_started", "attempt").tolist() == [1, 2]
 
 
