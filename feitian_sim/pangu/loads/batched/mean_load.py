@@ -104,7 +104,7 @@ class MeanLoad:
         # The weight of the copies' class over that of the clients, and the share of the clients' bytes that are flows.
         self._class_ratio = 1.0
         self._flow_share = 1.0
-        # Whether windows have passed since the copies were last told their shares.
+        # Whether windows have passed since the shares of the copies were last set.
         self._is_stale = False
         cell.scheduler.before_run.append(self._prepare_copies)
 
