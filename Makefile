@@ -12,7 +12,7 @@ PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/python -m pytest -n $(WORKERS) --dist wo
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run notebooks test test-slow test-all durations coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks testbed plans comparisons histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help run notebooks test test-slow test-all durations coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks testbed plans comparisons preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
@@ -97,6 +97,9 @@ plans: $(DEVELOPING)  ## compare `feitian plan` with simulating every policy, on
 
 comparisons: $(DEVELOPING)  ## check what `feitian compare` states in fresh runs, on random comparisons; ARGS='--seed 2'
 	$(BIN)/python -m tests.tools.comparisons $(ARGS)
+
+preset-checks: $(DEVELOPING)  ## ten fresh seeds of `feitian check` with each preset; ARGS='--seed 2 --preset ceph'
+	$(BIN)/python -m tests.tools.preset_checks $(ARGS)
 
 histories: $(DEVELOPING)  ## long hunts: the checker of histories against brute force, Paxos against its adversary
 	$(BIN)/python -m tests.tools.histories.agreement

@@ -9,7 +9,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, StrictModel, written
 from feitian_sim.kernel.knobs import Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 
 
 class ZhongkuiConfig(StrictModel):
@@ -23,31 +23,31 @@ class ZhongkuiConfig(StrictModel):
         "that two may be down.",
     )
     first_leader: FirstLeader = None
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, WaitsWith("renewals")] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout after which another authority process is elected, in time units; default 6s. "
         "Source: as for Pangu's masters.",
     )
-    lifetime: Duration = Field(
+    lifetime: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("7d"),
         gt=0,
         description="Lifetime of a capability from its issue, in time units; default 7d. Source: HDFS' delegation "
         "tokens (dfs.namenode.delegation.token.max-lifetime).",
     )
-    renew_before: Duration = Field(
+    renew_before: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("1d"),
         gt=0,
         description="A process renews its capabilities this long before they expire, in time units; default 1d. "
         "Source: the renewal interval of HDFS' delegation tokens, so that an authority may be down for hours.",
     )
-    overlap: Duration = Field(
+    overlap: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("14d"),
         gt=0,
         description="How long the signatures of a replaced key stay valid, in time units; default 14d. Source: two "
         "lifetimes, so that every holder has renewed by then.",
     )
-    skew: Duration = Field(
+    skew: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("5s"),
         description="By how much clocks may differ without a capability being rejected, in time units; default 5s. "
         "Source: above what NTP keeps in a data centre; Kerberos allows 5 minutes.",

@@ -123,8 +123,8 @@ class CheckConfig(StrictModel):
     )
     extend_converge: bool = Field(
         default=True,
-        description="Whether `feitian check` extends converge when a timeout of Pangu or Fuxi is longer; a run that is "
-        "too short for that is checked for safety only. Default: true, unless converge is given.",
+        description="Whether `feitian check` extends converge to three times the longest timeout that a recovery waits "
+        "for; a run that is too short for that is checked for safety only. Default: true, unless converge is given.",
     )
     budget: BudgetConfig = Field(default_factory=BudgetConfig, description="The faults that must be survived.")
     keep_faults: bool = Field(

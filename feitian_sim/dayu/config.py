@@ -10,7 +10,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.replog import ReplogConfig
 from feitian_sim.runtime.packages.config import OneSourceSpreadConfig, UnpackConfig
 from feitian_sim.runtime.releases import ReleaseConfig, Version
@@ -31,7 +31,7 @@ class PackageConfig(ReleaseConfig):
         default=written("0s"),
         description="CPU time to convert its data while a process is stopped, in time units; default 0s.",
     )
-    healthy_within: Duration = Field(
+    healthy_within: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("2m"),
         gt=0,
         description="A process that does not serve this long after its start counts as failed, in time units; "
@@ -56,7 +56,7 @@ class StrategyConfig(StrictModel):
         description="Machines of each role that get a new version first; default 1. Others replace those that are "
         "unreachable or out of service. Source: own assumption, the minimum that shows anything.",
     )
-    canary_duration: Annotated[Duration, Times(0.5, 2), Acts.PAUSE] = Field(
+    canary_duration: Annotated[Duration, Times(0.5, 2), Acts.PAUSE, Recovery.WAITS] = Field(
         default=written("5m"),
         description="How long they must serve with it, monitored and without interruption, before the gate opens, in "
         "time units; default 5m. Source: own assumption.",
@@ -68,7 +68,7 @@ class StrategyConfig(StrictModel):
         "10%. A batch never goes beyond one rack, however large the share. Source: own assumption, below the 25% of "
         "Kubernetes' maxUnavailable, since machines hold data.",
     )
-    soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE] = Field(
+    soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE, Recovery.WAITS] = Field(
         default=written("30s"),
         description="How long a batch runs before its gate, in time units; default 30s. Source: two periods of Shennong.",
     )
@@ -97,7 +97,9 @@ class UpgradeCommand(StrictModel):
     """Operator command: upgrade or downgrade some modules to the given versions."""
 
     kind: Literal["upgrade"]
-    at: Duration = Field(description="When the operator issues the command, in time units; no default.")
+    at: Annotated[Duration, Recovery.INDEPENDENT] = Field(
+        description="When the operator issues the command, in time units; no default."
+    )
     versions: dict[str, Version] = Field(
         min_length=1, description="The modules, each with its new version.", examples=[{"pangu": "1.1"}]
     )
@@ -107,7 +109,9 @@ class ControlCommand(StrictModel):
     """Operator command: pause, resume, roll back or stop the rollout in progress."""
 
     kind: Literal["pause", "resume", "rollback", "stop"]
-    at: Duration = Field(description="When the operator issues the command, in time units; no default.")
+    at: Annotated[Duration, Recovery.INDEPENDENT] = Field(
+        description="When the operator issues the command, in time units; no default."
+    )
 
 
 DayuCommand = Annotated[UpgradeCommand | ControlCommand, Field(discriminator="kind")]
@@ -136,13 +140,13 @@ class DayuConfig(StrictModel):
         default=False,
         description="Whether the machines start without software, so that Dayu deploys the platform; default false.",
     )
-    node_timeout: Annotated[Duration, Acts.DELAY] = Field(
+    node_timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("1m"),
         gt=0,
         description="Timeout after which a silent machine is skipped; it gets its versions when it returns, in "
         "time units; default 1m. Source: own assumption, more than a restart of a process takes.",
     )
-    retry: Annotated[Duration, Times(0.5, 2)] = Field(
+    retry: Annotated[Duration, Times(0.5, 2), Recovery.WAITS] = Field(
         default=written("5s"),
         gt=0,
         description="Pause before retrying a machine or a service that did not answer, in time units; default 5s.",

@@ -7,7 +7,7 @@ same instants on all machines, so the cost is one event per episode, and work on
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Annotated, Any, Literal
 
 import numpy as np
 from pydantic import Field, model_validator
@@ -15,6 +15,7 @@ from pydantic import Field, model_validator
 from feitian_sim.kernel import SECOND, Duration, Ratio, Simulation, StrictModel, written
 from feitian_sim.kernel.portable_math import logs
 from feitian_sim.kernel.presets import declare_preset, expand_preset
+from feitian_sim.kernel.setting_marks import Recovery
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.machine import Machine
@@ -49,7 +50,7 @@ class VariationConfig(StrictModel):
         description="Factor by which its work then takes longer (ratio); default 2.5. Source: the disk of an EC2 "
         "instance with six busy neighbours, Zaharia et al., OSDI 2008, sec. 5.1.",
     )
-    duration: Duration = Field(
+    duration: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("1m"),
         ge=SECOND // 1000,
         description="Length of an episode of interference, in time units; default 1m. Source: own assumption: a task "

@@ -32,6 +32,29 @@ class Acts(Enum):
     IDLE = "idle"
 
 
+class Recovery(Enum):
+    """Whether the recovery from a fault waits for a duration. ``feitian check`` derives its time bound from these.
+
+    A duration of a system counts as ``WAITS`` unless it has a marker, so a new timeout cannot be forgotten. A duration
+    of a load, or a distribution, counts only with a marker. A subclass that overrides the field keeps the marker.
+    """
+
+    #: A failure detector's timeout, a lease, a retry delay, or the time of a restart.
+    WAITS = "waits"
+    #: The invariants hold with the default even under a shorter bound, so only a longer value counts.
+    WAITS_IF_RAISED = "waits-if-raised"
+    #: The bound does not depend on it: a point in time, a retention time, the deadline of a whole operation, or a
+    #: timeout that the invariants allow for by themselves.
+    INDEPENDENT = "independent"
+
+
+class WaitsWith:
+    """Like ``Recovery.WAITS``, but only in a scenario with one of these parts, named as in ``Invariant.needs``."""
+
+    def __init__(self, *parts: str) -> None:
+        self.parts = parts
+
+
 class Basis(Enum):
     """What a value rests on."""
 

@@ -25,6 +25,7 @@ from pydantic import Field
 from feitian_sim.kernel import Duration, Ratio, Stream, StrictModel, written
 from feitian_sim.kernel.config_types import WithOwnPolicy
 from feitian_sim.kernel.knobs import GivingUp, OneOf, Times
+from feitian_sim.kernel.setting_marks import Recovery
 
 Jitter = Literal["none", "full", "equal", "decorrelated", "proportional"]
 
@@ -82,7 +83,7 @@ class CircuitBreakerConfig(StrictModel):
         description="The latest attempts that are counted; the circuit stays closed until there are this many (count); "
         "default 20. Source: requestVolumeThreshold of Hystrix, in the count-based window of Resilience4j.",
     )
-    open_for: Duration = Field(
+    open_for: Annotated[Duration, Recovery.WAITS] = Field(
         default=written("5s"),
         gt=0,
         description="An open circuit lets one attempt through at this interval, and closes if it succeeds; in time "
@@ -96,8 +97,10 @@ class ClientPolicyConfig(WithOwnPolicy):
     #: Whether the invariants allow for these clients giving up early, so that checks may draw such a policy.
     is_checked_giving_up: ClassVar[bool] = False
 
-    deadline: Duration | None = client_key("deadline", None, "gRPC, where the caller sets it")
-    attempt_timeout: Duration | None = client_key("attempt_timeout", None, "gRPC proposal A6")
+    deadline: Annotated[Duration | None, Recovery.INDEPENDENT] = client_key(
+        "deadline", None, "gRPC, where the caller sets it"
+    )
+    attempt_timeout: Annotated[Duration | None, Recovery.WAITS] = client_key("attempt_timeout", None, "gRPC proposal A6")
     attempts: Annotated[int | None, GivingUp(8, 12)] = client_key(
         "attempts", None, "own assumption: the deadline ends the retries"
     )

@@ -9,7 +9,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
@@ -89,7 +89,7 @@ class KuafuConfig(StrictModel):
         description="A message above this is rejected at its sender, in size units; default 64MiB. Source: a chunk of "
         "Pangu, which goes in pieces or as a flow of its own.",
     )
-    idle: Annotated[Duration, Interval()] = Field(
+    idle: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("5m"),
         gt=0,
         description="A connection that is idle for this long is closed, in time units; default 5m. Source: the "
@@ -107,7 +107,7 @@ class KuafuConfig(StrictModel):
         "units; default 200ms. Source: the shortest retransmission timeout of Linux's TCP.",
     )
     retry: RetryConfig = Field(default_factory=RetryConfig, description="How failed calls to services are sent again.")
-    keepalive: Annotated[Duration, Acts.DELAY] = Field(
+    keepalive: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("6s"),
         description="How long a peer may be unreachable before its calls end with a reset, in time units; "
         "default 6s. Source: chosen as a data-centre setting of TCP_USER_TIMEOUT: above the silence of an election, "

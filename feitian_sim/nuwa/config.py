@@ -10,7 +10,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.replog import ReplogConfig
 
 
@@ -20,7 +20,9 @@ class MemberCommand(StrictModel):
     kind: Literal["add", "remove", "replace"] = Field(
         description="Whether a server joins, leaves, or leaves after another has joined."
     )
-    at: Duration = Field(description="When it is issued, in time units; no default. It waits for earlier commands.")
+    at: Annotated[Duration, Recovery.INDEPENDENT] = Field(
+        description="When it is issued, in time units; no default. It waits for earlier commands."
+    )
     machine: str = Field(min_length=1, description="The machine whose server joins (add), or leaves: r3/m0.")
     by: str = Field(default="", description="replace: the machine whose server joins; default none.")
 
@@ -54,7 +56,7 @@ class NuwaConfig(StrictModel):
         "Source: requirement N1 in docs/explanation/systems/nuwa.md; Chubby, OSDI 2006, sec. 2.1.",
     )
     first_leader: FirstLeader = None
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("10s"),
         gt=0,
         description="Session timeout of a client, unless the client requested another, in time units; "
@@ -76,7 +78,7 @@ class NuwaConfig(StrictModel):
         description="Maximum size of a file, in size units; default 1MiB. Source: requirement N3 in "
         "docs/explanation/systems/nuwa.md.",
     )
-    request_deadline: Annotated[Duration, Acts.DELAY] = Field(
+    request_deadline: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("2s"),
         gt=0,
         description="Timeout after which a client tries another server, in time units; default 2s. Source: "
@@ -113,7 +115,7 @@ class NuwaConfig(StrictModel):
     commands: tuple[MemberCommand, ...] = Field(
         default=(), description="Changes of the servers during the run; default none."
     )
-    replace_lost_every: Duration | None = Field(
+    replace_lost_every: Annotated[Duration | None, Recovery.WAITS] = Field(
         default=None,
         gt=0,
         description="Interval at which an operator checks for servers that have lost their disks, and replaces each by "

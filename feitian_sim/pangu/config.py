@@ -24,7 +24,7 @@ from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, Stream, StrictModel, written
 from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.pangu.redundancy.custom import custom_code_from
@@ -43,10 +43,10 @@ def _scheme_from(value: str | dict[str, Any]) -> Redundancy:
 class HeartbeatConfig(StrictModel):
     """Heartbeats of chunk servers, and the timeout after which a server is declared dead."""
 
-    every: Annotated[Duration, Times(0.5)] = Field(
+    every: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: HDFS, MSST 2010, sec. 2."
     )
-    timeout: Annotated[Duration, Acts.DELAY] = Field(
+    timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("15m"),
         gt=0,
         description="Silence after which a server is dead; default 15m. Source: Ford et al., OSDI 2010: GFS waits "
@@ -188,7 +188,7 @@ class RepairConfig(ThrottleConfig):
         "weights of their classes come on top (cluster.sharing). Source: max-min fair sharing between equals; below 1 "
         "repair yields to the foreground.",
     )
-    retry_after: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    retry_after: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
         default=written("30s"),
         gt=0,
         description="A chunk that could not be repaired is tried again after this, or as soon as a server of the failed "
@@ -236,7 +236,7 @@ class CodingConfig(StrictModel):
         "(osd_pool_erasure_code_stripe_unit), and HDFS cells of 1MiB.",
         examples=["4KiB", "1MiB"],
     )
-    delay: Annotated[Duration, Times(0.25, 2), Acts.PAUSE] = Field(
+    delay: Annotated[Duration, Times(0.25, 2), Acts.PAUSE, WaitsWith("pangu.code")] = Field(
         default=written("5m"),
         description="How long a chunk stays replicated after it is sealed (of a log file: after the log is), in time "
         "units; default 5m. Source: own assumption: short-lived files are gone by then; Azure codes sealed extents "
@@ -274,13 +274,13 @@ class CodingConfig(StrictModel):
 class DrainConfig(ThrottleConfig):
     """Draining and decommissioning: how servers are emptied, and how much load that may cause."""
 
-    retry_after: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    retry_after: Annotated[Duration, Times(0.25, 0.5), WaitsWith("operations", "dayu")] = Field(
         default=written("30s"),
         gt=0,
         description="A chunk that could not be moved is retried after this; default 30s. Source: "
         "dfs.namenode.decommission.interval of HDFS.",
     )
-    linger: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    linger: Annotated[Duration, Times(0.25, 0.5), WaitsWith("operations", "dayu")] = Field(
         default=written("60s"),
         description="A decommissioned machine is switched off this long after its last chunk has left, so that clients "
         "with cached locations get an error, not a timeout; default 60s. Source: pangu.client.location_cache_ttl.",
@@ -330,7 +330,7 @@ class DatasetConfig(StrictModel):
 class ScrubConfig(StrictModel):
     """Reading all replicas in the background, to find damage."""
 
-    every: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    every: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.INDEPENDENT] = Field(
         default=written("14d"),
         gt=0,
         description="Each replica is checked once in this time; default 14d. Source: HDFS, MSST 2010, sec. 5.",
@@ -346,7 +346,7 @@ class ClientConfig(ClientPolicyConfig):
         "above every restart simulated",
         note="Writes to logs and blocks notice it only when they change replicas, after their slow_after.",
     )
-    attempt_timeout: Duration | None = client_key(
+    attempt_timeout: Annotated[Duration | None, Recovery.WAITS] = client_key(
         "attempt_timeout",
         None,
         "call_deadline and data_deadline apply",
@@ -359,22 +359,22 @@ class ClientConfig(ClientPolicyConfig):
         note="Each request after a timeout, a rejection or damaged data is a further attempt, also at another replica, "
         "so 1 rules out failover; hedged and tied requests are not attempts.",
     )
-    backoff_max: Duration = client_key("backoff_max", "10s", "gRPC's order")
-    call_deadline: Annotated[Duration, Acts.DELAY] = Field(
+    backoff_max: Annotated[Duration, Recovery.WAITS] = client_key("backoff_max", "10s", "gRPC's order")
+    call_deadline: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."
     )
-    data_deadline: Annotated[Duration, Acts.DELAY] = Field(
+    data_deadline: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("60s"),
         gt=0,
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
         "slow but does not restart; default 60s. Source: a chunk at 1 MB/s; dfs.client.socket-timeout of HDFS.",
     )
-    avoid: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    avoid: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
         default=written("60s"),
         description="A server that did not answer is excluded from writes and tried last in reads for this long; default "
         "60s. Source: a lease, within which the master finds it silent; HDFS-13571 for the mechanism.",
     )
-    location_cache_ttl: Annotated[Duration, Interval()] = Field(
+    location_cache_ttl: Annotated[Duration, Interval(), Recovery.WAITS_IF_RAISED] = Field(
         default=written("60s"),
         description="How long a client caches the locations of a file's chunks; default 60s. Source: GFS, sec. "
         "2.3: until the information expires; for how long is not published, a lease's time is assumed.",
@@ -536,7 +536,7 @@ def _master_log() -> MasterLogConfig:
 class MasterElectionConfig(StrictModel):
     """Election of the active master."""
 
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("4s"),
         gt=0,
         description="Session timeout in Nuwa, after which a master is replaced; default 4s. Source: the shortest session "
@@ -548,7 +548,7 @@ class MasterElectionConfig(StrictModel):
         description="An elected master that does not lead the log yet tries again after this; default 1s. Source: "
         "several elections of the log, each of some hundred milliseconds.",
     )
-    resign_after: Duration = Field(
+    resign_after: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("5s"),
         gt=0,
         description="An elected master that cannot lead the log resigns after this; default 5s. Source: "
@@ -567,7 +567,7 @@ class HotConfig(StrictModel):
         description="Temporary copies of a chunk at most, beside its replicas (count); 0 leaves hot chunks alone; "
         "default 10. Source: mapreduce.client.submit.file.replication of Hadoop, for files that every task reads.",
     )
-    window: Annotated[Duration, Times(0.5, 2)] = Field(
+    window: Annotated[Duration, Times(0.5, 2), Recovery.WAITS] = Field(
         default=written("5s"),
         gt=0,
         description="A server counts the reads of a chunk over this, in time units; default 5s. Source: own assumption: "
@@ -579,7 +579,7 @@ class HotConfig(StrictModel):
         description="A chunk with this many reads at one server within the window is hot there (count); default 10. "
         "Source: a disk of 150 MB/s reads 11 chunks of 64 MiB in 5s.",
     )
-    idle: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    idle: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
         default=written("60s"),
         gt=0,
         description="A temporary copy that was not read for this long is dropped, in time units; default 60s. Source: "
@@ -693,25 +693,25 @@ class PanguConfig(StrictModel):
         "scatter_width: 4}, or file.py:Class; default pangu. Source: requirement P10 in "
         "docs/explanation/systems/pangu.md.",
     )
-    lease: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    lease: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("60s"),
         gt=0,
         description="How long a primary may order writes; default 60s. Source: GFS, sec. 3.1.",
     )
-    writer_lease: Annotated[Duration, Times(0.5)] = Field(
+    writer_lease: Annotated[Duration, Times(0.5), Recovery.WAITS_IF_RAISED] = Field(
         default=written("2m"),
         gt=0,
         description="The exclusive writer of a file can lose it to another client when it has sent no request to "
         "the master for this long, in time units; default 2m. Source: own assumption: twice pangu.lease, as "
         "an appending client calls at least once a lease; the soft limit of HDFS is 60s, of renewals of their own.",
     )
-    reclaim_after: Duration = Field(
+    reclaim_after: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("0s"),
         description="A deleted file keeps its chunks for this long and can be undeleted, in time units; default 0s: "
         "they are removed at once. Source: GFS, SOSP 2003, sec. 4.4.1, for the mechanism; it keeps them for three days.",
     )
     heartbeat: HeartbeatConfig = Field(default_factory=HeartbeatConfig, description="Detection of dead servers.")
-    report_every: Annotated[Duration, Interval()] = Field(
+    report_every: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("1h"),
         gt=0,
         description="Between reports of a server about its replicas that have changed, in time units; default 1h. "

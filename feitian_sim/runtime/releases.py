@@ -9,7 +9,7 @@ from pydantic import Field, StringConstraints
 from feitian_sim.hardware.release import Release
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.merge import merge
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 
 Model = TypeVar("Model", bound=StrictModel)
 #: Numbers with dots, by which versions are compared: 1.10 is newer than 1.9.
@@ -27,7 +27,7 @@ class ReleaseConfig(StrictModel):
         description="Size of its package, in size units; default 400MB. Source: that of a worker's binary in Fuxi, VLDB "
         "2014 sec. 5.2.",
     )
-    start: Annotated[Duration, Acts.COST] = Field(
+    start: Annotated[Duration, Acts.COST, Recovery.INDEPENDENT] = Field(
         default=written("0s"),
         description="Time from the start of a process until it runs, in time units; default 0s. Source: set by the "
         "experiment; recovery from disks and registration come after it.",
@@ -56,7 +56,7 @@ class ReleaseConfig(StrictModel):
         description="Share of the answers with data of files that have wrong bytes (ratio); default 0. Source: set by "
         "the experiment.",
     )
-    crash_after: Duration | None = Field(
+    crash_after: Annotated[Duration | None, Recovery.INDEPENDENT] = Field(
         default=None,
         gt=0,
         description="How long a process runs until it crashes, on average, in time units; default: it does not crash. "

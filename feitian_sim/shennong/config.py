@@ -9,7 +9,7 @@ from pydantic import Field, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.shennong.rules import RuleConfig
 
@@ -28,18 +28,18 @@ class AnalysisConfig(StrictModel):
         description="Metrics of which it keeps totals, percentiles and the maximum over time; default: CPU, "
         "memory, network, disks. Source: the first page of Ganglia and of Prometheus' node exporter.",
     )
-    period: Annotated[Duration, Times(0.5)] = Field(
+    period: Annotated[Duration, Times(0.5), Recovery.INDEPENDENT] = Field(
         default=written("1m"),
         gt=0,
         description="How often it samples them, in time units; default 1m. Source: scrape_interval of Prometheus.",
     )
-    keep: Annotated[Duration, Interval()] = Field(
+    keep: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("6h"),
         gt=0,
         description="How long it keeps them, in time units; default 6h. Source: own assumption: about 100 MB at 5,000 "
         "machines.",
     )
-    settle: Annotated[Duration, Times(0.5, 2)] = Field(
+    settle: Annotated[Duration, Times(0.5, 2), Recovery.INDEPENDENT] = Field(
         default=written("30s"),
         description="It names the part at fault when no alarm has changed for this long, in time units; default 30s. "
         "Source: group_wait of Prometheus' Alertmanager.",
@@ -57,19 +57,19 @@ class ShennongConfig(StrictModel):
         "Source: as many as Pangu's masters, so that two may be down.",
     )
     first_leader: FirstLeader = None
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout after which another process of a service is elected, in time units; default 6s. "
         "Source: as for Pangu's masters.",
     )
-    inspect: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    inspect: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("15s"),
         gt=0,
         description="How often the Inspector of a machine reads its metrics, in time units; default 15s. Source: the "
         "interval of the drives' samples in Perseus (FAST 2023).",
     )
-    period: Annotated[Duration, Acts.DELAY] = Field(
+    period: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("15s"),
         gt=0,
         description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time "

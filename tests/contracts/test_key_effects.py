@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.check.timeouts import fitted
+from feitian_sim.experiments.check.timeouts import fit_check
 from feitian_sim.experiments.validation.validate import _validated
 from feitian_sim.fuxi.config.jobs import BlacklistConfig
 from feitian_sim.fuxi.job.blacklist import Blacklist
@@ -227,9 +227,9 @@ def test_max_instances_limits_the_stage_after_a_shuffle():
 
 @pytest.mark.parametrize(("extend", "converge_s"), [("true", 3 * 900), ("false", 5)])
 def test_extend_converge_lets_a_given_bound_grow_to_three_times_the_heartbeat_timeout(extend: str, converge_s: int):
-    scenario = _cell(f"duration: 1h\ncheck: {{converge: 5s, extend_converge: {extend}}}").scenario
-    assert scenario.check is not None
-    assert fitted(scenario, scenario.check)[0].converge == converge_s * SECOND
+    loaded = _cell(f"duration: 1h\ncheck: {{converge: 5s, extend_converge: {extend}}}")
+    assert loaded.scenario.check is not None
+    assert fit_check(loaded, loaded.scenario.check)[0].converge == converge_s * SECOND
 
 
 @pytest.mark.parametrize(("standard_errors", "ok"), [(1, False), (2, True)])

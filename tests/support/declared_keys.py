@@ -28,12 +28,19 @@ def _models(annotation: Any) -> Iterator[type[BaseModel]]:
         yield from _models(argument)
 
 
-def list_declared_keys() -> set[Key]:
-    models, pending = set(), [Scenario]
+def list_models(*annotations: Any) -> set[type[BaseModel]]:
+    """Return the models at any depth of these types."""
+    models = set()
+    pending = [model for annotation in annotations for model in _models(annotation)]
     while pending:
         if (model := pending.pop()) not in models:
             models.add(model)
             pending += [inner for field in model.model_fields.values() for inner in _models(field.annotation)]
+    return models
+
+
+def list_declared_keys() -> set[Key]:
+    models = list_models(Scenario)
     assert len(models) > 200
     # The key `kind` selects the model, and `preset` is replaced by its values.
     return {

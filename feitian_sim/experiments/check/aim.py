@@ -84,7 +84,7 @@ def timeouts(config: Any) -> Iterator[int]:
             value = getattr(config, key)
             if not isinstance(value, int):
                 yield from timeouts(value)
-            elif _is_duration(field.annotation, *field.metadata) and any(
+            elif is_duration(field.annotation, *field.metadata) and any(
                 word in _TIMEOUT_WORDS for word in key.split("_")
             ):
                 yield value
@@ -93,8 +93,9 @@ def timeouts(config: Any) -> Iterator[int]:
             yield from timeouts(item)
 
 
-def _is_duration(*annotations: Any) -> bool:
-    return any(part is _PARSES_DURATION or _is_duration(*get_args(part)) for part in annotations)
+def is_duration(*annotations: Any) -> bool:
+    """Return whether the annotation and metadata of a field declare a ``Duration``."""
+    return any(part is _PARSES_DURATION or is_duration(*get_args(part)) for part in annotations)
 
 
 def _targets(scenario: Scenario, role: str, members: int) -> tuple[Line, ...]:

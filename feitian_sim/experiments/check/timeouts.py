@@ -1,52 +1,117 @@
-"""Adjusts a check for timeouts that exceed its recovery bound and would make the platform seem stalled."""
+"""Derives the recovery bound of a check from the scenario's timeouts, so that waiting is not mistaken for a stall."""
 
 from __future__ import annotations
 
-from operator import attrgetter
+from collections.abc import Collection
+from contextlib import suppress
+from functools import cache
+
+from pydantic import BaseModel
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.scenario import Scenario
+from feitian_sim.experiments.check.aim import is_duration
+from feitian_sim.kernel import Distribution, ScenarioError
+from feitian_sim.kernel.config_types import parsed_default
+from feitian_sim.kernel.setting_marks import Recovery, WaitsWith
+from feitian_sim.runtime.lint import dotted
+from feitian_sim.runtime.option_lint import models_in
+from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.invariants import ids_and_names, safety_invariants
+from feitian_sim.scenario.load import with_settings
+from feitian_sim.scenario.platform.wiring import list_checked_parts
 
-#: The timeouts that a recovery waits for. The invariants of Nuwa allow for its sessions by themselves.
-_KEYS = (
-    "pangu.election.session",
-    "pangu.heartbeat.timeout",
-    "pangu.client.data_deadline",
-    "pangu.lease",
-    "pangu.repair.retry_after",
-    "fuxi.session",
-    "fuxi.rebuild",
-    "fuxi.heartbeat.timeout",
-    "fuxi.tubo.allocation_timeout",
-)
-#: A default of ``converge`` that is too short becomes this many times the longest timeout. Source: chosen; a recovery
-#: waits for several timeouts in a row.
-_MARGIN = 3
+#: The derived bound is this many times the longest timeout. Source: chosen; a recovery waits for several timeouts in
+#: a row.
+TIMEOUTS_PER_RECOVERY = 3
+#: The number of timeouts that a note names.
+_MAX_NAMED = 8
 
 
-def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
+def fit_check(loaded: Loaded, check: CheckConfig) -> tuple[CheckConfig, str]:
     """Return the check adjusted to the scenario's timeouts, and a note for the user (empty if it fits as written).
 
-    The recovery deadline ``converge`` grows if ``extend_converge`` is set. A run too short for it is checked for safety
-    only.
+    The recovery bound ``converge`` grows if ``extend_converge`` is set. A run too short for it is checked for safety
+    only, unless the check names its invariants.
     """
-    times_ns = {key: attrgetter(key)(scenario) for key in _KEYS if getattr(scenario, key.partition(".")[0]) is not None}
-    slow = {key: time_ns for key, time_ns in times_ns.items() if time_ns >= check.converge}
+    scenario = loaded.scenario
     safety = ids_and_names(safety_invariants(scenario.subsystems))
-    if not slow or (check.invariants is not None and all(name in safety for name in check.invariants)):
+    if check.invariants is not None and all(name in safety for name in check.invariants):
         return check, ""
-    needed_ns = _MARGIN * max(slow.values())
-    named = ", ".join(f"{key} {_seconds(time_ns)}" for key, time_ns in slow.items())
-    reason = f"check.converge {_seconds(check.converge)} is not longer than {named}"
+    if check.extend_converge:
+        waits_ns = _find_longest_waits(loaded, check)
+        slow = {key: time_ns for key, time_ns in waits_ns.items() if TIMEOUTS_PER_RECOVERY * time_ns > check.converge}
+    else:
+        slow = {key: time_ns for key, time_ns in find_waits(scenario).items() if time_ns >= check.converge}
+    if not slow:
+        return check, ""
+    needed_ns = TIMEOUTS_PER_RECOVERY * max(slow.values())
+    reason = f"check.converge {_seconds(check.converge)} is too short for {_format_longest(slow)}"
+    if check.extend_converge and check.faults_until + needed_ns < scenario.duration:
+        return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_seconds(needed_ns)} here"
     if not check.extend_converge or check.invariants is not None:
         return check, f"{reason}: an invariant of recovery may fail for that reason alone"
-    if check.faults_until + needed_ns < scenario.duration:
-        return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_seconds(needed_ns)} here"
     return check.model_copy(update={"invariants": safety}), (
         f"recovery is NOT checked, only safety: {reason}. Shorten these as the example check/everything does, or make "
         f"duration longer than {_seconds(check.faults_until + needed_ns)}"
     )
+
+
+def find_waits(scenario: Scenario) -> dict[str, int]:
+    """Return the times that a recovery may wait for, in nanoseconds, by dotted key; of a distribution its median."""
+    parts = list_checked_parts(scenario)
+    sections = {**scenario.configured(), "kuafu": scenario.kuafu, "cluster": scenario.cluster, "load": scenario.load}
+    waits_ns = {}
+    for path, section in models_in(sections):
+        # Most times of a load are its schedule, so they count only with a marker.
+        needs_mark = path[0] == "load" or isinstance(section, Distribution)
+        for name, field in type(section).model_fields.items():
+            mark = find_recovery_mark(type(section), name)
+            if mark is None and (needs_mark or not is_duration(field.annotation, *field.metadata)):
+                continue
+            value = getattr(section, name)
+            time_ns = int(value.quantile(0.5)) if isinstance(value, Distribution) else value
+            if isinstance(time_ns, int) and _is_awaited(type(section), name, time_ns, parts):
+                waits_ns[dotted((*path, field.alias or name))] = time_ns
+    return waits_ns
+
+
+@cache
+def find_recovery_mark(model: type[BaseModel], name: str) -> Recovery | WaitsWith | None:
+    """Return what a field declares about recovery, in ``model`` or a base class."""
+    for base in model.__mro__:
+        if issubclass(base, BaseModel) and name in base.model_fields:
+            for marker in base.model_fields[name].metadata:
+                if isinstance(marker, Recovery | WaitsWith):
+                    return marker
+    return None
+
+
+def _is_awaited(model: type[BaseModel], name: str, time_ns: int, parts: Collection[str]) -> bool:
+    mark = find_recovery_mark(model, name)
+    if isinstance(mark, WaitsWith):
+        return any(part in parts for part in mark.parts)
+    if mark is Recovery.WAITS_IF_RAISED:
+        default_ns = parsed_default(model, name)
+        return not isinstance(default_ns, int) or time_ns > default_ns
+    return mark is not Recovery.INDEPENDENT
+
+
+def _find_longest_waits(loaded: Loaded, check: CheckConfig) -> dict[str, int]:
+    """Return the maximum of each of :func:`find_waits` over the scenario and the values of ``check.knobs``."""
+    waits_ns = find_waits(loaded.scenario)
+    settings = [(key, value) for key, values in (check.knobs or {}).items() for value in values]
+    for setting in settings:
+        # Trials drop an invalid setting too.
+        with suppress(ScenarioError):
+            for key, time_ns in find_waits(with_settings(loaded, (setting,))).items():
+                waits_ns[key] = max(time_ns, waits_ns.get(key, 0))
+    return waits_ns
+
+
+def _format_longest(times_ns: dict[str, int]) -> str:
+    keys = sorted(times_ns, key=lambda key: -times_ns[key])
+    named = ", ".join(f"{key} {_seconds(times_ns[key])}" for key in keys[:_MAX_NAMED])
+    return named if len(keys) <= _MAX_NAMED else f"{named} and {len(keys) - _MAX_NAMED} more"
 
 
 def _seconds(time_ns: int) -> str:

@@ -19,7 +19,7 @@ from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.experiments.check.aim import aim, focus
 from feitian_sim.experiments.check.census import census
 from feitian_sim.experiments.check.knobs import Knobs
-from feitian_sim.experiments.check.timeouts import fitted
+from feitian_sim.experiments.check.timeouts import fit_check
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.custom import FaultReference
@@ -103,7 +103,7 @@ class TrialGenerator:
             raise ScenarioError(f"{loaded.path}: there is no check section: add at least check: {{}}")
         self.loaded = loaded
         #: The note says how the check was fitted to the scenario's timeouts.
-        self.check, self.note = fitted(loaded.scenario, check)
+        self.check, self.note = fit_check(loaded, check)
         self._custom_logs = custom_logs(loaded.scenario, loaded.policies)
         tolerated = [log.tolerated for log in self._custom_logs.values()]
         budget = check.budget.within(tolerated, log_sizes(loaded.scenario).values())

@@ -29,7 +29,7 @@ from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.distributions import DurationDistribution
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
 from feitian_sim.runtime.admission import REORDERING, AdmissionConfig
 from feitian_sim.runtime.packages.config import SpreadConfig, UnpackConfig
 
@@ -130,7 +130,7 @@ class MasterProcessConfig(StrictModel):
         "always restarted. Source: own assumption, above YARN's yarn.resourcemanager.am.max-attempts of 2, since "
         "machines here are made to fail.",
     )
-    start: Annotated[DurationDistribution, Acts.COST, Basis.FITTED] = Field(
+    start: Annotated[DurationDistribution, Acts.COST, Basis.FITTED, Recovery.WAITS] = Field(
         default=written("1.2s"),
         description="From the start command until it runs, beside messages and decisions, in time units or a "
         "distribution; default 1.2s. Source: VLDB 2014 sec. 5.2, a job's master is there 1.91 s after its submission.",
@@ -140,7 +140,7 @@ class MasterProcessConfig(StrictModel):
 class TuboConfig(StrictModel):
     """Times and limits of a Tubo for starting, watching and ending processes."""
 
-    process_start: Annotated[DurationDistribution, Acts.COST] = Field(
+    process_start: Annotated[DurationDistribution, Acts.COST, Recovery.WAITS] = Field(
         default=written("500ms"),
         description="From fork to a worker that is ready, once its package is on the machine, in time units or a "
         "distribution; default 500ms. Source: own assumption, the start of a process with some hundred MB of libraries.",
@@ -155,7 +155,7 @@ class TuboConfig(StrictModel):
         description="From the command to end a process until it is gone with its memory, in time units or a "
         "distribution; default 100ms. Source: own assumption.",
     )
-    watch_every: Duration = Field(
+    watch_every: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("3s"),
         gt=0,
         description="Interval between memory checks of processes; default 3s. Source: YARN's "
@@ -167,13 +167,13 @@ class TuboConfig(StrictModel):
         description="A process is killed when it uses more than this many times the memory of its unit (ratio); "
         "default 1. Source: VLDB 2014 sec. 2: a process that overuses its grant is killed.",
     )
-    allocation_timeout: Duration = Field(
+    allocation_timeout: Annotated[Duration, Recovery.WAITS] = Field(
         default=written("30s"),
         gt=0,
         description="How long workers wait for an allowance that does not come, and allowances for workers, before they "
         "are given up; default 30s. Source: own assumption, above the delay of a message that was lost twice.",
     )
-    launch_timeout: Annotated[Duration, Times(0.5)] = Field(
+    launch_timeout: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
         default=written("10s"),
         gt=0,
         description="How long it takes to find that a process cannot be launched (a damaged disk); default 10s. Source: "
@@ -190,7 +190,7 @@ class DisableConfig(StrictModel):
         description="Different applications that must have put the machine on their own blacklists (count); default 3. "
         "Source: VLDB 2014 sec. 4.3.2, 'different JobMasters'; the number is an assumption.",
     )
-    window: Duration = Field(
+    window: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("30m"),
         gt=0,
         description="An application's mark counts for this long; default 30m. Source: own assumption.",
@@ -209,7 +209,7 @@ class DisableConfig(StrictModel):
         description="At most this share of the machines is disabled at a time (ratio); default 0.1. Source: VLDB 2014 "
         "sec. 4.3.2 has an upper bound; the number is an assumption.",
     )
-    reenable_after: Annotated[Duration, Interval()] = Field(
+    reenable_after: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("1h"),
         gt=0,
         description="A machine that was disabled for its marks or its failed launches is tried again after this; "
@@ -220,10 +220,10 @@ class DisableConfig(StrictModel):
 class FuxiBeatConfig(StrictModel):
     """Heartbeats of Tubos, and how the FuxiMaster detects that one has failed."""
 
-    every: Annotated[Duration, Times(0.5)] = Field(
+    every: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: as Pangu's."
     )
-    timeout: Annotated[Duration, Acts.DELAY] = Field(
+    timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("30s"),
         gt=0,
         description="Silence after which a machine is lost with all that ran there; default 30s. Source: VLDB 2014 "
@@ -257,13 +257,13 @@ class FuxiConfig(StrictModel):
         description="FuxiMasters, one of which serves (count); default 2. Source: VLDB 2014, a hot-standby pair.",
     )
     first_leader: FirstLeader = None
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout after which another FuxiMaster is elected, in time units; default 6s. Source: "
         "as for Pangu's masters.",
     )
-    rebuild: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    rebuild: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("10s"),
         gt=0,
         description="A new FuxiMaster still missing reports of some Tubos resumes granting after this, in time "
@@ -294,12 +294,12 @@ class FuxiConfig(StrictModel):
         default_factory=AdmissionConfig,
         description="The FuxiMaster's queue of requests, heartbeats included. Rejected callers try again.",
     )
-    grace: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    grace: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("15s"),
         description="How long an application may take to end what was taken back, before its processes are killed; "
         "default 15s. Source: YARN's max_wait_before_kill.",
     )
-    call: Duration = Field(
+    call: Annotated[Duration, Recovery.WAITS] = Field(
         default=written("5s"),
         gt=0,
         description="Deadline of a call in Fuxi; default 5s. Source: as Pangu's.",
@@ -307,7 +307,7 @@ class FuxiConfig(StrictModel):
     retry: Annotated[Duration, Times(0.5, 2)] = Field(
         default=written("1s"), gt=0, description="An unanswered call is retried after this; default 1s."
     )
-    watch: Annotated[Duration, Interval()] = Field(
+    watch: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("5m"),
         gt=0,
         description="Deadline of a client's call that waits for the end of an application, after which it retries, in "
@@ -320,7 +320,7 @@ class FuxiConfig(StrictModel):
         "tracker, answers all the same, in time units; default 1s. Source: own assumption, far above the latency of a "
         "message.",
     )
-    drain: Duration = Field(
+    drain: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("10m"),
         description="How long instances of jobs may run on on a machine that is being drained, before they are run again "
         "elsewhere, in time units; default 10m. Source: own assumption, longer than most instances run; YARN's graceful "

@@ -8,7 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 
 
 class BackupConfig(StrictModel):
@@ -33,7 +33,7 @@ class BackupConfig(StrictModel):
         description="It has run this many times the mean of the finished ones (ratio); default 2. Source: Fuxi, VLDB "
         "2014, sec. 4.3.2, says several times.",
     )
-    check_every: Annotated[Duration, Interval(), Acts.DELAY] = Field(
+    check_every: Annotated[Duration, Interval(), Acts.DELAY, Recovery.INDEPENDENT] = Field(
         default=written("5s"),
         gt=0,
         description="Interval between checks for stragglers; default 5s. Source: a fraction of a runtime.",
@@ -107,7 +107,7 @@ class ShuffleConfig(StrictModel):
         description="The longest that consumers of a rack wait for others to share their bundles, in time units; default "
         "1s. They wait at most 3 % of the time that their fetches need. Source: small against the minutes of a bundle.",
     )
-    retry: Annotated[Duration, Times(0.25, 0.5), Acts.DELAY] = Field(
+    retry: Annotated[Duration, Times(0.25, 0.5), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("2s"),
         gt=0,
         description="A consumer retries output that is not ready yet after this; default 2s. Source: a fraction "
@@ -118,7 +118,7 @@ class ShuffleConfig(StrictModel):
 class JobConfig(StrictModel):
     """Configuration of batch jobs and their JobMasters."""
 
-    snapshot_every: Annotated[Duration, Times(0.1, 0.5, 4)] = Field(
+    snapshot_every: Annotated[Duration, Times(0.1, 0.5, 4), Recovery.WAITS_IF_RAISED] = Field(
         default=written("5s"),
         description="At least this between two snapshots of a job, unless a task has just ended; default 5s. Source: own "
         "assumption: Fuxi, VLDB 2014, sec. 4.3.1, writes on every change; later changes are recovered from workers.",
@@ -135,7 +135,7 @@ class JobConfig(StrictModel):
         "long before it requests resources again, in time units; default 0s. Source: Hadoop and Spark retry at once; a "
         "Job of Kubernetes waits 10 s, and Slurm 120 s.",
     )
-    backoff_max: Duration | None = Field(
+    backoff_max: Annotated[Duration | None, Recovery.WAITS] = Field(
         default=None,
         description="The retry delay doubles with each retry of an instance or a gang, up to this, in time units; "
         "default: it does not grow. Source: Slurm; for a Job of Kubernetes it grows to 6 min.",
@@ -145,7 +145,7 @@ class JobConfig(StrictModel):
         description="CPU that a JobMaster spends for each instance that it schedules, in time units; default 25us. "
         "Source: Fuxi, VLDB 2014, sec. 4.2: 100,000 instances in less than 3 seconds.",
     )
-    batch: Annotated[Duration, Times(0.01, 0.1, 0.5)] = Field(
+    batch: Annotated[Duration, Times(0.01, 0.1, 0.5), Recovery.WAITS_IF_RAISED] = Field(
         default=written("30s"),
         description="Length of a batch, in time units: a worker gets as many waiting instances in one message as take "
         "about this time. All workers together get at most half of the instances that wait. Instances whose input has a "
@@ -176,14 +176,14 @@ class JobConfig(StrictModel):
         description="A task behind a stream starts when this share of its producers' instances is done; default 5%. "
         "Source: Hadoop, mapreduce.job.reduce.slowstart.completedmaps.",
     )
-    stream_timeout: Annotated[Duration, Times(0.5)] = Field(
+    stream_timeout: Annotated[Duration, Times(0.5), Recovery.WAITS_IF_RAISED] = Field(
         default=written("30s"),
         gt=0,
         description="Producers that wait for workers for this long take them from the consumers that stream from "
         "them; default 30s. Source: Hadoop preempts reducers for maps, "
         "mapreduce.job.reducer.unconditional-preempt.delay.sec (300 s).",
     )
-    adopt_timeout: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    adopt_timeout: Annotated[Duration, Times(0.5), Acts.DELAY, WaitsWith("fuxi-jobs", "fuxi-trace", "odps")] = Field(
         default=written("10s"),
         gt=0,
         description="A restarted JobMaster waits this long for machines to report their workers; default 10s. "

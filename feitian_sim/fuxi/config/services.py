@@ -8,14 +8,14 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
 
 class ServiceClientConfig(ClientPolicyConfig):
     """The client policy of the clients of a partitioned service."""
 
-    attempt_timeout: Duration | None = client_key(
+    attempt_timeout: Annotated[Duration | None, Recovery.WAITS_IF_RAISED] = client_key(
         "attempt_timeout",
         "2s",
         "own assumption, far above a request's time and below fuxi.call: a worker that does not answer may have lost "
@@ -28,10 +28,13 @@ class ServiceClientConfig(ClientPolicyConfig):
     jitter: Jitter = client_key("jitter", "none", "own assumption")
 
 
+_WITH_SERVICES = WaitsWith("fuxi-service", "ots", "ecs")
+
+
 class ServiceConfig(StrictModel):
     """Settings of all services of the cell."""
 
-    lease: Annotated[Duration, Acts.DELAY] = Field(
+    lease: Annotated[Duration, Acts.DELAY, _WITH_SERVICES] = Field(
         default=written("15s"),
         gt=0,
         description="How long a worker may serve its partitions after it last renewed with its ServiceMaster, in "
@@ -39,7 +42,7 @@ class ServiceConfig(StrictModel):
         "default 15s. Source: own assumption, near Chubby's 12 s (OSDI 2006 sec. 2.8) and above the failover of a "
         "ServiceMaster, so that this interrupts no service.",
     )
-    renew_every: Annotated[Duration, Times(0.5)] = Field(
+    renew_every: Annotated[Duration, Times(0.5), _WITH_SERVICES] = Field(
         default=written("3s"),
         gt=0,
         description="Between a worker's renewals, which also report its load, in time units; default 3s. Source: as "
@@ -57,18 +60,18 @@ class ServiceConfig(StrictModel):
         description="Besides drift, how much longer the ServiceMaster waits for a lease to run out, in time units; "
         "default 100ms. Source: own assumption.",
     )
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, _WITH_SERVICES] = Field(
         default=written("6s"),
         gt=0,
         description="Silence after which a ServiceMaster loses its lock in Nuwa and another may take over, in time "
         "units; default 6s. Source: as fuxi.session.",
     )
-    startup_timeout: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    startup_timeout: Annotated[Duration, Times(0.25, 0.5), _WITH_SERVICES] = Field(
         default=written("10s"),
         description="Partitions are first given out when all workers are there, or after this, in time units; default "
         "10s. Source: own assumption, the start of a worker.",
     )
-    adopt_timeout: Duration = Field(
+    adopt_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("10s"),
         gt=0,
         description="A restarted ServiceMaster waits this long for machines to report their workers, in time units; "
@@ -80,13 +83,13 @@ class ServiceConfig(StrictModel):
         description="Workers of a role that find no package and so fail the service, unless one of the role has come up "
         "before (count); default 4. Source: as fuxi.jobs.attempts.",
     )
-    check_every: Annotated[Duration, Interval(), Acts.DELAY] = Field(
+    check_every: Annotated[Duration, Interval(), Acts.DELAY, _WITH_SERVICES] = Field(
         default=written("5s"),
         gt=0,
         description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a "
         "little above renew_every.",
     )
-    settle: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    settle: Annotated[Duration, Times(0.25, 0.5), _WITH_SERVICES] = Field(
         default=written("15s"),
         description="A partition that was split or moved is left alone for this long, in time units; default 15s. "
         "Source: own assumption: some reports of its new load must have come.",

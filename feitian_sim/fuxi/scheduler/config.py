@@ -14,7 +14,7 @@ from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolic
 from feitian_sim.kernel import Duration, Ratio, StrictModel, policy_from, written
 from feitian_sim.kernel.knobs import Interval, OneOf
 from feitian_sim.kernel.portable_math import plain_sum
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 
 
 class ScheduleConfig(StrictModel):
@@ -42,7 +42,7 @@ class ScheduleConfig(StrictModel):
         "start at once; in time units; default 0s, after every event. Source: Fuxi, VLDB 2014, sec. 3.1, schedules "
         "incrementally; Slurm's bf_interval is 30 s.",
     )
-    reserve_after: Annotated[Duration, Interval()] = Field(
+    reserve_after: Annotated[Duration, Interval(), Recovery.WAITS_IF_RAISED] = Field(
         default=written("5s"),
         gt=0,
         description="The first waiting request gets a reservation after this long without a grant; a gang gets one at "
@@ -86,13 +86,13 @@ class ScheduleConfig(StrictModel):
         "below; false: fairness only orders those that wait; default true; without effect under fifo. Source: "
         "DRF, NSDI 2011, sec. 4: freed resources go to the smallest share.",
     )
-    reclaim_every: Annotated[Duration, Interval()] = Field(
+    reclaim_every: Annotated[Duration, Interval(), Recovery.WAITS_IF_RAISED] = Field(
         default=written("5s"),
         gt=0,
         description="Time between two checks for applications above their fair share; in time units; default "
         "5s. Source: own assumption, below the time of an instance; YARN's fair scheduler checks every 0.5 s.",
     )
-    adjust_every: Annotated[Duration, Interval(), Acts.DELAY] = Field(
+    adjust_every: Annotated[Duration, Interval(), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("1m"),
         gt=0,
         description="Between adjustments of quota and preemption; default 1m. Source: Fuxi, VLDB 2014, sec. 3.5: e.g., "

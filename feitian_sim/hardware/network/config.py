@@ -8,7 +8,7 @@ from pydantic import Field, field_validator
 
 from feitian_sim.hardware.power.models import PowerLine
 from feitian_sim.kernel import Bandwidth, Duration, StrictModel
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
 
 
 class NetLatency(StrictModel):
@@ -44,7 +44,7 @@ class ZonePair(StrictModel):
     between: tuple[str, ...] = Field(
         min_length=2, max_length=2, description="The two zones (names); no default. Source: set by the experiment."
     )
-    latency: Annotated[Duration, Acts.COST] = Field(
+    latency: Annotated[Duration, Acts.COST, Recovery.WAITS] = Field(
         description="Replaces cluster.zones.latency for them, one way, in time units; no default. Source: half of the "
         "round trip that ping measures."
     )
@@ -97,7 +97,7 @@ class _Network(StrictModel):
         "thousands of flows run, 10ms saves most of the time for solving. Source: TCP needs some round trips to change "
         "its rate.",
     )
-    stall_timeout: Annotated[Duration, Acts.DELAY] = Field(
+    stall_timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default="6s",
         validate_default=True,
         gt=0,

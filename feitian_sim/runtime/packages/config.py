@@ -8,7 +8,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Interval, OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
 
 
 class UnpackConfig(StrictModel):
@@ -65,7 +65,7 @@ class SpreadConfig(StrictModel):
         description="Pieces of a package that are read from the source at a time (count); default 3. Source: as many as "
         "there are replicas.",
     )
-    tracker_ttl: Annotated[Duration, Interval()] = Field(
+    tracker_ttl: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("10m"),
         gt=0,
         description="Idle time after which a tracker is dropped, in time units; default 10m. "

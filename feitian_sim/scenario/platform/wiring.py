@@ -636,10 +636,8 @@ def _ignored(*_: object) -> None:
     """Schedule nothing: the run is over."""
 
 
-def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
-    """Return the invariant checker for a run, subscribed to ``facts``; None if the scenario has no ``check``."""
-    if scenario.check is None:
-        return None
+def list_checked_parts(scenario: Scenario) -> tuple[str, ...]:
+    """Return the names of the subsystems, features and kinds of load, which decide which invariants apply."""
     configs = scenario.configured()
     there = [subsystem for subsystem in scenario.subsystems if subsystem.name in configs]
     features = [feature for subsystem in there for feature in subsystem.features(configs[subsystem.name], configs)]
@@ -647,12 +645,19 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     for name, kind in list_components(there).items():
         if scenario.components.get(name, DEFAULT) != DEFAULT:
             features = [feature for feature in features if feature not in kind.waives]
-    # The names of subsystems, features and kinds of load decide which invariants apply.
     parts = ("kuafu", *configs, *features, *scenario.load_kinds)
     if scenario.operations:
         parts += ("operations",)
     if scenario.has_renewals:
         parts += ("renewals",)
+    return parts
+
+
+def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
+    """Return the invariant checker for a run, subscribed to ``facts``; None if the scenario has no ``check``."""
+    if scenario.check is None:
+        return None
+    parts = list_checked_parts(scenario)
     check = scenario.check
     if check.limits:
         parts += ("limits",)

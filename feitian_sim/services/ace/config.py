@@ -10,7 +10,7 @@ from pydantic import Field, field_validator, model_validator
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -24,13 +24,13 @@ _NAME = r"^[a-z][a-z0-9-]{0,30}[a-z0-9]$"
 class HealthConfig(StrictModel):
     """Settings for the health checks that routers run on an application's VM instances."""
 
-    every: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    every: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("5s"),
         gt=0,
         description="Time between two checks of an instance by a router, in time units; default 5s. Source: the real "
         "service's load balancer checks every 2s, AWS's every 30s.",
     )
-    timeout: Annotated[Duration, Acts.DELAY] = Field(
+    timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("2s"),
         gt=0,
         description="A check fails without an answer within this time, in time units; default 2s. Source: as every.",
@@ -83,7 +83,7 @@ class RoutingConfig(ClientPolicyConfig):
         description="Whether all requests of a user's visit go to the same instance, as long as it is healthy; default "
         "false.",
     )
-    attempt_timeout: Duration = client_key(
+    attempt_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = client_key(
         "attempt_timeout",
         "10s",
         "own assumption; proxy_read_timeout of nginx is 60s",
@@ -113,7 +113,7 @@ class RoutingConfig(ClientPolicyConfig):
         default_factory=RouterAdmissionConfig,
         description="Admission policy of the queue in each router; rejected requests get the error 503.",
     )
-    queue_timeout: Duration = Field(
+    queue_timeout: Annotated[Duration, Recovery.WAITS] = Field(
         default=written("5s"),
         gt=0,
         description="Longest wait in that queue, in time units; default 5s. Then the user gets the error 503. Source: "
@@ -151,17 +151,17 @@ class ScaleConfig(StrictModel):
         description="No scaling while the load is within this share of the target (ratio); default 10%. Source: "
         "horizontal pod autoscaler of Kubernetes.",
     )
-    cool_down_out: Annotated[Duration, Times(0.5, 2), Acts.DELAY] = Field(
+    cool_down_out: Annotated[Duration, Times(0.5, 2), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("1m"),
         description="Time after instances were added until more are, in time units; default 1m. Source: own assumption, "
         "above the start of an instance.",
     )
-    cool_down_in: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    cool_down_in: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS_IF_RAISED] = Field(
         default=written("5m"),
         description="Instances are removed only down to the highest number that the load needed within this time, in "
         "time units; default 5m. Source: the downscale stabilization window of Kubernetes.",
     )
-    metric_window: Duration = Field(
+    metric_window: Annotated[Duration, Recovery.WAITS] = Field(
         default=written("15s"),
         description="Shortest time over which cpu, requests and (unless immediate) in_flight are averaged, in time "
         "units; default 15s. Source: --metric-resolution in the manifest of Kubernetes' metrics-server.",
@@ -192,18 +192,18 @@ class RolloutConfig(StrictModel):
         description="Instances beyond the desired number while a version is released (count); default 1. This many are "
         "replaced at once. Source: maxSurge of Kubernetes, 25%.",
     )
-    soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE] = Field(
+    soak: Annotated[Duration, Times(0.5, 2), Acts.PAUSE, Recovery.WAITS_IF_RAISED] = Field(
         default=written("10s"),
         description="Time for which a new instance must have been healthy before it replaces another one, in time units; "
         "default 10s. Source: minReadySeconds of Kubernetes, which is 0.",
     )
-    drain: Annotated[Duration, Times(2), Acts.PAUSE] = Field(
+    drain: Annotated[Duration, Times(2), Acts.PAUSE, Recovery.WAITS_IF_RAISED] = Field(
         default=written("10s"),
         description="Time from the update that an instance leaves until it is stopped, in time units; default 10s. If it "
         "is shorter than reload, routers send requests to an instance that is gone. Source: deregistration delay of AWS, "
         "300s.",
     )
-    healthy_within: Duration = Field(
+    healthy_within: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("5m"),
         gt=0,
         description="A version of which no further instance gets healthy for this long, not counting soak, is rolled "
@@ -243,7 +243,9 @@ class VersionConfig(StrictModel):
 class ReleaseCommand(StrictModel):
     """The developer's command to release a version. It may also name an earlier version."""
 
-    at: Duration = Field(description="When it is given, as a time since the start of the run.")
+    at: Annotated[Duration, Recovery.INDEPENDENT] = Field(
+        description="When it is given, as a time since the start of the run."
+    )
     version: Version = Field(description="The version.")
 
 
@@ -318,7 +320,7 @@ class AceConfig(StrictModel):
         description="Control servers, one of which leads (count); default 3. Source: as many as Pangu's masters.",
     )
     first_leader: FirstLeader = None
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("6s"),
         gt=0,
         description="After this much silence another control server is elected, and a router is no longer found, in time "
@@ -330,7 +332,7 @@ class AceConfig(StrictModel):
         le=100,
         description="Routers, spread over zones and racks (count); default 3. Source: two may fail.",
     )
-    report: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    report: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("10s"),
         gt=0,
         description="How often a router reports load and health to the control server, in time units; default 10s. What "

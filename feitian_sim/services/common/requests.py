@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Generator
 from dataclasses import replace
-from typing import Any, NamedTuple
+from typing import Annotated, Any, NamedTuple
 
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, Stream, written
+from feitian_sim.kernel.setting_marks import Recovery
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.kuafu.client_policy import FAIL_FAST_NS, NO_DEADLINE, ClientPolicyConfig, Jitter, client_key
@@ -25,7 +26,7 @@ class RequestPolicyConfig(ClientPolicyConfig):
     deadline: Duration | None = client_key(
         "deadline", None, "the SDKs, which limit only single requests", note="See request_deadline."
     )
-    request_deadline: Duration = Field(
+    request_deadline: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("60s"),
         gt=0,
         description="Without a deadline: longest time for each request of an operation, with all its attempts, in time "

@@ -12,7 +12,7 @@ from feitian_sim.hardware import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kernel.units import format_size
 from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -52,7 +52,7 @@ class ImageConfig(StrictModel):
         description="Bytes that an instance reads of it to boot, in size units; default 128MiB. Source: own assumption, "
         "half of the image.",
     )
-    boot_cpu: Annotated[Duration, Times(0.25, 2), Acts.COST] = Field(
+    boot_cpu: Annotated[Duration, Times(0.25, 2), Acts.COST, Recovery.WAITS] = Field(
         default=written("4s"),
         description="CPU time until the program of an instance runs, in time units; default 4s. Source: own "
         "assumption: kernel and first services of a small Linux.",
@@ -79,23 +79,23 @@ class HostsConfig(StrictModel):
         description="vCPUs that are sold for each core of a host (ratio); default 1. Memory is never sold "
         "twice. Source: the service's flavours with cores of their own; 4 and more for burstable ones.",
     )
-    heartbeat: Annotated[Duration, Times(0.5)] = Field(
+    heartbeat: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
         default=written("3s"), gt=0, description="Heartbeat interval of hosts, in time units; default 3s. Source: Fuxi's."
     )
-    timeout: Annotated[Duration, Acts.DELAY] = Field(
+    timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("18s"),
         gt=0,
         description="Time without a heartbeat after which a host counts as dead and its instances start elsewhere, in "
         "time units; default 18s. Source: own assumption, three intervals above lease.",
     )
-    lease: Duration = Field(
+    lease: Annotated[Duration, Recovery.WAITS] = Field(
         default=written("12s"),
         gt=0,
         description="Time without an answer after which a host stops its instances by itself, since they may start "
         "elsewhere, in time units; default 12s. Source: above a failover of the masters.",
     )
 
-    evacuation_timeout: Duration = Field(
+    evacuation_timeout: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("10m"),
         gt=0,
         description="Time in which the instances of a host must have moved away before its process is stopped; what is "
@@ -208,7 +208,7 @@ class EcsConfig(StrictModel):
         default=3, ge=1, description="Masters, one of which leads (count); default 3. Source: as Pangu's masters."
     )
     first_leader: FirstLeader = None
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout of the masters in Nuwa: after it another one leads, in time units; default 6s. "

@@ -16,7 +16,7 @@ from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import OneOf, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.common.requests import MasterClientConfig
@@ -248,7 +248,7 @@ class OdpsConfig(StrictModel):
         default=3, ge=1, description="Masters, one of which leads (count); default 3. Source: as Pangu's masters."
     )
     first_leader: FirstLeader = None
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout of the masters in Nuwa: after it another one leads, in time units; default 6s. "

@@ -8,7 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import FEW_THREADS, HandlerAdmissionConfig
 from feitian_sim.services.common.requests import RequestPolicyConfig
@@ -25,25 +25,25 @@ class SpaceConfig(StrictModel):
         "rewritten and deleted (ratio); default 50%. Source: own assumption: at most twice the space is used, and a byte "
         "that lives is moved once for each that comes back.",
     )
-    count_every: Annotated[Duration, Interval()] = Field(
+    count_every: Annotated[Duration, Interval(), WaitsWith("object-deletion")] = Field(
         default=written("10s"),
         gt=0,
         description="Interval at which a server writes down how much it has deleted in shared files, in time units; "
         "default 10s. Source: own assumption; a server that dies forgets what it has not written down.",
     )
-    collect_every: Annotated[Duration, Interval()] = Field(
+    collect_every: Annotated[Duration, Interval(), WaitsWith("object-deletion")] = Field(
         default=written("1m"),
         gt=0,
         description="Interval at which a server checks for what failed uploads and dead servers have left, in time "
         "units; default 1m. Source: own assumption.",
     )
-    collect_after: Duration = Field(
+    collect_after: Annotated[Duration, WaitsWith("object-deletion")] = Field(
         default=written("15m"),
         gt=0,
         description="Age at which something unfinished counts as failed, in time units; default 15m. A write that takes "
         "almost as long is given up. Source: own assumption, above pangu.client.deadline.",
     )
-    abort_uploads_after: Duration = Field(
+    abort_uploads_after: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("7d"),
         gt=0,
         description="Age at which a multipart upload that is not completed is aborted, in time units; default 7d. "
@@ -59,7 +59,9 @@ class OssClientConfig(RequestPolicyConfig):
     attempt_timeout: Annotated[Duration | None, OneOf("700ms", "1s")] = client_key(
         "attempt_timeout", None, "gRPC proposal A6"
     )
-    backoff_max: Duration = client_key("backoff_max", "5s", "own assumption: about the session timeout of a server")
+    backoff_max: Annotated[Duration, Recovery.WAITS] = client_key(
+        "backoff_max", "5s", "own assumption: about the session timeout of a server"
+    )
     part: Annotated[Size, Threshold("100KiB", "1MiB")] = Field(
         default=written("8MiB"),
         gt=0,
@@ -83,7 +85,7 @@ class OssConfig(StrictModel):
         description="Servers, spread over zones and racks (count); default 4. Source: chosen; they "
         "keep nothing, so any number serves.",
     )
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("6s"),
         gt=0,
         description="Session timeout: a server that was silent for so long is no longer found by its clients, in time "
@@ -124,7 +126,7 @@ class OssConfig(StrictModel):
         description="Speed at which one core computes the entity tag of what is written, in bytes per time; default "
         "600MB/s. Source: MD5 by openssl speed on cores of about 3 GHz.",
     )
-    bucket_cache_ttl: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    bucket_cache_ttl: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
         default=written("2s"),
         gt=0,
         description="TTL of a server's cached bucket metadata, in time units; default 2s. Deleting a bucket "

@@ -15,7 +15,7 @@ from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Frequency, Size, StrictModel, written
 from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import OneOf, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -76,7 +76,7 @@ class OtsClientConfig(ServiceClientConfig):
         "own assumption, above the time in which the partitions of a dead machine are served again",
         note="It includes the lookup of the schema and all pages of a scan; then the error is OTSTimeout.",
     )
-    catalogue: Duration = Field(
+    catalogue: Annotated[Duration, Recovery.WAITS_IF_RAISED] = Field(
         default=written("30s"),
         gt=0,
         description="Lifetime of a table's schema in a client that has read it in the catalogue, in time units; default "

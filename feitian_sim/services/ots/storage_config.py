@@ -8,7 +8,7 @@ from pydantic import Field
 
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, OneOf, Threshold, Times
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
 
 
 class StorageConfig(StrictModel):
@@ -73,7 +73,7 @@ class StorageConfig(StrictModel):
         description="Full memtables in memory at which writes stall (count); default 2. Source: "
         "max_write_buffer_number of RocksDB.",
     )
-    dedup_window: Duration = Field(
+    dedup_window: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("2m"),
         gt=0,
         description="Deduplication window: how long a partition remembers a write, so that a retry is not executed "

@@ -11,7 +11,7 @@ from feitian_sim.hardware.location import Location
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
 from feitian_sim.kernel.merge import merge
-from feitian_sim.kernel.setting_marks import Acts, Basis
+from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
@@ -45,7 +45,7 @@ class StorageConfig(StrictModel):
         description="Whether transactions that commit while the log is flushed share the next flush; if not, each has "
         "one of its own; default true. Source: MySQL since 5.6.",
     )
-    checkpoint_every: Annotated[Duration, Interval()] = Field(
+    checkpoint_every: Annotated[Duration, Interval(), Recovery.INDEPENDENT] = Field(
         default=written("5m"),
         gt=0,
         description="Longest time between a change and the checkpoint that writes its page, in time units; default 5m. "
@@ -64,12 +64,12 @@ class StorageConfig(StrictModel):
 class TransactionConfig(StrictModel):
     """Transactions: timeouts, and the CPU time that they take."""
 
-    lock_wait: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    lock_wait: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS_IF_RAISED] = Field(
         default=written("50s"),
         gt=0,
         description="Longest wait for a row lock, in time units; default 50s. Source: innodb_lock_wait_timeout.",
     )
-    idle: Annotated[Duration, Times(0.5)] = Field(
+    idle: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
         default=written("10s"),
         gt=0,
         description="A transaction that is idle for this long is rolled back if another waits for its locks, "
@@ -95,7 +95,7 @@ class ReplicationConfig(StrictModel):
         "default flushed. Source: MySQL's relay log with sync_relay_log=1; received is what semi-synchronous "
         "replication asks for.",
     )
-    standby_timeout: Annotated[Duration, Times(0.5), Acts.DELAY] = Field(
+    standby_timeout: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("10s"),
         gt=0,
         description="Timeout of the standby's acknowledgement, after which the primary commits unreplicated, where "
@@ -107,7 +107,7 @@ class ReplicationConfig(StrictModel):
         description="Interval of the primary's heartbeats to members when there are no new redo records, in time "
         "units; default 1s. Source: own assumption; it bounds the error of a replica's lag.",
     )
-    session: Annotated[Duration, Acts.DELAY] = Field(
+    session: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
         default=written("10s"),
         gt=0,
         description="Time of the primary's lease in Nuwa, in time units; default 10s. Source: failover in 10 to 16 s, "
@@ -137,13 +137,13 @@ class BackupConfig(StrictModel):
     """Backups of a database to OSS."""
 
     bucket: str = Field(default="rds-backups", description="The bucket; default rds-backups.")
-    every: Annotated[Duration, Times(0.5)] = Field(
+    every: Annotated[Duration, Times(0.5), Recovery.INDEPENDENT] = Field(
         default=written("1d"),
         gt=0,
         description="Interval of full backups, in time units; default 1d. Source: the real "
         "service's default, at most once a day.",
     )
-    archive_every: Annotated[Duration, Times(0.25, 0.5)] = Field(
+    archive_every: Annotated[Duration, Times(0.25, 0.5), Recovery.INDEPENDENT] = Field(
         default=written("5m"),
         gt=0,
         description="Interval at which the redo log is archived, in time units; default 5m. Source: the real service "
@@ -189,7 +189,7 @@ class RestoreConfig(StrictModel):
     """Point-in-time restore: the source database, and the time whose state the new database starts with."""
 
     database: str = Field(description="Name of the database whose backups are used.")
-    at: Duration = Field(
+    at: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         description="The instant, as a time since the start of the run. The new database is made then, and serves "
         "when the log of the other one is archived up to it: after its backup.archive_every at the latest."
     )

@@ -9,13 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cache
-from typing import Literal
+from typing import Annotated, Literal
 
 import numpy as np
 from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Duration, written
 from feitian_sim.kernel.portable_math import log, normal_quantiles, normal_tail_logs, power
+from feitian_sim.kernel.setting_marks import Recovery
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
 from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown
 
@@ -25,7 +26,7 @@ class AccrualRule(Rule):
     comes even later."""
 
     kind: Literal["accrual"] = "accrual"
-    window: int = Field(
+    window: Annotated[int, Recovery.WAITS] = Field(
         default=1000,
         ge=2,
         description="Intervals over which their mean and deviation move (count); default 1000. Source: Hayashibara et "

@@ -7,11 +7,12 @@ corresponds to 7.130438 standard deviations.
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 import numpy as np
 from pydantic import Field
 
+from feitian_sim.kernel.setting_marks import Recovery
 from feitian_sim.shennong.rules.comparison import ComparisonRule
 from feitian_sim.shennong.rules.moving_moments import MovingMoments
 from feitian_sim.shennong.rules.rule import Floats, RuleEvaluator, Seen
@@ -26,7 +27,7 @@ class BaselineRule(ComparisonRule):
     """
 
     kind: Literal["baseline"] = "baseline"
-    window: int = Field(
+    window: Annotated[int, Recovery.WAITS] = Field(
         default=1000,
         ge=2,
         description="Samples over which the mean moves (count); default 1000. Source: own assumption, about 3 hours at a "

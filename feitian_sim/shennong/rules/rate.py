@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
 import numpy as np
 from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Duration
+from feitian_sim.kernel.setting_marks import Recovery
 from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleEvaluator, Seen, grown, unit_of
 from feitian_sim.shennong.rules.windows import SlidingWindow
 
@@ -18,7 +19,7 @@ class RateRule(Rule):
     """Rate of change: the score is the difference between two consecutive samples, per second."""
 
     kind: Literal["rate"] = "rate"
-    window: Duration | None = Field(
+    window: Annotated[Duration | None, Recovery.WAITS] = Field(
         default=None,
         gt=0,
         description="Sliding window: the change is measured from the oldest sample within this time, in time units; "

@@ -17,7 +17,7 @@ import numpy.typing as npt
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
-from feitian_sim.kernel.setting_marks import Acts
+from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kernel.units import parse_value
 
 Floats = npt.NDArray[np.float64]
@@ -105,7 +105,7 @@ class RuleOptions(StrictModel):
         description="Time for which the condition must have held before the alarm fires, in time units; default 0s. "
         "Source: as `for` of Prometheus' alerting rules.",
     )
-    stale_after: Duration = Field(
+    stale_after: Annotated[Duration, Recovery.INDEPENDENT] = Field(
         default=written("5m"),
         gt=0,
         description="Time after which a subject without a score is no longer in the condition, in time units; default "
@@ -123,7 +123,7 @@ class RuleOptions(StrictModel):
         description="How the samples of one period, and the periods of a window, become one value (no unit); default "
         "mean. Source: set by the experiment.",
     )
-    period: Annotated[Duration | None, Acts.DELAY] = Field(
+    period: Annotated[Duration | None, Acts.DELAY, Recovery.WAITS] = Field(
         default=None,
         gt=0,
         description="Time between evaluations, in time units; default shennong.period. To look further back without "

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import reduce
+from typing import Annotated
 
 import numpy as np
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration
+from feitian_sim.kernel.setting_marks import Recovery
 from feitian_sim.shennong.rules.rule import Floats, Rule, RuleEvaluator, Seen, grown
 
 
@@ -87,7 +89,7 @@ class SlidingWindow:
 class WindowedRule(Rule):
     """Base class of the rules that can score a sliding window in place of the last period."""
 
-    window: Duration | None = Field(
+    window: Annotated[Duration | None, Recovery.WAITS] = Field(
         default=None,
         gt=0,
         description="Sliding window: each evaluation aggregates the periods within this time, in time units; default "
