@@ -238,3 +238,11 @@ def test_after_a_storm_every_piece_is_accounted_for_and_back_on_the_disks_of_its
     assert metrics["pangu.balance_moved_bytes"] > 0
     assert metrics["pangu.under_replicated_chunks_count"] == metrics["pangu.unaccounted_bytes"] == 0
     assert at_home[0] > 0.9
+
+
+def test_a_new_master_continues_the_moves_back_to_a_replaced_disk():
+    metrics = build(load(CASES / "failover-forgets-backfill.yaml")).run().metrics
+    held_bytes = metrics["pangu.repaired_bytes"]
+    # No master hears of the end of a copy that runs during the failover.
+    assert metrics["pangu.balance_moved_bytes"] == pytest.approx(held_bytes, abs=MIB)
+    assert held_bytes / MIB < metrics["pangu.balancing_s"] < held_bytes / MIB + 30

@@ -186,6 +186,44 @@ class RequestSkipped:
     token: str
 
 
+@record
+class GroupsMapped:
+    """Log record: the placement groups were mapped to other disks, when there were ``row_count`` chunks or stripes.
+
+    ``misplaced_rows`` are those of the groups that have left a working disk.
+    """
+
+    unusable_disks: tuple[int, ...]
+    row_count: int
+    misplaced_rows: tuple[int, ...]
+
+
+@record
+class GroupsAssigned:
+    """Log record: written chunks or stripes, each with its placement group and the present disks of that group."""
+
+    rows: tuple[tuple[int, int, tuple[int, ...]], ...]
+
+
+@record
+class BackfillsEnded:
+    """Log record: these chunks or stripes need no further move to the disks of their groups."""
+
+    rows: tuple[int, ...]
+
+
+@record
+class DiskChanged:
+    """Log record: a backfill has copied a chunk to another disk of one of the servers that first held it."""
+
+    chunk: int
+    server: int
+    disk: int
+
+
+#: Their lists add nothing to their size: a real system computes them from the names of the objects and the changed map.
+GroupRecord = GroupsMapped | GroupsAssigned | BackfillsEnded | DiskChanged
+
 Record = (
     FileCreated
     | DirectoryMade
@@ -205,6 +243,7 @@ Record = (
     | StripeAdded
     | RequestRejected
     | RequestSkipped
+    | GroupRecord
 )
 
 

@@ -130,7 +130,9 @@ class Master:
         table, stripe_policy = state.chunks, stripe_policy or policy
         stripes = None if table.stripes is None else StripeLocations(table, table.stripes, locations)
         group_map = stripe_policy.create_group_map()
-        create_scheduler = RepairScheduler if group_map is None else partial(BackfillScheduler, group_map, dataset_groups)
+        create_scheduler = (
+            RepairScheduler if group_map is None else partial(BackfillScheduler, group_map, dataset_groups, state)
+        )
         chunks = ChunkView(
             replicas=config.replicas,
             table=table,

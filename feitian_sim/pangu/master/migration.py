@@ -19,7 +19,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.facts import Repair
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.drain import Drain, Drains
-from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send, WakeAt
+from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.legal_targets import best_targets, prefers_rack_source, without
 from feitian_sim.pangu.master.log_records import ServerModeSet
 from feitian_sim.pangu.master.misplaced import MisplacedChunks
@@ -79,8 +79,8 @@ class Migration:
         )
         self._misplaced = MisplacedChunks(context, self.moves, stream, is_being_written) if has_rule else None
         self._backfills = context.repair if isinstance(context.repair, BackfillScheduler) else None
-        # Whether remapped groups move for another reason than a drain, as last published.
-        self._is_backfilling = False
+        # Whether remapped groups move for another reason than a drain, as last published by any master.
+        self._is_backfilling = bool(context.state.groups.misplaced)
         # When the drains may start moves again, if they have used up the starts of an interval.
         self._starts_due_ns: int | None = None
         # The last number of misplaced chunks that was published.
@@ -137,7 +137,7 @@ class Migration:
 
     def _backfill(self, planner: BackfillScheduler, now_ns: int) -> list[Effect]:
         """Start the moves of groups that hold their slots, and publish when groups begin and cease to move."""
-        effects: list[Effect] = []
+        effects: list[Effect] = [Log(record, ()) for record in planner.take_records()]
         if planner.remapped_count:
             effects.append(Emit(GroupsRemapped(planner.remapped_count)))
             planner.remapped_count = 0

@@ -1,7 +1,8 @@
 """The master's replicated state: a deterministic state machine over the records of the log.
 
-It holds the namespace, the chunk table, the roster of servers and the retry cache, and nothing volatile. The same
-records in the same order give the same state on every master. The log itself is :mod:`feitian_sim.replog`.
+It holds the namespace, the chunk table, the roster of servers, the placement groups and the retry cache, and nothing
+volatile. The same records in the same order give the same state on every master. The log itself is
+:mod:`feitian_sim.replog`.
 """
 
 from __future__ import annotations
@@ -13,15 +14,20 @@ import numpy as np
 
 from feitian_sim.pangu.columns import Column
 from feitian_sim.pangu.master.chunk_table import ChunkTable
+from feitian_sim.pangu.master.group_state import GroupState
 from feitian_sim.pangu.master.log_records import (
+    BackfillsEnded,
     ChunkAbandoned,
     ChunkAdded,
     ChunkSealed,
     ChunksReserved,
     Deleted,
     DirectoryMade,
+    DiskChanged,
     FileCreated,
     FileSealed,
+    GroupsAssigned,
+    GroupsMapped,
     HomeZoneSet,
     Record,
     Renamed,
@@ -47,6 +53,7 @@ class MasterState:
         self.namespace = Namespace()
         self.chunks = ChunkTable(code)
         self.roster = Roster()
+        self.groups = GroupState()
         #: The latest changes, each with its rejection if it was rejected.
         self.retries: RetryCache[RequestRejected] = RetryCache()
         self.records_applied = 0
@@ -111,6 +118,8 @@ class MasterState:
                 self.retries.note(record.token)
             case RequestRejected():
                 self.retries.note(record.token, record)
+            case GroupsMapped() | GroupsAssigned() | BackfillsEnded() | DiskChanged():
+                self.groups.apply(record)
             case _:
                 assert_never(record)
         return ()

@@ -6,6 +6,8 @@ preloaded chunk is given; that of a written one is chosen among the groups on it
 A chunk that has no group, whose clone has failed, that is being written, or whose group has no legal disk with room, is
 repaired as under any other policy. A move that cannot start is tried again later, and a drain may make it meanwhile.
 
+Changes of the map are logged (:mod:`..group_state`), so a new master continues the backfills of the last one.
+
 A *row* is a replicated chunk, or a stripe. In a cell with a code, only stripes have groups.
 """
 
@@ -22,9 +24,11 @@ from feitian_sim.pangu import backfill, repair_limits
 from feitian_sim.pangu.backfill import BackfillPlan, Step, Wanted
 from feitian_sim.pangu.columns import Column
 from feitian_sim.pangu.master.legal_targets import without
+from feitian_sim.pangu.master.log_records import BackfillsEnded, DiskChanged, GroupRecord, GroupsAssigned, GroupsMapped
 from feitian_sim.pangu.master.moves import Reason
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.master.repair.slots import Clone
+from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.messages.stripes import NONE
 from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
 from feitian_sim.pangu.placement.mixing import mixed
@@ -50,7 +54,7 @@ class GroupMove(NamedTuple):
 class BackfillScheduler(RepairScheduler):
     """Plans repairs and moves by placement groups. ``dataset_groups``: the group of each preloaded row, or -1."""
 
-    def __init__(self, group_map: GroupMap, dataset_groups: Column | None, **arguments: Any) -> None:
+    def __init__(self, group_map: GroupMap, dataset_groups: Column | None, state: MasterState, **arguments: Any) -> None:
         super().__init__(**arguments)
         view = self._view
         self.queue.divert = self._take_chunk
@@ -60,17 +64,22 @@ class BackfillScheduler(RepairScheduler):
         self._server_of: list[int] = group_map.server_of.tolist()
         self._disk_slots = backfill.count_disk_slots(self._config, view.disks)
         self._dataset_groups = np.zeros(0, dtype=np.int32) if dataset_groups is None else dataset_groups
-        # By written row: its group, and the disks that this had then. Rows below the count have been examined.
-        self._written: dict[int, tuple[int, list[int]]] = {}
-        self._examined_count = len(self._dataset_groups)
+        self._state = state
+        self._unlogged: list[GroupRecord] = []
+        # These two change only through records.
+        self._written = state.groups.written
+        self._misplaced = state.groups.misplaced
+        if state.groups.unusable_disks is not None:
+            # A server that has joined stays in the map while it is down.
+            for disks in (state.groups.unused_disks, state.groups.unusable_disks):
+                group_map.remap(~np.isin(np.arange(len(group_map.usable)), disks))
         # By chunk and server: the disk to which a backfill has copied it.
-        self._copied_to: dict[tuple[int, int], int] = {}
+        self._copied_to = dict(state.groups.changed_disks)
         self._failed_disks: dict[int, tuple[int, ...]] = {}
         # The mask of open servers, as bytes, when the groups were last mapped; None after a change of a disk.
         self._mapped_for: bytes | None = None
-        # Waiting chunks whose delay is over, and rows that may have a piece on a disk that their group has left.
+        # Waiting chunks whose delay is over.
         self._due: dict[int, None] = {}
-        self._misplaced: dict[int, None] = {}
         self._backfills = BackfillPlan.create_empty()
         # The steps that have not ended, counted by chunk; those that run; and those that wait for a slot that a clone
         # without a group has taken.
@@ -80,7 +89,7 @@ class BackfillScheduler(RepairScheduler):
         self._stalled: list[int] = []
         # When the backfills were last planned, and when they are next; and the pause after a move that was not made.
         self._planned_ns = -_PLAN_EVERY_NS
-        self._plan_ns: int | None = None
+        self._plan_ns: int | None = 0 if self._misplaced else None
         self._retry_ns = self._config.retry_after
         #: The moves that hold their slots. The caller starts them, and calls :meth:`end_move` for each.
         self.due_moves: deque[GroupMove] = deque()
@@ -151,8 +160,21 @@ class BackfillScheduler(RepairScheduler):
             self._end_step(number, has_copied=has_moved)
             if has_moved:
                 self._retry_ns = self._config.retry_after
+                if self._plan_ns is None and not self._running_steps and not backfill.has_step(self._backfills.queues):
+                    # The plan records that the rows have arrived, after which the rebalancer may move them.
+                    self._plan_by(now_ns)
             else:
                 self._plan_by(now_ns + self._retry_ns)
+
+    def take_records(self) -> list[GroupRecord]:
+        """Return the records that were applied to the state since the last call. The caller logs them."""
+        records = self._unlogged
+        self._unlogged = []
+        return records
+
+    def _apply(self, record: GroupRecord) -> None:
+        self._state.apply(record)
+        self._unlogged.append(record)
 
     def _take_chunk(self, chunk: int) -> bool:
         """Take a chunk that has become due for the next plan, and return whether its group can repair it."""
@@ -198,6 +220,7 @@ class BackfillScheduler(RepairScheduler):
         """
         servers = self._map.server_of[disks] if rows else disks
         groups_on: dict[int, Mask] = {}
+        assigned = []
         for row, draw in zip(rows, mixed(np.array(rows, dtype=np.int64), np.zeros(1, np.int64)).tolist(), strict=True):
             pieces = self._list_pieces(row)
             if not pieces or self._get_row(pieces[0][0]) is None:
@@ -209,11 +232,19 @@ class BackfillScheduler(RepairScheduler):
             alike = groups[has_lost[groups] == (len(pieces) < disks.shape[1])]
             if len(groups := alike if len(alike) else groups):
                 group = int(groups[draw % len(groups)])
-                self._written[row] = group, disks[group].tolist()
+                assigned.append((row, group, tuple(disks[group].tolist())))
+        if assigned:
+            self._apply(GroupsAssigned(tuple(assigned)))
+
+    def _get_first_disks(self, row: int) -> tuple[int, ...]:
+        """Return the disks that the group of a row had when the row joined it."""
+        if row in self._written:
+            return self._written[row][1]
+        return tuple(self._map.start_disks[self._get_group(row)].tolist())
 
     def _find_disks(self, row: int, group: int) -> list[int]:
         """Return the disk of each piece of a row, or -1. Replicas keep the positions that they have in their group."""
-        first: list[int] = self._written[row][1] if row in self._written else self._map.start_disks[group].tolist()
+        first = self._get_first_disks(row)
         disks = [-1] * len(first)
         others = []
         for chunk, server in self._list_pieces(row):
@@ -249,13 +280,14 @@ class BackfillScheduler(RepairScheduler):
         groups, before = self._map.remap(usable)
         count = self.chunks.table.count if self._stripes is None else self._stripes.table.count
         has_lost = ((former >= 0) & ~has_data[former]).any(axis=1)
-        self._identify([row for row in range(self._examined_count, count) if row not in self._written], former, has_lost)
-        self._examined_count = count
+        new_rows = range(max(len(self._dataset_groups), self._state.groups.examined_count), count)
+        self._identify([row for row in new_rows if row not in self._written], former, has_lost)
         is_moving = np.zeros(len(former) + 1, dtype=np.bool_)
         is_moving[groups] = has_data[self._map.find_left_disks(groups, before)].any(axis=1)
         rows = np.flatnonzero(is_moving[self._dataset_groups]).tolist()
         rows += [row for row, (group, _) in self._written.items() if is_moving[group]]
-        self._misplaced.update(dict.fromkeys(rows))
+        unusable_disks = tuple(np.flatnonzero(~usable).tolist())
+        self._apply(GroupsMapped(unusable_disks=unusable_disks, row_count=count, misplaced_rows=tuple(rows)))
         self.remapped_count += int(is_moving.sum()) if rows else 0
         self._retry_ns = self._config.retry_after
         return True
@@ -283,7 +315,9 @@ class BackfillScheduler(RepairScheduler):
         self.balancing_count = int(np.count_nonzero(steps["lane"] == _BALANCE))
         is_short = (wanted.disks < 0).any(axis=1)
         is_open = wanted.may_move & np.isin(wanted.rows, steps["row"])
-        self._misplaced = {row: None for row in wanted.rows[is_short | is_open].tolist() if row in self._misplaced}
+        unfinished = dict.fromkeys(wanted.rows[is_short | is_open].tolist())
+        if ended := tuple(row for row in self._misplaced if row not in unfinished):
+            self._apply(BackfillsEnded(ended))
         if self._misplaced:
             self._retry_ns = min(2 * self._retry_ns, max(DAY, self._config.retry_after))
         for chunk in [chunk for chunk in self._due if not self._repair_steps[chunk]]:
@@ -378,8 +412,18 @@ class BackfillScheduler(RepairScheduler):
         (self._repair_steps if step.lane == _REPAIR else self._move_steps)[chunk] -= 1
         self.balancing_count -= step.lane == _BALANCE
         if has_copied:
-            self._copied_to[chunk, self._server_of[step.target_disk]] = step.target_disk
+            self._note_copy(chunk, step)
         backfill.end_step(plan.backfills, plan.queues, step)
+
+    def _note_copy(self, chunk: int, step: Step) -> None:
+        """Remember the disk of a copy, and log it if a new master would take the copy to be on the row's first disk."""
+        server = self._server_of[step.target_disk]
+        self._copied_to[chunk, server] = step.target_disk
+        is_elsewhere = any(
+            self._server_of[disk] == server and disk != step.target_disk for disk in self._get_first_disks(step.row)
+        )
+        if is_elsewhere or (chunk, server) in self._state.groups.changed_disks:
+            self._apply(DiskChanged(chunk=chunk, server=server, disk=step.target_disk))
 
     def _can_store(self, chunk: int, target: int) -> bool:
         """Return whether the target has room, and no piece of the chunk's row is being copied."""
