@@ -3,9 +3,8 @@
 For example: ``window: Annotated[int, OneOf(1, 2, 16)] = Field(default=4, ...)``. The idea is that of FoundationDB's
 randomised knobs (Zhou et al., SIGMOD 2021, sec. 4). A subclass that overrides the field keeps the marker.
 
-Every value of a range must keep the system's guarantees, and must let it recover in about the time that it needs with the
-scenario's own value. So an option that trades safety for speed has no marker, and no range makes a failure detector
-slower.
+Every value of a range must let the system recover in about the time that it needs with the scenario's own value, so no
+range makes a failure detector slower. If a value weakens a guarantee, the invariant or the fault budget must allow for it.
 """
 
 from __future__ import annotations
@@ -50,6 +49,10 @@ class OneOf(Knob):
     def draw(self, stream: Stream, current: Any, scales: Scales) -> Any:
         """See :meth:`Knob.draw`."""
         return stream.choice([value for value in self.values if value != current] or self.values)
+
+
+class IfDefault(OneOf):
+    """Values that replace only the default: a policy or a limit that the scenario chooses is what it wants checked."""
 
 
 class GivingUp(OneOf):

@@ -8,7 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Interval, Threshold, Times
+from feitian_sim.kernel.knobs import IfDefault, Interval, Threshold, Times
 from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, Jitter, client_key
 
@@ -37,7 +37,7 @@ class KuafuConfig(StrictModel):
         "Default: half of its cores. Source: own assumption; RPC libraries size their pools by the cores, and the "
         "servers need the other half.",
     )
-    threads_per_disk: Annotated[int | None, Acts.CAPACITY] = Field(
+    threads_per_disk: Annotated[int | None, IfDefault(1, 3), Acts.CAPACITY] = Field(
         default=None,
         ge=1,
         description="threads for each disk of a machine (count), where a server runs one daemon for each; default: see "
@@ -107,7 +107,7 @@ class KuafuConfig(StrictModel):
         "units; default 200ms. Source: the shortest retransmission timeout of Linux's TCP.",
     )
     retry: RetryConfig = Field(default_factory=RetryConfig, description="How failed calls to services are sent again.")
-    keepalive: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
+    keepalive: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("6s"),
         description="How long a peer may be unreachable before its calls end with a reset, in time units; "
         "default 6s. Source: chosen as a data-centre setting of TCP_USER_TIMEOUT: above the silence of an election, "

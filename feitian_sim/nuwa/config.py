@@ -9,7 +9,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import Cost, Times
+from feitian_sim.kernel.knobs import Cost, OneOf, Times
 from feitian_sim.kernel.setting_marks import Acts, Recovery
 from feitian_sim.replog import ReplogConfig
 
@@ -62,7 +62,7 @@ class NuwaConfig(StrictModel):
         description="Session timeout of a client, unless the client requested another, in time units; "
         "default 10s. Source: Chubby's lease of 12s (OSDI 2006, sec. 2.8), within ZooKeeper's usual 4 to 40s.",
     )
-    extends_sessions: bool = Field(
+    extends_sessions: Annotated[bool, OneOf(True, False)] = Field(
         default=False,
         description="Whether a new leader adds log.election_timeout to the restarted timeout of each session, until its "
         "next heartbeat; default false. Source: ZooKeeper only restarts the timeouts; etcd extends its leases so.",
@@ -72,7 +72,7 @@ class NuwaConfig(StrictModel):
         description="Whether pings that cannot be missed take no events (equal times of expiry); default true. "
         "Source: design rule 5.",
     )
-    value_limit: Size = Field(
+    value_limit: Annotated[Size, Times(1.5)] = Field(
         default=written("1MiB"),
         gt=0,
         description="Maximum size of a file, in size units; default 1MiB. Source: requirement N3 in "
@@ -106,7 +106,7 @@ class NuwaConfig(StrictModel):
         description="CPU time of a server for each write that it takes from a client, beside messages and the log, "
         "in time units; default 10us. Source: as read_cpu.",
     )
-    apply_cpu: Annotated[Duration, Acts.COST] = Field(
+    apply_cpu: Annotated[Duration, Cost(), Acts.COST] = Field(
         default=written("0s"),
         description="CPU time for each write on the one thread that applies them, in time units; default 0s, for a tree "
         "in memory. Source: to be fitted to a store with a database, as in the preset etcd.",

@@ -23,7 +23,7 @@ from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.location import FirstLeader
 from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, SizeDistribution, Stream, StrictModel, written
 from feitian_sim.kernel.config_types import keep_defaults
-from feitian_sim.kernel.knobs import Cost, Interval, OneOf, Threshold, Times
+from feitian_sim.kernel.knobs import Cost, IfDefault, Interval, OneOf, Threshold, Times
 from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
@@ -34,6 +34,11 @@ from feitian_sim.runtime.admission import REORDERING, HandlerAdmissionConfig
 
 #: A minimum of pieces, relative to the data pieces.
 _SPARE = r"^k(?: ?\+ ?(\d{1,2}))?$"
+#: The placement policies that checks draw. Those that map groups of chunks have the most logic of their own.
+_PLACEMENTS = IfDefault(
+    *("rack-spread", "random", "hdfs", "copyset", "two-choices", "available-space", "tiered", "node-group", "cell"),
+    *({"kind": kind, "balancer": balancer} for kind in ("crush", "crush", "rendezvous") for balancer in (True, False)),
+)
 
 
 def _scheme_from(value: str | dict[str, Any]) -> Redundancy:
@@ -46,7 +51,7 @@ class HeartbeatConfig(StrictModel):
     every: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: HDFS, MSST 2010, sec. 2."
     )
-    timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
+    timeout: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("15m"),
         gt=0,
         description="Silence after which a server is dead; default 15m. Source: Ford et al., OSDI 2010: GFS waits "
@@ -64,7 +69,7 @@ class HeartbeatConfig(StrictModel):
         "timeout leaves after ten heartbeats, as in HDFS; default 1s. Source: a fraction of the heartbeat, so that "
         "detection is not delayed by it.",
     )
-    detects_exit: bool = Field(
+    detects_exit: Annotated[bool, OneOf(True)] = Field(
         default=False,
         description="Whether a server is dead at once if its process ends while its machine runs, and so closes its "
         "connections (no unit); default false. Source: GFS and HDFS wait for the timeout; osd_fast_fail_on_connection_"
@@ -118,25 +123,25 @@ class RepairConfig(ThrottleConfig):
         description="Which chunk first: fewest copies left, or longest waiting; default priority. Source: GFS, SOSP "
         "2003, sec. 4.3.",
     )
-    disk_share: Annotated[Ratio | None, Acts.THROTTLE] = Field(
+    disk_share: Annotated[Ratio | None, IfDefault("50%", "100%"), Acts.THROTTLE] = Field(
         default=None,
         gt=0,
         description="per_cluster of repairs as a share of the live disks (ratio); default: no limit. Source: the preset "
         "gfs has 20%, from SOSP 2003, sec. 6.2.5.",
     )
-    starts_per_server: Annotated[int | None, Acts.THROTTLE] = Field(
+    starts_per_server: Annotated[int | None, IfDefault(4, 16), Acts.THROTTLE] = Field(
         default=None,
         ge=1,
         description="Repairs and drain moves that the master starts in each pangu.heartbeat.every, for each live server "
         "(count); default: no limit. Source: dfs.namenode.replication.work.multiplier.per.iteration of HDFS is 2.",
     )
-    dispatch_cost: Annotated[Duration, Acts.PAUSE] = Field(
+    dispatch_cost: Annotated[Duration, Times(0, 2), Acts.PAUSE] = Field(
         default=written("0s"),
         description="Mean time for which a repair or move occupies its slots without moving bytes, beyond its messages "
         "and seeks; default 0s. Source: set by the presets: Ceph sleeps after each object, HDFS waits for a heartbeat, "
         "and gfs has a fitted 1.9s.",
     )
-    object_size: Annotated[Size | None, Acts.THROTTLE] = Field(
+    object_size: Annotated[Size | None, IfDefault("1MiB", "4MiB"), Acts.THROTTLE] = Field(
         default=None,
         gt=0,
         description="A repair or move pays a stated dispatch_cost for each object of at most this size, in size units; a "
@@ -157,7 +162,7 @@ class RepairConfig(ThrottleConfig):
         "units; default 0s. Source: the timer of 15 minutes of GFS (Ford et al., OSDI 2010) lies in heartbeat.timeout; "
         "this one also covers disks.",
     )
-    delays_last_copy: bool = Field(
+    delays_last_copy: Annotated[bool, OneOf(True, False)] = Field(
         default=False,
         description="Whether delay also applies to a chunk with one copy, and to a stripe that can lose no further piece "
         "(no unit); default false. Source: own assumption; Ceph's mon_osd_down_out_interval applies to all.",
@@ -180,7 +185,7 @@ class RepairConfig(ThrottleConfig):
         "source if its rule allows any there, so that fewer bytes cross racks; default policy. Source: requirement P10 "
         "in docs/explanation/systems/pangu.md.",
     )
-    weight: Annotated[float, Acts.THROTTLE] = Field(
+    weight: Annotated[float, Times(0.5, 4), Acts.THROTTLE] = Field(
         default=1.0,
         gt=0,
         le=100,
@@ -220,14 +225,14 @@ class RepairConfig(ThrottleConfig):
 class CodingConfig(StrictModel):
     """When and how fast data is erasure-coded, if ``pangu.redundancy`` is a code."""
 
-    on_write: bool = Field(
+    on_write: Annotated[bool, OneOf(True)] = Field(
         default=False,
         description="Whether clients code a file as they write it, and stripe it over all data pieces, as in Ceph, "
         "MinIO and HDFS. Otherwise it is written with pangu.replicas, and whole chunks are coded later (no "
         "unit); default false. Source: requirement P9 in docs/explanation/systems/pangu.md; Huang et al., "
         "ATC 2012, sec. 4.2.",
     )
-    stripe_unit: Size | None = Field(
+    stripe_unit: Annotated[Size | None, IfDefault("4KiB", "87382B", "1MiB")] = Field(
         default=None,
         gt=0,
         description="With on_write: the consecutive bytes of a file that go to one data piece before the next piece "
@@ -360,10 +365,10 @@ class ClientConfig(ClientPolicyConfig):
         "so 1 rules out failover; hedged and tied requests are not attempts.",
     )
     backoff_max: Annotated[Duration, Recovery.WAITS] = client_key("backoff_max", "10s", "gRPC's order")
-    call_deadline: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
+    call_deadline: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("10s"), gt=0, description="For one call without data; default 10s. Source: three heartbeats."
     )
-    data_deadline: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
+    data_deadline: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("60s"),
         gt=0,
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
@@ -471,7 +476,7 @@ class BlockFileConfig(StrictModel):
         "flush. Keep slow_after above the wait in a disk's queue (no unit); default false. Source: RFC 1813, sec. 3.3.7: "
         "unstable and stable writes.",
     )
-    write_cpu: Annotated[Duration, Acts.COST] = Field(
+    write_cpu: Annotated[Duration, Cost(), Acts.COST] = Field(
         default=written("0s"),
         description="CPU time of a write of up to kuafu.bulk_above on each replica, beyond kuafu.cpu_per_message and on "
         "the same threads, in time units; default 0s. Source: to be fitted, as in the preset ceph-nvme.",
@@ -658,7 +663,9 @@ class PanguConfig(StrictModel):
     )
     coding: CodingConfig = Field(default_factory=CodingConfig, description="When and how fast data is coded.")
     min_pieces: Annotated[
-        int | None, WithJsonSchema({"type": ["integer", "string", "null"], "minimum": 1, "pattern": _SPARE})
+        int | None,
+        IfDefault("k", "k+1"),
+        WithJsonSchema({"type": ["integer", "string", "null"], "minimum": 1, "pattern": _SPARE}),
     ] = Field(
         default=None,
         description="Fewest replicas, or pieces of a stripe, with which a write succeeds if there is no place for "
@@ -668,7 +675,7 @@ class PanguConfig(StrictModel):
         "requirement P2 in docs/explanation/systems/pangu.md; Ceph's min_size is k+1.",
         examples=[2, "k", "k+1"],
     )
-    allocation_unit: Size = Field(
+    allocation_unit: Annotated[Size, IfDefault("512B", "4KiB")] = Field(
         default=written("1B"),
         gt=0,
         description="The space of each replica or piece is rounded up to a multiple of this, in size units; default 1B. "
@@ -686,7 +693,7 @@ class PanguConfig(StrictModel):
         "placement policy's own rule. Source: the failure domains of CRUSH rules, Weil et al., SC 2006.",
         examples=[{"zone": 3, "rack": 1}],
     )
-    placement: str | dict[str, Any] = Field(
+    placement: Annotated[str | dict[str, Any], _PLACEMENTS] = Field(
         default="pangu",
         description="Where replicas go: pangu, rack-spread, random, hdfs, copyset, two-choices, available-space, "
         "tiered, node-group, crush, rendezvous, cell, one with options as in {kind: copyset, "

@@ -74,7 +74,7 @@ class ThrottleConfig(StrictModel):
         "disks of 150MB/s, growing with the cube root of their bandwidth (75MB/s on ssd-1tb, 143MB/s on nvme-8tb). "
         "Moves inherit the value of repair. Source: published rebuilds, in docs/explanation/repair-throttle.md.",
     )
-    bandwidth: Annotated[Bandwidth | None, Acts.THROTTLE] = Field(
+    bandwidth: Annotated[Bandwidth | None, Times(2, 8), Acts.THROTTLE] = Field(
         default=None,
         gt=0,
         description="The limit for a whole server, in place of rate: each copy gets 1/per_server of this bandwidth. If "

@@ -7,7 +7,7 @@ from typing import Annotated, Any
 from pydantic import Field, TypeAdapter, ValidationError, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
-from feitian_sim.kernel.knobs import OneOf, Threshold, Times
+from feitian_sim.kernel.knobs import IfDefault, OneOf, Threshold, Times
 from feitian_sim.kernel.setting_marks import Acts
 
 #: The times that default to ``election_timeout``, divided by these numbers.
@@ -35,7 +35,7 @@ class PaxosConfig(StrictModel):
         "units; default half of election_timeout, 60ms. Source: ATC 2014, sec. 9.3: 50 ms of randomness make split "
         "votes rare; etcd uses the whole timeout.",
     )
-    election_delay: Annotated[Duration, Acts.DELAY] = Field(
+    election_delay: Annotated[Duration, IfDefault("5ms", "20ms"), Acts.DELAY] = Field(
         default=written("0s"),
         description="Fixed wait before an election, after the leader has timed out, exited or resigned, in time units; "
         "default 0s. Source: Raft has none; ZooKeeper waits 200 ms for better votes (finalizeWait).",
@@ -52,7 +52,7 @@ class PaxosConfig(StrictModel):
         "one member that cannot reach the leader causes repeated elections. Default true. Source: Ongaro's thesis, "
         "2014, sec. 4.2.3 and 9.6; etcd's default since 3.5.",
     )
-    leader_needs_disk: bool = Field(
+    leader_needs_disk: Annotated[bool, OneOf(True, False)] = Field(
         default=False,
         description="Whether a leader commits only what its own disk has synced, and steps down when a sync has taken "
         "election_timeout, like etcd (issues 7617 and 7970). Default false: any majority commits, with or without the "

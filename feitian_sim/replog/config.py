@@ -7,7 +7,7 @@ from typing import Annotated, Any
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, written
-from feitian_sim.kernel.knobs import Cost
+from feitian_sim.kernel.knobs import Cost, OneOf
 from feitian_sim.kernel.setting_marks import Acts, Basis
 from feitian_sim.paxos import PaxosConfig
 
@@ -20,7 +20,7 @@ class ReplogConfig(PaxosConfig):
         description="Which sets of members elect a leader and commit an entry: majority, file.py:Class, or "
         "{kind: file.py:Class, ...options}; default majority. Source: Lamport, Paxos Made Simple, 2001.",
     )
-    detects_exit: bool = Field(
+    detects_exit: Annotated[bool, OneOf(True)] = Field(
         default=False,
         description="Whether members skip election_timeout if the leader's process ends while its machine runs, and so "
         "closes its connections; default false. Source: etcd 3.4 waits for the timeout, and ZooKeeper 3.8 does not, as "

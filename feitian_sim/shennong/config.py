@@ -69,13 +69,13 @@ class ShennongConfig(StrictModel):
         description="How often the Inspector of a machine reads its metrics, in time units; default 15s. Source: the "
         "interval of the drives' samples in Perseus (FAST 2023).",
     )
-    period: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
+    period: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("15s"),
         gt=0,
         description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time "
         "units; default 15s. Source: as `inspect`.",
     )
-    aggregate_at: Literal["agent", "monitor"] = Field(
+    aggregate_at: Annotated[Literal["agent", "monitor"], OneOf("agent", "monitor")] = Field(
         default="agent",
         description="Where the samples of a rule's period become one value (no unit). An agent then sends once in a "
         "period. The monitor gets every sample at once, as Prometheus does, and so knows when a silence began. "

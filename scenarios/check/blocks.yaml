@@ -27,4 +27,4 @@ load:
     abandon_duration: {kind: uniform, low: 100ms, high: 800ms}
     stop: 5s
   - {kind: block-history, name: after, over: volumes, clients: 2, files: 2, file_size: 96KiB, max_opens: 3, start: 7s}
-check: {seeds: 25}
+check: {seeds: 25, knobs: {pangu.redundancy: [null, null, null, replicas-2, replicas-4]}}

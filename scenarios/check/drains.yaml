@@ -125,3 +125,5 @@ check:
   converge: 12s
   budget: {servers_down: 1}
   load_probability: {batches: 0.3}
+  knobs:
+    pangu.placement: [pangu, pangu, crush, crush, rendezvous, hdfs, copyset]

@@ -34,4 +34,4 @@ load:
        open: 2, close: 2, make_directory: 1, remove_directory: 2}
   - {kind: invalid-requests, name: wrong, service: pangu, requests: 10, think: 150ms}
   - {kind: file-history, name: after, clients: 1, operations: 8, files: 2, think: 50ms, start: 7s, ratios: *all}
-check: {seeds: 25}
+check: {seeds: 25, knobs: {pangu.redundancy: [null, null, null, replicas-2, replicas-4]}}

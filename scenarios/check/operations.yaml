@@ -85,6 +85,8 @@ check:
   converge: 15s
   budget: {servers_down: 1, disks_lost: 0, replicas: 3}
   knobs:
+    pangu.placement: [pangu, pangu, crush, crush, rendezvous, hdfs, copyset]
+    pangu.redundancy: [null, null, rs-2-2]
     dayu.commands:
       - - {kind: upgrade, at: 500ms, versions: {pangu: '1.1', nuwa: '1.1'}}
         - {kind: upgrade, at: 8s, versions: {pangu: '1.2'}}

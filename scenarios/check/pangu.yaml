@@ -95,3 +95,7 @@ check:
   knobs:
     pangu.reclaim_after: [0s, 500ms]
     pangu.rebalance: [none, none, {kind: threshold, threshold: 0.000005, interval: 1s, disks: {threshold: 0.000005, interval: 1s}}]
+    pangu.redundancy: [null, null, replicas-2, replicas-4, rs-2-2]
+    pangu.rebalance_defaults.bandwidth: [null, 100MB/s]
+    cluster.sharing.background: [1, 4]
+    cluster.network.stall_timeout: [1s, 500ms]

@@ -11,14 +11,15 @@ from functools import cache
 from math import fsum
 from typing import Any, NamedTuple
 
-from pydantic import BaseModel
+from pydantic import BaseModel, TypeAdapter
 
 from feitian_sim.kernel import SECOND, Distribution, ScenarioError, Stream
-from feitian_sim.kernel.knobs import GivingUp, Knob, OneOf, Scales
-from feitian_sim.runtime.lint import dotted
+from feitian_sim.kernel.knobs import GivingUp, IfDefault, Knob, OneOf, Scales
+from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario import Loaded, Scenario
 from feitian_sim.scenario.load import with_settings
+from feitian_sim.scenario.load_kinds import kind_of, load_kinds
 
 Setting = tuple[str, Any]
 
@@ -63,13 +64,17 @@ class Knobs:
         self._latest: tuple[Sequence[Setting], tuple[Setting, ...], Scenario] = ((), (), scenario)
 
     def draw(self, listed: Stream, declared: Stream | None) -> tuple[Setting, ...]:
-        """Draw a value of each key of ``check.knobs`` and, with the stream ``declared``, of some declared options."""
-        settings = [(key, listed.choice(values)) for key, values in self._listed.items()]
+        """Draw a value of each key of ``check.knobs`` and, with the stream ``declared``, of some declared options.
+
+        Each key has its own child stream, so adding or removing a key does not shift the draws of the others.
+        """
+        settings = [(key, listed.child(key).choice(values)) for key, values in self._listed.items()]
         if declared is not None:
             share, may_give_up = declared.choice(_SHARES), declared.uniform() < _MAY_GIVE_UP
             for option in self.options:
-                if declared.uniform() < (share if option.system in self._focus else share * _OTHERS):
-                    settings += self._drawn(option, declared, may_give_up=may_give_up and option.system in self._focus)
+                stream = declared.child(option.key)
+                if stream.uniform() < (share if option.system in self._focus else share * _OTHERS):
+                    settings += self._drawn(option, stream, may_give_up=may_give_up and option.system in self._focus)
         return self.applied(tuple(settings))[0]
 
     def applied(self, settings: tuple[Setting, ...]) -> tuple[tuple[Setting, ...], Scenario]:
@@ -100,17 +105,35 @@ class Knobs:
         return [(option.key, value)]
 
 
-def _options(scenario: Scenario) -> Iterator[Option]:
+def _list_parts(scenario: Scenario) -> Iterator[tuple[str, KeyPath, object]]:
+    """Yield the section of each system, and each load with the system that serves it: system, path and value."""
     for system in dict.fromkeys(("kuafu", *scenario.configured())):
-        for path, section in models_in(getattr(scenario, system), (system,)):
+        yield system, (system,), getattr(scenario, system)
+    kinds = load_kinds(scenario.subsystems)
+    for index, load in enumerate(scenario.load):
+        kind = kind_of(load, kinds)
+        if kind is not None and kind.needs:
+            yield kind.needs[0], ("load", index), load
+
+
+def _options(scenario: Scenario) -> Iterator[Option]:
+    for system, root, part in _list_parts(scenario):
+        for path, section in models_in(part, root):
             for name, knob in declared_knobs(type(section)).items():
                 if isinstance(knob, GivingUp) and not getattr(section, "is_checked_giving_up", False):
                     continue
                 value = getattr(section, name)
                 # A whole section that the scenario has changed is kept.
-                default = type(section).model_fields[name].get_default(call_default_factory=True)
-                if not isinstance(value, BaseModel) or value == default:
+                is_section = isinstance(value, BaseModel) and not isinstance(value, Distribution)
+                if not (is_section or isinstance(knob, IfDefault)) or value == _parse_default(type(section), name):
                     yield Option(dotted((*path, name)), system, section, name, knob)
+
+
+@cache
+def _parse_default(model: type[BaseModel], name: str) -> object:
+    field = model.model_fields[name]
+    default = field.get_default(call_default_factory=True)
+    return TypeAdapter(field.rebuild_annotation()).validate_python(default) if isinstance(default, str) else default
 
 
 @cache

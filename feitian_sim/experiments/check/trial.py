@@ -18,7 +18,7 @@ from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.experiments.check.aim import aim, focus
 from feitian_sim.experiments.check.census import census
-from feitian_sim.experiments.check.knobs import Knobs
+from feitian_sim.experiments.check.knobs import Knobs, Setting
 from feitian_sim.experiments.check.timeouts import fit_check
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
@@ -197,12 +197,13 @@ class TrialGenerator:
         traded = {"servers_down": self._down - lost_instead, "disks_lost": budget.disks_lost + lost_instead}
         return budget.model_copy(update=traded) if lost_instead else budget
 
-    def trial(self, seed: int, *, triggers: bool = True) -> Trial:
+    def trial(self, seed: int, *, triggers: bool = True, settings: tuple[Setting, ...] | None = None) -> Trial:
         """Generate the random faults and settings for this seed.
 
         A fault that would be invalid in a scenario file is dropped, such as a three-way partition of two servers or a
         disk fault on a machine without disks. This does not affect the other random choices. Without ``triggers``,
         no fault waits for a fact or a message, no seed has chains of faults, and nothing is run to draw the trial.
+        ``settings`` replace the drawn ones.
         """
 
         def stream(purpose: str) -> Stream:
@@ -236,26 +237,32 @@ class TrialGenerator:
         lost = budget.disks_lost if self.profile != "none" else 0
         if lost and self.targets.has_disks:
             faults += draw_losses(self.targets, stream("losses"), until_ns, lost)
+        if settings is None:
+            settings = self.knobs.draw(stream("knobs"), stream("declared knobs") if self.profile != "none" else None)
+        knobs, scenario = self.knobs.applied(settings)
+        # What may stay faulty depends on the drawn redundancy.
+        survives_a_zone = _survives_a_zone(scenario, self.check.budget)
         outside, core = draw_core(
-            self.targets,
+            replace(self.targets, racks_needed=_racks_needed(scenario), survives_a_zone=survives_a_zone),
             stream("core"),
             until_ns,
             budget.down_of,
             self._clients,
             self.check.converge,
-            _max_outside(self.loaded.scenario),
+            _max_outside(scenario),
         )
         if self.profile == "none":
             outside, core = [], (*self.targets.servers, *self._clients)
-        knobs = self.knobs.draw(stream("knobs"), stream("declared knobs") if self.profile != "none" else None)
-        scenario, loads = self.knobs.applied(knobs)[1], self.loads
+        loads = self.loads
+        if any(key.startswith("load[") for key, _ in knobs):
+            loads = tuple(map(_plain, settings_written(self.loaded, knobs)["load"]))
         where = find_fault_places(scenario)
         if self.check.load_probability:
             names = load_names(self.loaded.scenario.load)
             dice = {name: stream(f"load {name}") for name in self.check.load_probability}
             loads = tuple(
                 line
-                for name, line in zip(names, self.loads, strict=True)
+                for name, line in zip(names, loads, strict=True)
                 if name not in dice or dice[name].uniform() < self.check.load_probability[name]
             )
         elision, margin_ns = stream("elide").uniform(), round(_MARGIN * self.targets.timeout_ms) * 1_000_000

@@ -43,7 +43,7 @@ class ResourcesConfig(StrictModel):
         description="Cores of each machine that are kept for the system (count); default 0. Source: the 5,000 machines "
         "of VLDB 2014 sec. 5.2 offer all of their 24.",
     )
-    reserved_memory: Size = Field(
+    reserved_memory: Annotated[Size, Times(0)] = Field(
         default=written("7.6GB"),
         description="Memory of each machine that is kept for the system, in size units; default 7.6GB. Source: VLDB 2014 "
         "sec. 5.2, 442 TB in all of 5,000 machines with 96 GB.",
@@ -108,13 +108,13 @@ class ResourcesConfig(StrictModel):
 class MasterProcessConfig(StrictModel):
     """The resources, priority, restart limit and startup time of an application master process."""
 
-    cores: float = Field(
+    cores: Annotated[float, Times(0)] = Field(
         default=0.5,
         ge=0,
         description="Cores (count); default 0.5. Set this and memory to 0 for a scheduler without job masters, such as "
         "Kubernetes or Slurm. Source: as a worker of VLDB 2014.",
     )
-    memory: Size = Field(
+    memory: Annotated[Size, Times(0)] = Field(
         default=written("2GB"), ge=0, description="Memory, in size units; default 2GB. Source: as a worker of VLDB 2014."
     )
     priority: int = Field(
@@ -130,7 +130,7 @@ class MasterProcessConfig(StrictModel):
         "always restarted. Source: own assumption, above YARN's yarn.resourcemanager.am.max-attempts of 2, since "
         "machines here are made to fail.",
     )
-    start: Annotated[DurationDistribution, Acts.COST, Basis.FITTED, Recovery.WAITS] = Field(
+    start: Annotated[DurationDistribution, OneOf("0s"), Acts.COST, Basis.FITTED, Recovery.WAITS] = Field(
         default=written("1.2s"),
         description="From the start command until it runs, beside messages and decisions, in time units or a "
         "distribution; default 1.2s. Source: VLDB 2014 sec. 5.2, a job's master is there 1.91 s after its submission.",
@@ -140,7 +140,7 @@ class MasterProcessConfig(StrictModel):
 class TuboConfig(StrictModel):
     """Times and limits of a Tubo for starting, watching and ending processes."""
 
-    process_start: Annotated[DurationDistribution, Acts.COST, Recovery.WAITS] = Field(
+    process_start: Annotated[DurationDistribution, OneOf("0s"), Acts.COST, Recovery.WAITS] = Field(
         default=written("500ms"),
         description="From fork to a worker that is ready, once its package is on the machine, in time units or a "
         "distribution; default 500ms. Source: own assumption, the start of a process with some hundred MB of libraries.",
@@ -150,7 +150,7 @@ class TuboConfig(StrictModel):
         description="The same for a worker that is a thread of a process that runs already; default 1ms. Source: own "
         "assumption.",
     )
-    kill: Annotated[DurationDistribution, Acts.COST] = Field(
+    kill: Annotated[DurationDistribution, OneOf("0s"), Acts.COST] = Field(
         default=written("100ms"),
         description="From the command to end a process until it is gone with its memory, in time units or a "
         "distribution; default 100ms. Source: own assumption.",
@@ -223,7 +223,7 @@ class FuxiBeatConfig(StrictModel):
     every: Annotated[Duration, Times(0.5), Recovery.WAITS] = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: as Pangu's."
     )
-    timeout: Annotated[Duration, Acts.DELAY, Recovery.WAITS] = Field(
+    timeout: Annotated[Duration, Times(0.75), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("30s"),
         gt=0,
         description="Silence after which a machine is lost with all that ran there; default 30s. Source: VLDB 2014 "

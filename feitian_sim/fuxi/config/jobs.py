@@ -17,7 +17,7 @@ class BackupConfig(StrictModel):
     Source: requirement F9 in docs/explanation/systems/fuxi.md.
     """
 
-    enabled: bool = Field(
+    enabled: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
         description="Whether there are backup instances; default true. Source: requirement F9 in "
         "docs/explanation/systems/fuxi.md.",
@@ -63,7 +63,7 @@ class BlacklistConfig(StrictModel):
         description="Share of the machines that a job avoids at most; default 10%. Source: Fuxi, VLDB 2014, sec. 4.3.2, "
         "bounds the list.",
     )
-    enabled: bool = Field(
+    enabled: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
         description="Whether machines are avoided at all; default true. Source: requirement F9 in "
         "docs/explanation/systems/fuxi.md.",

@@ -27,6 +27,7 @@ from feitian_sim.kernel import (
     StrictModel,
     written,
 )
+from feitian_sim.kernel.knobs import IfDefault
 from feitian_sim.kernel.setting_marks import Acts
 
 #: Maximum instances of a task: with one more, the job's snapshot would not fit into a Nuwa file.
@@ -272,19 +273,19 @@ class TaskConfig(StrictModel):
         description="The user's estimate of a gang's run time, by which it is backfilled, in time units; a gang that "
         "runs longer is not stopped; default: unknown. Source: field 9 of the Standard Workload Format.",
     )
-    checkpoint_every: Duration | None = Field(
+    checkpoint_every: Annotated[Duration | None, IfDefault("30ms", "100ms")] = Field(
         default=None,
         gt=0,
         description="Computing time between two checkpoints of an instance, in time units. After a failure or a "
         "preemption it resumes from its last one, and a gang from the last one of all its instances; default: none, it "
         "starts from the beginning. Source: Young, CACM 1974.",
     )
-    checkpoint_cost: Annotated[Duration, Acts.COST] = Field(
+    checkpoint_cost: Annotated[Duration, IfDefault("1ms", "3ms"), Acts.COST] = Field(
         default=written("0s"),
         description="How long an instance pauses to write a checkpoint, in time units; default 0s. Source: to be "
         "measured of the job.",
     )
-    restore_cost: Annotated[Duration, Acts.COST] = Field(
+    restore_cost: Annotated[Duration, IfDefault("1ms", "20ms"), Acts.COST] = Field(
         default=written("0s"),
         description="How long an instance takes to load a checkpoint once its worker has started, in time units; default "
         "0s. Source: to be measured of the job.",

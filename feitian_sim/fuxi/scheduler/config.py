@@ -12,7 +12,7 @@ from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineCh
 from feitian_sim.fuxi.scheduler.quota import QuotaGroupConfig
 from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
 from feitian_sim.kernel import Duration, Ratio, StrictModel, policy_from, written
-from feitian_sim.kernel.knobs import Interval, OneOf
+from feitian_sim.kernel.knobs import IfDefault, Interval, OneOf
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.setting_marks import Acts, Recovery
 
@@ -54,7 +54,7 @@ class ScheduleConfig(StrictModel):
         description="Share of each resource that the masters of jobs may take; further jobs wait without a master; "
         "default 10%. Source: YARN, yarn.scheduler.capacity.maximum-am-resource-percent.",
     )
-    machine_choice: str | dict[str, Any] = Field(
+    machine_choice: Annotated[str | dict[str, Any], IfDefault("pack")] = Field(
         default="spread",
         description="Which of the machines with room gets a unit: an id, {kind: id, ...options}, or file.py:Class; "
         "default spread. Source: the paper leaves it open; Fuxi's aim of balanced load, sec. 3.1.",
@@ -75,7 +75,7 @@ class ScheduleConfig(StrictModel):
         description="Order in which units of equal priority are preempted: an id, {kind: id, ...options}, or "
         "file.py:Class; default latest. Source: the paper leaves it open; the newest loses the least work.",
     )
-    preempts: bool = Field(
+    preempts: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
         description="Whether units are taken back for those of higher priority or for a group's minimum; default "
         "true. Source: Fuxi, VLDB 2014, sec. 3.4.",

@@ -89,7 +89,7 @@ class TransactionConfig(StrictModel):
 class ReplicationConfig(StrictModel):
     """Standby and read replicas: replication from the primary, and failover."""
 
-    acknowledge: Literal["flushed", "received"] = Field(
+    acknowledge: Annotated[Literal["flushed", "received"], OneOf("flushed", "received")] = Field(
         default="flushed",
         description="When the standby acknowledges redo records: flushed to its disk, or received in its memory; "
         "default flushed. Source: MySQL's relay log with sync_relay_log=1; received is what semi-synchronous "
@@ -214,7 +214,7 @@ class DatabaseConfig(StrictModel):
         description="Data disk of each member, in size units; default: 20GiB, or what the dataset and the redo log need "
         "if that is more. Source: the minimum of the real service.",
     )
-    local_disk: bool = Field(
+    local_disk: Annotated[bool, OneOf(True)] = Field(
         default=False,
         description="Whether each member keeps its pages and log on a disk of its host, and so stays on that host; "
         "default false: they are in Pangu, behind the network. Source: the cloud and local disks of the real service.",
@@ -231,7 +231,7 @@ class DatabaseConfig(StrictModel):
     )
     standby: bool = Field(default=True, description="Whether there is a standby, in another zone and rack; default true.")
     replicas: int = Field(default=0, ge=0, le=32, description="Read replicas (count); default 0.")
-    on_standby_timeout: Literal["wait", "async"] = Field(
+    on_standby_timeout: Annotated[Literal["wait", "async"], OneOf("wait")] = Field(
         default="async",
         description="What the primary does when the standby does not answer: wait, or commit unreplicated and report "
         "it; default async. Source: semi-synchronous replication of MySQL, which the real service uses.",

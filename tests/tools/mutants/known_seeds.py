@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import json
+from collections.abc import Collection
+from pathlib import Path
+
 from tests.tools.mutants.mutant import Hunted, Mutant, hunted
 
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
@@ -23,12 +27,21 @@ KNOWN_SEEDS = {
     "OWN-347": 1, "OWN-349": 1, "OWN-350": 1, "OWN-352": 1, "OWN-17": 1, "OWN-930": 25, "OWN-450": 1, "OWN-451": 1,
     "OWN-452": 1, "OWN-573": 1, "OWN-539": 5, "RT-01": 7, "FX-60": 2, "OD-07": 1, "OD-01": 10,
 }  # fmt: skip
+#: By check, profile and seed: the settings with which that seed found its bugs. They keep a known trial the same when
+#: the checks draw further options. A seed without an entry has the settings that it draws.
+_KNOWN_SETTINGS = json.loads(Path(__file__).with_name("known_settings.json").read_text(encoding="utf-8"))
+
+
+def run_known_trial(mutant: Mutant, without: Collection[str] = ()) -> Hunted:
+    """Run the trial that has found the bug before; ``without``: invariants that are switched off."""
+    seed = KNOWN_SEEDS.get(mutant.id, 0)
+    known = _KNOWN_SETTINGS.get(f"{mutant.scenario} {mutant.profile} {seed}")
+    return hunted(mutant, seed, 1, without, settings=None if known is None else tuple(known.items()))
 
 
 def hunt_from_known_seed(mutant: Mutant, max_seeds: int) -> Hunted:
-    """Try the bug's known seed, and the first ``max_seeds`` if no expected invariant finds it there."""
-    if mutant.id in KNOWN_SEEDS:
-        hunt = hunted(mutant, KNOWN_SEEDS[mutant.id], 1)
-        if hunt.caught and hunt.finding.invariant in mutant.expected:
-            return hunt
+    """Try the bug's known trial, and the first ``max_seeds`` if no expected invariant finds it there."""
+    hunt = run_known_trial(mutant)
+    if hunt.caught and hunt.finding.invariant in mutant.expected:
+        return hunt
     return hunted(mutant, 0, max_seeds)

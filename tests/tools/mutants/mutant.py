@@ -11,6 +11,7 @@ from typing import Literal, NamedTuple
 import pytest
 
 from feitian_sim.experiments.check.cost_limits import scenario_limits
+from feitian_sim.experiments.check.knobs import Setting
 from feitian_sim.experiments.check.run_trial import Finding, evaluate_trial
 from feitian_sim.experiments.check.shrink import Shrinker, Shrunk
 from feitian_sim.experiments.check.trial import TrialGenerator
@@ -72,6 +73,8 @@ class Hunted:
     hits: int
     cpu_s: float
     innocent: int = 0
+    #: The settings in place of the drawn ones, if any.
+    settings: tuple[Setting, ...] | None = None
 
 
 class Counter:
@@ -96,8 +99,8 @@ def planted(mutant: Mutant) -> Iterator[Counter]:
 
 
 _generators: dict[tuple[str, str, bool], TrialGenerator] = {}
-#: Whether a trial fails without any bug, by scenario, profile, seed and invariants: many bugs are found by the same one.
-_fails_anyway: dict[tuple[str, str, int, tuple[str, ...] | None], bool] = {}
+#: Whether a trial fails without any bug, by scenario, profile, seed, invariants and settings: many bugs share one.
+_fails_anyway: dict[tuple[str, str, int, tuple[str, ...] | None, str], bool] = {}
 
 
 def generator_of(mutant: Mutant) -> TrialGenerator:
@@ -115,17 +118,19 @@ def generator_of(mutant: Mutant) -> TrialGenerator:
     return _generators[key]
 
 
-def hunted(mutant: Mutant, first: int, maximum: int, without: Collection[str] = ()) -> Hunted:
+def hunted(
+    mutant: Mutant, first: int, maximum: int, without: Collection[str] = (), settings: tuple[Setting, ...] | None = None
+) -> Hunted:
     """Look at seeds from ``first`` on, ``maximum`` of them, until one fails; ``without``: invariants that are switched off.
 
-    A seed that fails without the bug as well counts for nothing.
+    A seed that fails without the bug as well counts for nothing. ``settings`` replace those that the seeds draw.
     """
     generator, started_s = generator_of(mutant), time.process_time()
     watched = generator.check.invariants or known_ids()
     evaluating = tuple(invariant for invariant in watched if invariant not in without) if without else None
     hits, innocent = 0, 0
     for seed in range(first, first + maximum):
-        trial = generator.trial(seed)
+        trial = generator.trial(seed, settings=settings)
         if evaluating is not None:
             trial = replace(trial, invariants=evaluating)
         with planted(mutant) as counter:
@@ -134,18 +139,18 @@ def hunted(mutant: Mutant, first: int, maximum: int, without: Collection[str] = 
         # An error of the platform's own code cannot be switched off, but passed over.
         caught = finding.failed and finding.invariant not in without
         if caught:
-            key = (mutant.scenario, mutant.profile, seed, evaluating)
+            key = (mutant.scenario, mutant.profile, seed, evaluating, repr(trial.knobs))
             if key not in _fails_anyway:
                 _fails_anyway[key] = evaluate_trial(generator, trial).failed
             if _fails_anyway[key]:
                 caught, innocent = False, innocent + 1
         if caught:
             break
-    return Hunted(caught, seed - first + 1, finding, hits, time.process_time() - started_s, innocent)
+    return Hunted(caught, seed - first + 1, finding, hits, time.process_time() - started_s, innocent, settings)
 
 
 def shrunk(mutant: Mutant, hunt: Hunted, budget: int = 400) -> Shrunk:
     """The smallest scenario in which the bug still shows."""
     generator = generator_of(mutant)
     with planted(mutant):
-        return Shrinker(generator, generator.trial(hunt.finding.seed), hunt.finding, budget).run()
+        return Shrinker(generator, generator.trial(hunt.finding.seed, settings=hunt.settings), hunt.finding, budget).run()

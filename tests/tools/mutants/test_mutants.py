@@ -6,8 +6,8 @@ import pytest
 
 from feitian_sim.scenario.invariants import known_ids
 from tests.tools.mutants.first_try import format_first_try
-from tests.tools.mutants.known_seeds import KNOWN_SEEDS, hunt_from_known_seed
-from tests.tools.mutants.mutant import Mutant, hunted, planted, shrunk
+from tests.tools.mutants.known_seeds import KNOWN_SEEDS, hunt_from_known_seed, run_known_trial
+from tests.tools.mutants.mutant import Mutant, planted, shrunk
 from tests.tools.mutants.oracles import format_finder, idle, unjustified
 from tests.tools.mutants.replay import Replays, replays
 from tests.tools.mutants.row import Alone, Row
@@ -77,9 +77,8 @@ def test_what_is_shrunk_fails_again_and_again_by_the_command_and_not_without_the
 @pytest.mark.slow
 def test_a_finder_is_switched_off():
     mutant = next(mutant for mutant in MUTANTS if mutant.id == "OWN-16")
-    seed = KNOWN_SEEDS.get(mutant.id, 0)
-    assert hunted(mutant, seed, 1).finding.invariant == "NW9L"
-    assert not hunted(mutant, seed, 1, without=("NW9L",)).caught
+    assert run_known_trial(mutant).finding.invariant == "NW9L"
+    assert not run_known_trial(mutant, without=("NW9L",)).caught
 
 
 def _row(name: str, by: dict[str, int], alone: dict[str, Alone] | None = None) -> Row:
