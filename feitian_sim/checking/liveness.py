@@ -140,12 +140,16 @@ class AnsweredAgain(BoundedLiveness):
         if started_ns < self._from_ns:
             return
         self.evaluated += 1
-        if not self._recoverable.rejection_reason():
+        if not self._is_excused(requested):
             text = f"{requested.op} {requested.key} of {fact.client}, started in a healthy core, ended as {fact.outcome}"
             self._failure = f"{text}: {fact.result}"
             # Run-wide by design: a circuit breaker or retry budget fails operations on any object.
             if not self.excuse("client-gave-up", self.clients_give_up):
                 self.violate(now_ns, self._failure)
+
+    def _is_excused(self, requested: protocols.Invoked) -> bool:
+        """Return whether no protocol could serve this operation."""
+        return bool(self._recoverable.rejection_reason())
 
     def settled(self, now_ns: int) -> bool:
         """Whether an operation started after the faults were healed has succeeded, and none is still pending."""
@@ -160,7 +164,7 @@ class AnsweredAgain(BoundedLiveness):
             if now_ns - since_ns < self._bound_ns:
                 continue
             self.evaluated += 1
-            if not self._recoverable.rejection_reason():
+            if not self._is_excused(requested):
                 waited_s = (now_ns - since_ns) / 1e9
                 self.violate(
                     now_ns, f"{requested.op} {requested.key} of {client} has waited {waited_s:.1f} s in a healthy core"

@@ -4,7 +4,7 @@ For example: ``window: Annotated[int, OneOf(1, 2, 16)] = Field(default=4, ...)``
 randomised knobs (Zhou et al., SIGMOD 2021, sec. 4). A subclass that overrides the field keeps the marker.
 
 Every value of a range must let the system recover in about the time that it needs with the scenario's own value, so no
-range makes a failure detector slower. If a value weakens a guarantee, the invariant or the fault budget must allow for it.
+range makes a failure detector slower. If a value weakens a guarantee, an invariant or the fault budget allows for it.
 """
 
 from __future__ import annotations

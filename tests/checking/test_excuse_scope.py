@@ -235,6 +235,13 @@ SCOPED: list[tuple[str, Callable[[Pick], list[Any]]]] = [
     ("RD3/data-loss-allowed", lambda hit: [
         _fact("rds.commit_answered", database="db", member="a", lsn=5), rds.DataLossAllowed(hit("db", "other")),
         rds.PrimaryReady("db", "b", 2, 4, True)]),
+    ("RD3/data-loss-allowed", lambda hit: [
+        _fact("rds.commit_answered", database="db", member="a", lsn=5), rds.UnflushedAcknowledged("db", hit("b", "c"), 5),
+        rds.MemberRecovered("db", "b", 4, 0, 0), rds.PrimaryReady("db", "b", 2, 4, False)]),
+    ("RD5/local-disk-lost", lambda hit: [
+        rds.MemberPinned("db", "a", hit(OUT, A), False, False), rds.MemberPinned("db", "b", B, False, False),
+        rds.TakeoverRejected("db", "b"),
+        Invoked(load="l", client="c", number=0, service="rds", key="db", op="read", argument=""), 20, END]),
     ("RD7/data-loss-allowed", lambda hit: [
         *_transactions("rds-append", ("t", '[[1, "x"]]', '[[1, "x"]]'), ("t", "[[1, []]]", "[[1, []]]")),
         *_promoted(hit("db", "other")), END]),

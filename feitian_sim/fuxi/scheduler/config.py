@@ -54,7 +54,7 @@ class ScheduleConfig(StrictModel):
         description="Share of each resource that the masters of jobs may take; further jobs wait without a master; "
         "default 10%. Source: YARN, yarn.scheduler.capacity.maximum-am-resource-percent.",
     )
-    machine_choice: Annotated[str | dict[str, Any], IfDefault("pack")] = Field(
+    machine_choice: Annotated[str | dict[str, Any], IfDefault("pack", "round-robin", "random", "two-choices")] = Field(
         default="spread",
         description="Which of the machines with room gets a unit: an id, {kind: id, ...options}, or file.py:Class; "
         "default spread. Source: the paper leaves it open; Fuxi's aim of balanced load, sec. 3.1.",

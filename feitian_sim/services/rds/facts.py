@@ -92,6 +92,26 @@ class PrimaryReady(Fact):
     is_lossy: bool
 
 
+@fact("rds.unflushed_acknowledged", canonical=False, detail=True)
+class UnflushedAcknowledged(Fact):
+    """A follower with ``acknowledge: received`` has acknowledged the records up to ``lsn`` from its memory."""
+
+    database: str
+    member: str
+    lsn: int
+
+
+@fact("rds.member_pinned", canonical=False, detail=True)
+class MemberPinned(Fact):
+    """A member has a local disk on ``machine``. ``is_required``: whether no commit succeeds without this member."""
+
+    database: str
+    member: str
+    machine: str
+    is_replica: bool
+    is_required: bool
+
+
 @fact("rds.data_loss_allowed", canonical=False, detail=True)
 class DataLossAllowed(Fact):
     """The configuration of a database whose member was elected primary has ``allow_data_loss``."""

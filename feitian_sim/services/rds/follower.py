@@ -23,7 +23,7 @@ from feitian_sim.services.rds.applier import Applier
 from feitian_sim.services.rds.catch_up import CatchUpMeter
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.errors import READ_ONLY
-from feitian_sim.services.rds.facts import Copied, Following, ReplicaApplied, Rewound
+from feitian_sim.services.rds.facts import Copied, Following, ReplicaApplied, Rewound, UnflushedAcknowledged
 
 if TYPE_CHECKING:
     from feitian_sim.services.rds.member import Member
@@ -169,7 +169,10 @@ class Follower:
                 return
             log.append(record)
         self._marks.append((message.last_lsn, message.sent_ns))
-        if self._config.acknowledge == "received" or log.last_lsn <= log.durable_lsn:
+        if log.last_lsn <= log.durable_lsn:
+            call.reply(m.RedoTaken(log.last_lsn))
+        elif self._config.acknowledge == "received":
+            self._sim.trace(UnflushedAcknowledged, self._member.database.name, self._member.name, log.last_lsn)
             call.reply(m.RedoTaken(log.last_lsn))
         else:
             self._unanswered.append((log.last_lsn, call))

@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, cast
 
+from feitian_sim.checking import protocols
+from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.history import UNKNOWN, History, Outcome
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.isolation import Step, Transaction, find_anomaly
 from feitian_sim.checking.linearizability import check_all
-from feitian_sim.checking.liveness import AnsweredAgain
+from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
 from feitian_sim.checking.models import Deterministic
 
 if TYPE_CHECKING:
@@ -98,7 +100,11 @@ class _Seen(NamedTuple):
 
 
 class _AllowsDataLoss(Invariant):
-    """Base of the invariants that do not hold once ``allow_data_loss`` has promoted a member that was not in sync."""
+    """Base of the invariants that do not hold after a promotion that the configuration allows to lose commits.
+
+    ``allow_data_loss`` promotes a member that was not in sync. With ``acknowledge: received``, a standby that restarts
+    loses the records that it had acknowledged from memory.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -107,6 +113,18 @@ class _AllowsDataLoss(Invariant):
         self._elected: dict[str, list[str]] = {}
         #: The databases that have had such a promotion.
         self._lossy: dict[str, None] = {}
+        # By member: the last record that it has acknowledged from memory, and the last such record that a restart lost.
+        self._unflushed: dict[str, int] = {}
+        self._forgotten: dict[str, int] = {}
+
+    @on("rds.unflushed_acknowledged")
+    def _acknowledged(self, now_ns: int, fact: facts.UnflushedAcknowledged) -> None:
+        self._unflushed[fact.member] = fact.lsn
+
+    @on("rds.member_recovered")
+    def _recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
+        if (lsn := self._unflushed.pop(fact.member, 0)) > fact.lsn:
+            self._forgotten[fact.member] = max(lsn, self._forgotten.get(fact.member, 0))
 
     @on("rds.data_loss_allowed")
     def _allowed(self, now_ns: int, fact: facts.DataLossAllowed) -> None:
@@ -125,7 +143,8 @@ class _AllowsDataLoss(Invariant):
         """Return whether this promotion was allowed to lose commits. Call it once for each promotion."""
         # An interrupted promotion may have put the member on the in-sync list, so that the next does not report the loss.
         is_repeated = self._elected.pop(fact.database, []).count(fact.member) > 1
-        return fact.database in self._may_lose and (fact.is_lossy or is_repeated)
+        has_forgotten = self._forgotten.pop(fact.member, 0) > fact.lsn
+        return has_forgotten or (fact.database in self._may_lose and (fact.is_lossy or is_repeated))
 
 
 class SerializableBank(_AllowsDataLoss):
@@ -414,13 +433,56 @@ class LogsMatch(Invariant):
 
 
 class DatabasesAreServedAgain(AnsweredAgain):
-    """RD5: while the checked machines are healthy, every transaction ends with a known outcome (cf. NW15)."""
+    """RD5: while the checked machines are healthy, every transaction ends with a known outcome (cf. NW15).
+
+    A member with a local disk cannot move. An operation that needs one whose host stays faulty or has lost its disk is
+    excused.
+    """
 
     id = "RD5"
     name = "rds.available"
     needs = ("rds-bank",)
     claim = "with a healthy core, each transaction of a database ends, and its effect is known"
     service = "rds"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__(config, recoverable)
+        self._pinned: dict[str, facts.MemberPinned] = {}
+        self._lost_disks: set[str] = set()
+        # By database: the members that were found not to be in sync since it last got a primary.
+        self._not_in_sync: dict[str, set[str]] = {}
+
+    @on("rds.member_pinned")
+    def _was_pinned(self, now_ns: int, fact: facts.MemberPinned) -> None:
+        self._pinned[fact.member] = fact
+
+    @on("hardware.disk_failed")
+    def _disk_failed(self, now_ns: int, fact: protocols.DiskFailed | protocols.DiskDamaged) -> None:
+        self._lost_disks.add(fact.disk.rpartition("/")[0])
+
+    @on("hardware.disk_damaged")
+    def _disk_damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
+        if fact.damage == "wiped":
+            self._disk_failed(now_ns, fact)
+
+    @on("rds.primary_ready")
+    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
+        self._not_in_sync.pop(fact.database, None)
+
+    @on("rds.takeover_rejected")
+    def _rejected(self, now_ns: int, fact: facts.TakeoverRejected) -> None:
+        self._not_in_sync.setdefault(fact.database, set()).add(fact.member)
+
+    def _is_excused(self, requested: protocols.Invoked) -> bool:
+        members = [member for member in self._pinned.values() if member.database == requested.key]
+        lost = [member for member in members if member.machine not in self._core or member.machine in self._lost_disks]
+        candidates = {member.member for member in members if not member.is_replica and member not in lost}
+        has_candidate = bool(candidates - self._not_in_sync.get(requested.key, set()))
+        is_needed = any(
+            requested.op == "read-replica" if member.is_replica else member.is_required or not has_candidate
+            for member in lost
+        )
+        return super()._is_excused(requested) or self.excuse("local-disk-lost", is_needed)
 
 
 def invariants(context: InvariantContext) -> list[Invariant]:

@@ -17,7 +17,7 @@ from feitian_sim.services.ecs.program import BlockDevice, RunningInstance
 from feitian_sim.services.rds.config import DatabaseConfig
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.engine.tables import Layout
-from feitian_sim.services.rds.facts import InstanceRejected
+from feitian_sim.services.rds.facts import InstanceRejected, MemberPinned
 from feitian_sim.services.rds.local_disk import LocalDisks
 from feitian_sim.services.rds.member import Backups, Member, MemberSettings
 from feitian_sim.services.rds.ports import name_process
@@ -62,7 +62,11 @@ class DatabaseProgram:
         vm = incarnation.vm
         devices: Mapping[str, BlockDevice]
         has_lost_data = False
-        if settings.database.local_disk:
+        database = settings.database
+        if database.local_disk:
+            is_replica = dict(database.members)[settings.name] == "replica"
+            is_required = not is_replica and (not database.standby or database.on_standby_timeout == "wait")
+            vm.sim.trace(MemberPinned, database.name, settings.name, vm.machine.name, is_replica, is_required)
             local_disks = self._local_disks.setdefault(settings.name, LocalDisks(settings.disks))
             try:
                 devices = local_disks.open(incarnation)
