@@ -19,6 +19,7 @@ from feitian_sim.fuxi.service.failures import Failures
 from feitian_sim.fuxi.service.hotspot import HotspotPolicy, Merge, Move, PartitionView, Split, WorkerView
 from feitian_sim.fuxi.service.messages import Holds, Renew, Renewed
 from feitian_sim.fuxi.service.partition_assignment import PartitionAssignment
+from feitian_sim.fuxi.service.pins import Pins
 from feitian_sim.fuxi.service.table import NO_WORKER, Partition, Table
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldCommand, Moved, WasMerged, WasSplit, Worker, WorkerPool
 from feitian_sim.fuxi.worker_messages import WorkerState
@@ -121,6 +122,11 @@ class ServiceMaster:
             self.pool.start(role, machine, max(0, count - len(self.pool.on(machine, role))))
         self._holdings.clear()
         self._gathered = True
+        self._settle(now_ns)
+
+    def pin(self, role: int, pins: Pins, now_ns: int) -> None:
+        """Replace the pins of a role; see :mod:`.pins`."""
+        self.pool.pins[role] = pins
         self._settle(now_ns)
 
     # From the FuxiMaster

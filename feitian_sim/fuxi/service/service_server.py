@@ -19,6 +19,7 @@ from feitian_sim.fuxi.service.facts import PartitionMoved, PartitionsMerged, Par
 from feitian_sim.fuxi.service.messages import Holds, Middle, Renew
 from feitian_sim.fuxi.service.partition_folders import PartitionFolders
 from feitian_sim.fuxi.service.partition_server import ServePlan, ServeWork
+from feitian_sim.fuxi.service.pins import Pins, PinsWorkers, watch_pins
 from feitian_sim.fuxi.service.plain_program import PlainProgram
 from feitian_sim.fuxi.service.program import WorkerProgram
 from feitian_sim.fuxi.service.service_calls import ServiceCalls
@@ -51,8 +52,12 @@ class ServiceServer(AppMasterServer):
         self._has_table = False
         self._is_saving = False
         self._plans = [self._plan(role) for role in range(len(self._roles))]
-        client = host.nuwa(f"fuxi.service.{self._app}.{self._attempt}", timeout_ns=cell.config.session)
-        self._file = TableFile(self._sim, self._owner, self._app, client, self.kill, host.config.retry)
+        self._pins_paths = {
+            role: plan.pins_path for role, plan in enumerate(self._plans) if isinstance(plan, PinsWorkers)
+        }
+        self._pins: dict[int, Pins] = {}
+        self._nuwa = host.nuwa(f"fuxi.service.{self._app}.{self._attempt}", timeout_ns=cell.config.session)
+        self._file = TableFile(self._sim, self._owner, self._app, self._nuwa, self.kill, host.config.retry)
         host.endpoint.serve(Renew, self._renew, NOTIFY_APPLICATION)
         self._clock.on_change(self._owner, self._clock_changed)
         self._folders = PartitionFolders(self._sim, self._owner, self._pangu, self._app, host.config.retry)
@@ -77,11 +82,18 @@ class ServiceServer(AppMasterServer):
         self._file.acquire(self._locked)
 
     def _locked(self) -> None:
+        for role, path in self._pins_paths.items():
+            watch_pins(self._nuwa, path, partial(self._on_pins, role))
         if self._service.partitions is None:
             self._has_table = True
             self._advance()
         else:
             self._file.read(self._found)
+
+    def _on_pins(self, role: int, pins: Pins) -> None:
+        self._pins[role] = pins
+        self.update_core("pin", role, pins)
+        self._advance()
 
     def _found(self, table: Table | None) -> None:
         of = self._service.partitions
@@ -102,12 +114,13 @@ class ServiceServer(AppMasterServer):
         self._advance()
 
     def _advance(self) -> None:
-        if self.core is not None or self._held is None or not self._has_table:
+        if self.core is not None or self._held is None or not self._has_table or len(self._pins) < len(self._pins_paths):
             return
         of = self._service.partitions
         policy = self._cell.policy(of.hot.kind if of is not None else "leave-alone")
         now_ns = self._clock.monotonic_ns
         core = self.core = ServiceMaster(self._service, self._table, self._attempt, self._cell.config, policy, now_ns)
+        core.pool.pins.update(self._pins)
         if self._attempt == 1 and not self._held:
             core.start(now_ns)
             self._emit_started()
@@ -191,7 +204,10 @@ class ServiceServer(AppMasterServer):
         for role, delta in effects.wants:
             wanted = self._roles[role]
             racks = self._emptiest_racks(role, delta) if wanted.spread else ()
-            self.link.want(role + 1, delta, vector=self._vectors[role], priority=wanted.priority, preferences=racks)
+            avoid = self._list_avoided(core.pool.accepted[role]) if role in self._pins else None
+            self.link.want(
+                role + 1, delta, vector=self._vectors[role], priority=wanted.priority, preferences=racks, avoid=avoid
+            )
         self._serve_partitions(effects)
         for moved in effects.moved:
             row = (moved.partition, moved.source, moved.worker, moved.machine, moved.token, moved.reason)
@@ -204,6 +220,11 @@ class ServiceServer(AppMasterServer):
         self._folders.delete(effects.unneeded)
         self._save(core)
         self._wake_at(core.next_check_ns())
+
+    def _list_avoided(self, accepted: tuple[str, ...]) -> tuple[str, ...]:
+        """Return all machines but the ``accepted`` ones; none if that is empty."""
+        machines = self._host.datacenter.machines if accepted else ()
+        return tuple(machine.name for machine in machines if machine.name not in accepted)
 
     def _emptiest_racks(self, role: int, count: int) -> list[Preference]:
         """Return rack preferences for ``count`` new workers that spread a role over the zones, then the racks."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from feitian_sim.fuxi.appmaster.effects import WorkerEffects
 from feitian_sim.fuxi.service.messages import Holds, Row
+from feitian_sim.fuxi.service.pins import Pins
 from feitian_sim.fuxi.service.table import Partition
 
 #: Workers of one attempt of a ServiceMaster have numbers in a range of this size.
@@ -107,6 +108,9 @@ class WorkerPool:
         self._first = self._last
         self._requested = [0] * len(self._instances)
         self.workers: dict[int, Worker] = {}
+        #: By role: its pinned workers, and the only machines that its request accepts; empty for any.
+        self.pins: dict[int, Pins] = {}
+        self.accepted: list[tuple[str, ...]] = [()] * len(self._instances)
         # By machine and role: the workers that the Tubo has killed for revocations that have not arrived here yet.
         self._enforced: Counter[tuple[str, int]] = Counter()
         self.effects = Effects()
@@ -140,6 +144,23 @@ class WorkerPool:
         """Return the number of workers of a role, excluding draining workers."""
         return sum(worker.role == role and not worker.draining for worker in self.workers.values())
 
+    def _count_vacancies(self, role: int) -> Counter[str]:
+        """Return the number of pinned workers of a role that are missing on each machine."""
+        return +Counter(
+            {machine: count - len(self.on(machine, role)) for machine, count in self.pins.get(role, {}).items()}
+        )
+
+    def _list_unpinned(self, role: int) -> list[Worker]:
+        """Return the staying workers of a role that no pin needs, in the order of their numbers."""
+        pins = Counter(self.pins.get(role, {}))
+        unpinned = []
+        for _, worker in sorted(self.workers.items()):
+            if worker.role == role and not worker.draining:
+                pins[worker.machine] -= 1
+                if pins[worker.machine] < 0:
+                    unpinned.append(worker)
+        return unpinned
+
     def start(self, role: int, machine: str, count: int) -> None:
         """Start ``count`` new workers."""
         for _ in range(count):
@@ -153,7 +174,9 @@ class WorkerPool:
             # Those kills concern earlier grants.
             del self._enforced[machine, role]
         self._requested[role] = max(0, self._requested[role] - count)
-        used = min(count, max(0, self._instances[role] - self.staying(role)))
+        vacancies = self._count_vacancies(role)
+        anywhere = max(0, self._instances[role] - self.staying(role) - vacancies.total())
+        used = min(count, vacancies[machine] + anywhere)
         self.start(role, machine, used)
         if count > used:
             self.effects.unused[machine, role] = self.effects.unused.get((machine, role), 0) + count - used
@@ -187,14 +210,14 @@ class WorkerPool:
             surplus = self.staying(role) - instances
             if surplus > 0:
                 # Workers of an earlier attempt that were found late stay; those with the highest numbers end.
-                staying = [
-                    pool_worker
-                    for pool_worker in self.workers.values()
-                    if pool_worker.role == role and not pool_worker.draining
-                ]
-                for worker in sorted(staying, key=lambda candidate: -candidate.number)[:surplus]:
+                for worker in reversed(self._list_unpinned(role)[-surplus:]):
                     worker.draining = True
-            delta = max(0, instances - self.staying(role)) - self._requested[role]
-            if delta:
+            # A role has one request. It accepts any machine until only pinned workers are missing.
+            vacancies = self._count_vacancies(role)
+            anywhere = max(0, instances - self.staying(role) - vacancies.total())
+            accepted = () if anywhere else tuple(vacancies)
+            delta = (anywhere or vacancies.total()) - self._requested[role]
+            if delta or accepted != self.accepted[role]:
+                self.accepted[role] = accepted
                 self._requested[role] += delta
                 self.effects.wants.append((role, delta))

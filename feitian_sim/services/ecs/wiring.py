@@ -9,6 +9,7 @@ from typing import Any
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.messages import Submitted
 from feitian_sim.fuxi.service.description import ServiceDescription
+from feitian_sim.fuxi.service.pins import encode_pins
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.fuxi.worker.work import WorkContext
 from feitian_sim.hardware import Machine
@@ -28,6 +29,7 @@ from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.history_program import HistoryProgram
 from feitian_sim.services.ecs.host.guest import GuestNetwork
 from feitian_sim.services.ecs.host.server import EcsHost, HostContext
+from feitian_sim.services.ecs.master.host_pins import PINS_PATH
 from feitian_sim.services.ecs.master.server import ELECTION, SERVICE, EcsMaster, MasterContext
 from feitian_sim.services.ecs.messages import VacateHost
 from feitian_sim.services.ecs.observer import ActiveMaster, HostObserver
@@ -47,6 +49,9 @@ _GATHER_NS = 20 * SECOND
 class EcsCell:
     """The ECS deployment in one cluster: its masters, hosts and guest programs."""
 
+    #: See :class:`~feitian_sim.fuxi.service.pins.PinsWorkers`.
+    pins_path = PINS_PATH
+
     def __init__(self, context: CellContext, config: EcsConfig) -> None:
         self._context = context
         self.config = config
@@ -61,6 +66,7 @@ class EcsCell:
         }
         datacenter = context.datacenter
         self._election = context.election(SERVICE, ELECTION, config.session)
+        nuwa.make(PINS_PATH, encode_pins({}))
         self._clients = 0
         network = GuestNetwork(context.kuafu, context.identities, nuwa)
         master_parts = MasterContext(
@@ -70,6 +76,7 @@ class EcsCell:
             config=config,
             policy=context.policy("ecs.placement", lambda: policy_from(config.placement)),
             machines={machine.name: machine for machine in datacenter.machines},
+            host_resources=self._resources.amounts(),
             programs=self,
             disk_zones=tuple(self._pangu.homes),
             pangu=lambda process, name: self._pangu.client_of(process.owner, process.machine, name),

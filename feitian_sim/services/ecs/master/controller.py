@@ -73,6 +73,8 @@ class Controller:
         self.disks = log.all(Disk)
         #: Called with the disks of an instance that are gone with it.
         self.on_removed: Callable[[tuple[Disk, ...]], object] = lambda _: None
+        #: Called at the start, and when a pinned instance was created or deleted.
+        self.on_pins_change: Callable[[], object] = lambda: None
         self._is_over = False
         self._check: Timer | None = None
         #: Instances whose latest boot has started to serve.
@@ -97,6 +99,7 @@ class Controller:
                 self.registry.restore(instance, instance.host)
             elif instance.goal == "running":
                 self._pending[instance.id] = "host-lost"
+        self.on_pins_change()
         self._process.owner.on_resume(self.registry.discount_pause)
         self.check()
 
@@ -230,6 +233,8 @@ class Controller:
             instance, host=host, boot=1, zone=self.registry.disk_zone(host), pinned_to=host if is_pinned else ""
         )
         self.log.write((placed, *disks), then)
+        if is_pinned:
+            self.on_pins_change()
         self._placed(placed, "created")
         self._send_boot(placed)
 
@@ -251,7 +256,9 @@ class Controller:
         self._send_boot(placed_instance)
 
     def _place_pending(self) -> None:
-        for name in list(self._pending):
+        # Pinned instances come first: the others must not take the only room that they can use.
+        pinned = [name for name in self._pending if name in self.instances and self.instances[name].pinned_to]
+        for name in dict.fromkeys([*pinned, *self._pending]):
             instance = self.instances.get(name)
             if instance is None or instance.goal != "running" or instance.host:
                 self._pending.pop(name, None)
@@ -323,6 +330,8 @@ class Controller:
         changes: list[Change] = [(Instance, instance.id), *((Disk, disk.id) for disk in removed)]
         changes += [replace(disk, instance="") for disk in disks if not disk.is_system]
         self.log.write(changes, partial(self.on_removed, removed))
+        if instance.pinned_to:
+            self.on_pins_change()
         for table in (self._pending, self._down_ns, self._pauses, self.booted):
             table.pop(instance.id, None)
         self._sim.emit(facts.InstanceDeleted(instance.id))

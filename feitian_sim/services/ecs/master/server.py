@@ -10,9 +10,11 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
+from feitian_sim.fuxi.service.pins import encode_pins
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import Simulation, Steps, Stream
+from feitian_sim.kernel import Simulation, Steps, Stream, noop
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
+from feitian_sim.nuwa.pubsub import Publisher
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.admission import admitted
 from feitian_sim.runtime.drain_commands import DrainOrder
@@ -27,6 +29,7 @@ from feitian_sim.services.ecs.errors import THROTTLING
 from feitian_sim.services.ecs.facts import InstanceRecorded
 from feitian_sim.services.ecs.master.controller import Controller, Programs
 from feitian_sim.services.ecs.master.disk_requests import DiskRequests
+from feitian_sim.services.ecs.master.host_pins import PINS_PATH, count_pins
 from feitian_sim.services.ecs.master.host_registry import HostRegistry
 from feitian_sim.services.ecs.master.requests import InstanceRequests
 from feitian_sim.services.ecs.permissions import BE_HOST, NEEDS, OPERATE
@@ -51,6 +54,8 @@ class MasterContext:
     policy: HostPolicy
     #: The machines with servers, by name.
     machines: Mapping[str, Machine]
+    #: What Fuxi reserves for one host.
+    host_resources: Mapping[str, int]
     #: The zones in which disks are zonal.
     disk_zones: tuple[int, ...]
     programs: Programs
@@ -110,6 +115,7 @@ class EcsMaster(ElectedServer[Term]):
         )
         registry.on_change = parts.on_hosts_change
         controller = Controller(process, epoch, log, registry, parts.config, parts.programs)
+        controller.on_pins_change = partial(self._publish_pins, Publisher(self.client, PINS_PATH), controller)
         disks = DiskRequests(sim, process, controller, pangu)
         requests = InstanceRequests(sim, controller, disks, parts.config, parts.programs.names)
 
@@ -128,6 +134,13 @@ class EcsMaster(ElectedServer[Term]):
         controller.start()
         self.announce()
         parts.on_term_change()
+
+    def _publish_pins(self, publisher: Publisher, controller: Controller) -> None:
+        """Publish the machines that must stay hosts. If the session ends first, the next master does so."""
+        pins = count_pins(
+            controller.instances.values(), self._parts.host_resources, self._parts.config.hosts.oversubscription
+        )
+        publisher.publish(encode_pins(pins), noop)
 
     def _emit_recorded(self, records: Sequence[Change]) -> None:
         """Emit an ``InstanceRecorded`` fact for each durable VM record, for the invariant checkers."""
