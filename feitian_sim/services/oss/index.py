@@ -112,10 +112,13 @@ class Index:
             self._buckets[name] = bucket
         return bucket
 
-    def bucket_to_write(self, name: str) -> Generator[Any, Any, Bucket]:
-        """Look up a bucket for a write. Raises :class:`OssError` if the bucket is being deleted."""
+    def bucket_to_write(self, name: str, key: str, request: str) -> Generator[Any, Any, Bucket]:
+        """Look up a bucket for a request that writes the object ``key``.
+
+        Raises :class:`OssError` if the bucket is being deleted, unless another attempt has applied the request.
+        """
         bucket = yield from self.bucket(name)
-        if self._sim.now < bucket.closed_until_ns:
+        if self._sim.now < bucket.closed_until_ns and not (yield from self.was_done(key_in(bucket, key), request)):
             raise OssError(OPERATION_ABORTED, f"bucket {name} is being deleted")
         return bucket
 

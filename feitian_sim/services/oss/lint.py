@@ -17,6 +17,7 @@ from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.loads.config import ObjectHistoryLoad, ObjectsLoad, ObjectTraceLoad
 from feitian_sim.services.oss.messages import MAX_PARTS, PutObject
 from feitian_sim.services.oss.names import check_bucket_name
+from feitian_sim.services.ots.config import OtsConfig
 
 #: Each preloaded object or part takes up to 100 bytes of memory.
 _MAX_PARTS = 100_000_000
@@ -54,6 +55,17 @@ def objects_are_possible(scenario: LintContext) -> Iterator[Problem]:
                         f"the load has {parts:,} objects or parts of objects, and at most {_MAX_PARTS:,} can be "
                         "preloaded: use fewer objects, or a larger oss.client.part",
                     )
+
+
+def retries_are_deduplicated(scenario: LintContext) -> Iterator[Problem]:
+    """Warning: clients retry a request for longer than the index remembers its outcome."""
+    oss = scenario.config(OssConfig)
+    ots = scenario.config(OtsConfig)
+    if oss is not None and ots is not None and oss.client.request_ns(0, None) > ots.storage.dedup_window:
+        yield scenario.problem(
+            ("oss", "client", "deadline" if oss.client.deadline else "request_deadline"),
+            "a late retry may repeat a write, or report it as failed: raise ots.storage.dedup_window above this deadline",
+        )
 
 
 def _size_limits(scenario: LintContext) -> Iterator[SizeLimit]:
@@ -96,4 +108,7 @@ ERRORS: tuple[LintRule, ...] = (
     objects_are_possible,
     lambda scenario: size_errors(scenario, _size_limits(scenario)),
 )
-WARNINGS: tuple[LintRule, ...] = (lambda scenario: size_warnings(scenario, _size_limits(scenario)),)
+WARNINGS: tuple[LintRule, ...] = (
+    retries_are_deduplicated,
+    lambda scenario: size_warnings(scenario, _size_limits(scenario)),
+)

@@ -60,7 +60,7 @@ class Objects:
     def put(self, requested: m.PutObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object."""
         check_object_name(requested.key)
-        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
         key = key_in(bucket, requested.key)
         written = yield from self._files.write(requested.content, key, give_up_ns=until_ns)
         etag, size_bytes = etag_of(requested.content), size_of(requested.content)
@@ -104,7 +104,7 @@ class Objects:
     def copy(self, requested: m.CopyObject, until_ns: int) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object with the content of another one."""
         check_object_name(requested.key)
-        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
         key = key_in(bucket, requested.key)
 
         def copied(found: Version) -> Generator[Any, Any, tuple[Written, Version]]:
@@ -126,13 +126,15 @@ class Objects:
             if error.code in UNCERTAIN or not (yield from self._index.was_done(key, requested.request)):
                 raise
             made = (yield from self._index.object(key)).made_by(requested.request)
-            return info_of(requested.key, made or self.new_version(bucket, requested.request, "", 0, ()))
+            made = made or self.new_version(bucket, requested.request, "", 0, ())
+            yield from self.confirm(bucket, key, made)
+            return info_of(requested.key, made)
         new = self.new_version(bucket, requested.request, found.etag, found.size_bytes, written.pieces)
         return info_of(requested.key, (yield from self.publish(bucket, key, written, new)))
 
     def delete(self, requested: m.DeleteObject) -> Generator[Any, Any, m.Done]:
         """Delete an object, or one version of it. A missing object is not an error."""
-        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
         key = key_in(bucket, requested.key)
         marker = replace(self.new_version(bucket, requested.request, "", 0, ()), is_marker=True)
 

@@ -100,13 +100,13 @@ class Uploads:
     def initiate(self, requested: m.InitiateUpload) -> Generator[Any, Any, m.UploadInitiated]:
         """Start an upload."""
         check_object_name(requested.key)
-        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
         key, upload = key_in(bucket, requested.key), requested.request or self._index.new_stamp()
         yield from self._intents.write(upload, key, upload, within_ns=self._config.space.abort_uploads_after)
         row: Row = {_INITIATED: self._sim.now, _STATE: ""}
-        # An earlier try may have made it, and the client may have uploaded parts since.
+        # An earlier try may have made it, and the client may have uploaded parts, or ended it, since.
         new = Upload(key, upload, "", 0, None, {})
-        yield from self._write(new, row, Condition(exists=False))
+        yield from self._write(new, row, Condition(exists=False), request=upload)
         if not (yield from self._index.still_exists(bucket)):
             yield from self._remove(new, ())
             raise OssError(NO_SUCH_BUCKET, f"bucket {requested.bucket} was deleted")
@@ -159,12 +159,13 @@ class Uploads:
             raise OssError(INVALID_ARGUMENT, "an object has one part at least")
         if any(later <= earlier for earlier, later in pairwise(numbers)):
             raise OssError(INVALID_PART_ORDER, "parts are named in the order of their numbers")
-        bucket = yield from self._index.bucket_to_write(requested.bucket)
+        bucket = yield from self._index.bucket_to_write(requested.bucket, requested.key, requested.request)
         key = key_in(bucket, requested.key)
         try:
             return (yield from self._complete(bucket, key, requested))
         except OssError as error:
-            if error.code != NO_SUCH_UPLOAD or not (yield from self._index.was_done(key, requested.request)):
+            # Before a rejection, other attempts are fenced. A write to a deleted bucket was done, but rolled back.
+            if error.code == NO_SUCH_BUCKET or not (yield from self._index.was_done(key, requested.request)):
                 raise
         # An earlier attempt completed it, and the object has been replaced or deleted since. The client adds the size.
         etag = etag_of_parts([etag for _, etag in requested.parts])
@@ -213,10 +214,10 @@ class Uploads:
         return info_of(requested.key, new)
 
     def _completed(self, key: RowKey, requested: m.CompleteUpload) -> Generator[Any, Any, m.ObjectInfo]:
-        """Build the reply to a completion request when another request already completed the upload."""
+        """Build the reply to a completion request when another request completed the upload with the same parts."""
         found = yield from self._index.object(key)
         version = found.made_by(requested.upload)
-        if version is None:
+        if version is None or version.etag != etag_of_parts([etag for _, etag in requested.parts]):
             raise _no_upload(requested.upload)
         self._intents.run(self.end(key, version))
         return info_of(requested.key, version)
@@ -340,10 +341,11 @@ class Uploads:
             raise _no_upload(upload_id)
         return upload
 
-    def _write(self, upload: Upload, cells: Row, condition: Condition) -> Generator[Any, Any, bool]:
-        """Conditionally update an upload's row, and return whether the condition held."""
+    def _write(self, upload: Upload, cells: Row, condition: Condition, request: str = "") -> Generator[Any, Any, bool]:
+        """Conditionally update an upload's row, once for each ``request`` id; return whether the condition held."""
+        write = RowWrite("update", (*upload.key, upload.id), cells, condition=condition)
         try:
-            yield from self._index.tables.update(UPLOADS, (*upload.key, upload.id), cells, condition=condition)
+            yield from self._index.tables.write_once(UPLOADS, write, request)
         except OtsError as error:
             if error.code != CONDITION_FAILED:
                 raise

@@ -311,7 +311,7 @@ class _Batch(ABC):
     def _send(self, positions: Sequence[int]) -> None:
         """Request rows from one partition."""
 
-    def _answered(self, positions: Sequence[int], reply: Answered | None, _: int) -> None:
+    def _answered(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
         """Handle a partition's reply or a timeout: resend rows that have moved, or finish if nothing is pending."""
         self._open -= 1
         elsewhere = self._take(positions, reply)
@@ -389,7 +389,7 @@ class _Lookup(_Reading):
 class _Writing(_Batch):
     """A batch write in progress."""
 
-    __slots__ = ("_final", "_request", "_rows", "_sizes", "_together", "_writes")
+    __slots__ = ("_final", "_id", "_request", "_retried", "_rows", "_sizes", "_together", "_writes")
 
     def __init__(
         self, requests: RowRequests, rows: Sequence[RowWrite], together: bool, request: str, final: bool, done: Done
@@ -401,6 +401,8 @@ class _Writing(_Batch):
         self._request = request
         # Only a caller with its own id may try it again under another condition.
         self._final = final or not request
+        # Positions of the rows that were answered only after a retry.
+        self._retried: tuple[int, ...] = ()
 
     def start(self, schema: TableSchema, until_ns: int) -> None:
         """Validate and send the request."""
@@ -419,7 +421,17 @@ class _Writing(_Batch):
         self._writes, self._sizes = tuple(writes), sizes
         if self._together and len(dict.fromkeys(map(first_column, keys))) > 1:
             raise OtsError(PARAMETER_INVALID, "rows that are written together must have the same first key column")
+        # Rows keep the id when they are sent on to another partition: its parent may have written them.
+        self._id = self._request or self._requests.next_id()
         self._query_all(schema, keys, until_ns)
+
+    def _answered(self, positions: Sequence[int], reply: Answered | None, tries: int) -> None:
+        if reply is not None and reply.ok:
+            self._retried += tuple(positions) if tries > 1 else ()
+        elif any(position in self._retried for position in positions):
+            # An attempt before the split may have written them, so a rejection leaves the outcome unknown.
+            reply = None
+        super()._answered(positions, reply, tries)
 
     def _send(self, positions: Sequence[int]) -> None:
         writes, sizes = self._writes, self._sizes
@@ -430,7 +442,7 @@ class _Writing(_Batch):
             writes[0].key,
             partial(self._answered, positions),
             write=True,
-            body=WriteRows(self._request or self._requests.next_id(), writes, self._together, self._final),
+            body=WriteRows(self._id, writes, self._together, self._final),
             size_bytes=_HEAD_BYTES + sum(sizes),
             until_ns=self._until_ns,
         )

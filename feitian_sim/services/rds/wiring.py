@@ -104,7 +104,9 @@ class RdsCell:
 
     def _objects_of(self, oss: OssCell, instance: Incarnation) -> ObjectClient:
         """Create the OSS client that a database VM uses for backups and restores."""
-        endpoint, name = instance.endpoint(_OBJECTS_PORT), f"rds.{instance.id}.{instance.label}"
+        endpoint = instance.endpoint(_OBJECTS_PORT)
+        # A process has a new client for each term as primary. Under one name, their requests would pass for retries.
+        name = f"rds.{instance.id}.{endpoint.identity}"
         resolver = self._nuwa.agent(endpoint.machine).resolver
         return ObjectClient(endpoint, resolver, oss.config.client, name=name, balance="round-robin")
 

@@ -97,7 +97,7 @@ def test_a_batch_goes_to_each_partition_once(harness: Harness) -> None:
     harness.fill("zhaq")
     writes = [request for request in harness.partitions.requested if isinstance(request, WriteRows)]
     assert sorted(len(write.writes) for write in writes) == [2, 2, 4]
-    assert len({write.id for write in writes}) == 3
+    assert len({write.id for write in writes}) == 1
     keys = [("z", 1), ("a", 0), ("b", 0), ("h", 1)]
     assert harness.do(harness.client.get_batch("orders", keys)) == [{"n": 1}, {"n": 0}, None, {"n": 1}]
     assert sum(isinstance(request, ReadRows) for request in harness.partitions.requested) == 1 + 3
@@ -278,3 +278,24 @@ def test_an_operation_ends_by_its_callers_deadline(is_cached: bool) -> None:
         until_ns = harness.sim.now + 2 * SECOND
         assert harness.code(getattr(client.until(until_ns), operation)("orders", *arguments)) == "OTSTimeout"
         assert harness.sim.now == until_ns
+
+
+@pytest.mark.parametrize(("rejection", "code"), [("", ""), ("no permission", "OTSTimeout")])
+def test_a_written_row_is_not_reported_as_failed_after_a_lost_reply_and_a_split(rejection: str, code: str) -> None:
+    harness = Harness()
+    harness.fill("z")
+    partitions = harness.partitions
+
+    def lose_reply(key, done, **options):
+        def retry(*_):
+            partitions.split(harness.key("b"))
+            partitions.query(key, lambda reply, _: done(reply, 2), **options)
+            partitions.rejected = rejection
+
+        del partitions.query
+        partitions.query(key, retry, **options)
+
+    partitions.query = lose_reply
+    inserts = [RowWrite("put", (customer, 0), {"n": 0}, condition=Condition(exists=False)) for customer in "ac"]
+    assert harness.do(harness.client.write_batch("orders", inserts)) == ["", code]
+    assert harness.key("c", 0) in partitions.rows

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right, insort
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Any
 
 from feitian_sim.fuxi.service.messages import Answered
@@ -39,8 +40,8 @@ class FakePartitions:
         self.seen = list(self.bounds)
         self.rows: dict[bytes, dict[str, Cell]] = {}
         self.requested: list[Any] = []
-        # The requests that were done whole, or rejected for good.
-        self._done: dict[tuple[str, tuple[bytes, ...]], list[str]] = {}
+        # By request and key: the writes that were done, or rejected for good.
+        self._done: dict[tuple[str, bytes], str] = {}
         self.rejected = ""
         self.silent = False
 
@@ -85,18 +86,23 @@ class FakePartitions:
                 elsewhere = tuple(position for position, is_here in enumerate(here) if not is_here)
                 done(Answered(True, RowsRead(rows, elsewhere)), 1)
             case WriteRows():
-                request = (body.id, tuple(write.key for write in body.writes))
-                before = self._done.get(request)
-                errors = before or self._write(body, place)
-                if body.final or not any(errors):
-                    self._done[request] = errors
-                done(Answered(True, RowsWritten(tuple(errors), before is not None)), 1)
+                done(Answered(True, self._write_once(body, place)), 1)
             case ScanRows():
                 done(Answered(True, self._scan(body, place)), 1)
 
     def _read(self, key: bytes, columns: Sequence[str]) -> dict[str, Cell] | None:
         row = self.rows.get(key)
         return row and {name: cell for name, cell in row.items() if not columns or name in columns}
+
+    def _write_once(self, body: WriteRows, place: int) -> RowsWritten:
+        own = [write.key for write in body.writes if bisect_right(self.bounds, write.key) == place]
+        errors = {key: self._done[body.id, key] for key in own if (body.id, key) in self._done}
+        new = tuple(write for write in body.writes if write.key not in errors)
+        for write, error in zip(new, self._write(replace(body, writes=new), place), strict=True):
+            errors[write.key] = error
+            if write.key in own and (body.final or not error):
+                self._done[body.id, write.key] = error
+        return RowsWritten(tuple(errors[write.key] for write in body.writes), len(new) < len(body.writes))
 
     def _write(self, body: WriteRows, place: int) -> list[str]:
         errors = [self._error(write, place) for write in body.writes]

@@ -41,6 +41,8 @@ _CONTEST_NS = 5 * MILLISECOND
 _READS = ("get", "part", "head", "list", "version", "clone", "browse")
 #: An object in each bucket that is only used as a copy source, and its value.
 _ORIGIN, _COPIED = "origin", "copied"
+#: The result of an upload that was also aborted, or also completed with other parts. No linearization explains it.
+_ENDED_TWICE = "ended-twice"
 #: An object that is never written.
 _ABSENT = "absent"
 #: The delimiter of a listing: it groups the objects o1, o10, o11 and so on.
@@ -193,7 +195,7 @@ class ObjectHistory(HistoryOfSteps):
             case "delete":
                 yield from objects.delete(bucket, key)
             case "upload" | "complete_vs_abort" | "resume" | "complete_vs_part":
-                yield from self._upload(objects, key, value, wish.op)
+                return (yield from self._upload(objects, key, value, wish.op))
             case "copy":
                 yield from objects.copy((bucket, _ORIGIN), bucket, key)
             case "abort":
@@ -292,7 +294,8 @@ class ObjectHistory(HistoryOfSteps):
             if error.code != NO_SUCH_UPLOAD:
                 raise
 
-    def _upload(self, client: ObjectClient, key: str, value: str, op: str) -> Steps:
+    def _upload(self, client: ObjectClient, key: str, value: str, op: str) -> Generator[Any, Any, str]:
+        """Write an object in two parts. The result is empty, unless a request that contradicts it succeeds too."""
         bucket, size_bytes = self.name, self.config.part_size
         whole = content_of(value, 2 * size_bytes)
         halves = [part_of(whole, start, start + size_bytes) for start in (0, size_bytes)]
@@ -302,22 +305,26 @@ class ObjectHistory(HistoryOfSteps):
         for number, half in enumerate(halves, start=1):
             started_ns = self._sim.now
             parts.append((yield from client.upload_part(bucket, key, upload, number, half)))
+        rival = None
         if op == "resume":
             yield from client.upload_part(bucket, key, upload, 1, halves[0])
             parts = list((yield from client.list_parts(bucket, key, upload)))
         elif op == "complete_vs_abort":
-            self._sim.process(self._abort_soon(client, key, upload))
+            rival = self._sim.process(self._abort_soon(client, key, upload))
         elif op == "complete_vs_part":
             number = self._delays.integer(len(halves) + 1)
             self._sim.process(error_of(client.upload_part(bucket, key, upload, number + 1, halves[number % len(halves)])))
             # It takes about as long as the last part did.
             yield self._sim.timeout(self._delays.integer(min(self._sim.now - started_ns, AGAIN_NS)))
         yield from client.complete_upload(bucket, key, upload, parts)
+        if op == "resume":
+            rival = self._sim.process(error_of(client.complete_upload(bucket, key, upload, parts[:1])))
+        return _ENDED_TWICE if rival is not None and (yield rival) is None else ""
 
     def _abort_soon(self, client: ObjectClient, key: str, upload: str) -> Steps:
-        """Abort a multipart upload after a random delay, to race with its completion request."""
+        """Abort a multipart upload after a random delay, to race with its completion; return the error, if any."""
         yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
-        yield from error_of(client.abort_upload(self.name, key, upload))
+        return (yield from error_of(client.abort_upload(self.name, key, upload)))
 
     def _reported(self, content: Content, start: int = 0, end: int | None = None) -> str:
         """Return the value of the write that produced ``content``, or its byte ranges if it is torn or partial.
