@@ -26,7 +26,7 @@ ots:
   cost: {read: 2ms, write: 2ms}
   hot: {split_above: 80/s, move_above: 150/s, imbalance: 1.2}
   tables:
-    - {name: usertable, records: 50000}
+    - {name: usertable, records: 50000, partitions: 1}
 
 load:
   - {kind: ycsb, name: users, workload: b, arrival: {kind: poisson, rate: 400/s}}

@@ -27,6 +27,11 @@ from feitian_sim.services.oss.object_rows import Piece
 from feitian_sim.services.oss.space import Space
 
 
+def path_prefix(kind: str, server: str) -> str:
+    """Return how the paths of a server's files start. ``kind``: ``objects`` or ``shared``."""
+    return f"/oss/{kind}/{server}."
+
+
 class SharedFile:
     """Shared file: a log file to which this server appends small objects."""
 
@@ -86,7 +91,7 @@ class DataFiles:
 
     def _new_path(self, kind: str) -> str:
         self._made += 1
-        return f"/oss/{kind}/{self._name}.{self._made}"
+        return f"{path_prefix(kind, self._name)}{self._made}"
 
     # Writing
 

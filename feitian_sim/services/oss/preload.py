@@ -105,6 +105,11 @@ class PreloadedObjects:
                 return None if number is None else joined(map(_content, self._pieces(first + number)))
         return None
 
+    def index_key(self, bucket: str, key: str) -> RowKey:
+        """Return the key in the index of an object, existing or not, in one of the preloaded buckets."""
+        number = bisect_left(self.buckets, bucket, key=lambda candidate: candidate.name)
+        return row_key(path_of(_bucket_id(number), key))
+
     def file_size_bytes(self, path: str) -> int:
         """The size of a preloaded file; 0 for any other file."""
         file = _position(path, len(self.file_sizes_bytes), self._path)

@@ -105,6 +105,7 @@ class OssCell:
         for name, key in TABLES.items():
             try:
                 yield from ensure_table(self._sim, tables, name, key)
+                yield from self._ots.await_partitions(tables, name)
             except OtsError as error:
                 raise ScenarioError(f"oss: its table {name} cannot be created: {error}") from None
         self._ready.open()

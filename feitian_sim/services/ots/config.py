@@ -20,7 +20,8 @@ from feitian_sim.kuafu.client_policy import client_key
 from feitian_sim.runtime.admission import REORDERING, SHEDDING, AdmissionConfig
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ots.errors import OtsError
-from feitian_sim.services.ots.keys import KeyType
+from feitian_sim.services.ots.keys import KeyType, table_prefix
+from feitian_sim.services.ots.records import record_bytes
 from feitian_sim.services.ots.schema import MAX_TABLES, TableSchema
 from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
 
@@ -46,12 +47,12 @@ class TableConfig(StrictModel):
     field_size: Size = Field(
         default=written("100B"), gt=0, description="Size of each field; default 100B. Source: YCSB's fieldlength."
     )
-    partitions: int = Field(
-        default=1,
+    partitions: int | None = Field(
+        default=None,
         ge=1,
         le=5000,
         description="Initial partitions of the table, split so that the records of YCSB are spread evenly "
-        "(count); default 1.",
+        "(count); default: 1 without records, otherwise one for each worker, or more if split_bytes requires it.",
     )
 
     @model_validator(mode="after")
@@ -60,7 +61,7 @@ class TableConfig(StrictModel):
             TableSchema(self.name, self.key)
         except OtsError as error:
             raise ValueError(error.text) from None
-        if (self.records or self.partitions > 1) and list(self.key.values()) != ["string"]:
+        if (self.records or (self.partitions or 1) > 1) and list(self.key.values()) != ["string"]:
             raise ValueError("records and partitions are for tables whose key is one column of type string")
         return self
 
@@ -171,7 +172,7 @@ class OtsConfig(StrictModel):
         twice = next((name for name in names if names.count(name) > 1), None)
         if twice is not None:
             raise ValueError(f"two tables are called {twice}")
-        partitions = 1 + sum([table.partitions for table in tables])
+        partitions = 1 + sum([table.partitions or 1 for table in tables])
         if partitions > MAX_PARTITIONS:
             raise ValueError(f"with the catalogue's there are {partitions} partitions; at most {MAX_PARTITIONS} may be")
         return tables
@@ -189,9 +190,23 @@ class OtsConfig(StrictModel):
         """``threads``, or its default."""
         return self.threads or min(1024, math.ceil(self.resources.cpu))
 
+    def count_partitions(self, table: TableConfig) -> int:
+        """Return the number of initial partitions of a table: ``partitions``, or its default."""
+        if table.partitions is not None:
+            return table.partitions
+        size_bytes = table.records * record_bytes(table_prefix(table.name), table.fields, table.field_size)
+        per_worker = math.ceil(size_bytes / (self.workers * self.split_bytes))
+        # The catalogue has one partition.
+        room = self.max_partitions - 1 - sum(other.partitions or 0 for other in self.tables)
+        share = room // sum(other.partitions is None for other in self.tables)
+        return max(1, min(self.workers * per_worker, table.records, share))
+
     def derive_defaults(self, _cluster: ClusterConfig) -> dict[str, object]:
         """See :mod:`feitian_sim.kernel.setting_marks`."""
-        return {"threads": self.thread_count}
+        partitions = {
+            f"tables[{number}].partitions": self.count_partitions(table) for number, table in enumerate(self.tables)
+        }
+        return {"threads": self.thread_count, **partitions}
 
     def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
         """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""

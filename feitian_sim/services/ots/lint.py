@@ -24,7 +24,7 @@ from feitian_sim.services.ots.schema import MAX_BYTES_WRITTEN, MAX_CELL_BYTES
 
 
 def records_have_files(scenario: LintContext) -> Iterator[Problem]:
-    """Check that Pangu's preloaded files can hold the initial records; partitions never share a file."""
+    """Check that Pangu's preloaded files can hold the initial records; only default partitions share files."""
     ots, pangu = scenario.config(OtsConfig), scenario.config(PanguConfig)
     if ots is None or pangu is None or not scenario.is_valid(("ots",), ("pangu", "dataset")):
         return
@@ -33,13 +33,14 @@ def records_have_files(scenario: LintContext) -> Iterator[Problem]:
     needed = 0
     for table in ots.tables:
         row_bytes = record_bytes(table_prefix(table.name), table.fields, table.field_size)
-        rows = -(-table.records // table.partitions)
+        partitions = table.partitions or 1
+        rows = -(-table.records // partitions)
         if rows and dataset is not None and row_bytes > file_bytes:
             message = f"a record of table {table.name} has {rounded_size(row_bytes)}: make the files at least that large"
             yield scenario.problem(("pangu", "dataset", "file_size"), message)
             return
         size_bytes = max(file_bytes, row_bytes)
-        needed += table.partitions * -(-rows // rows_in_file(size_bytes, block_bytes, row_bytes)) * size_bytes
+        needed += partitions * -(-rows // rows_in_file(size_bytes, block_bytes, row_bytes)) * size_bytes
     if needed and dataset is None:
         message = (
             f"the records of tables are in files of pangu.dataset: add it, with {rounded_size(needed)} at least "

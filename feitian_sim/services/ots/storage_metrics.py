@@ -94,7 +94,7 @@ METRICS: tuple[Metric, ...] = (
 
 def _count_cached_blocks(run: MeasuredRun) -> int:
     ots = run.config(OtsConfig)
-    return int(ots.storage.cache // ots.storage.block * max((table.partitions for table in ots.tables), default=1))
+    return int(ots.storage.cache // ots.storage.block * max(map(ots.count_partitions, ots.tables), default=1))
 
 
 LIMITATIONS = (declare_sample_limit("ots", _count_cached_blocks),)

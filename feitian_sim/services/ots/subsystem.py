@@ -11,8 +11,12 @@ from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem
 
 def _list_worker_keys(scenario: Any) -> Iterator[str]:
     yield "ots.threads"
-    partitions = sum(table.partitions for table in scenario.ots.tables)
-    if partitions != scenario.ots.workers:
+    tables = scenario.ots.tables
+    partitions = sum(map(scenario.ots.count_partitions, tables))
+    if not tables or any(table.records and table.partitions is None for table in tables):
+        # Default partitions, and those of other services, follow the number of workers.
+        yield "ots.workers"
+    elif partitions != scenario.ots.workers:
         yield "ots.workers" if partitions > scenario.ots.workers else "ots.tables.partitions"
 
 

@@ -24,7 +24,7 @@ from feitian_sim.services.common.startup import Latch
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.config import OtsClientConfig, OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TRANSIENT, OtsError
-from feitian_sim.services.ots.keys import KeyType, decoded_key, encoded_key, first_column, table_prefix
+from feitian_sim.services.ots.keys import Key, KeyType, decoded_key, encoded_key, first_column, table_prefix
 from feitian_sim.services.ots.partition.compaction_policies import compaction_from
 from feitian_sim.services.ots.partition.initial_rows import InitialRows, InitialTable
 from feitian_sim.services.ots.partition.program import TableProgram
@@ -42,7 +42,8 @@ class OtsCell:
     """The OTS deployment of a simulated cluster.
 
     ``service_tables`` holds the initial rows of tables that other services create. ``service_files`` lists the files that
-    store exactly these rows, as (index among Pangu's service files, size in bytes).
+    store exactly these rows, as (index among Pangu's service files, size in bytes). ``service_splits`` has, by table, the
+    keys of the rows at which its initial partitions start, beside the first.
     """
 
     def __init__(
@@ -51,6 +52,7 @@ class OtsCell:
         config: OtsConfig,
         service_tables: Sequence[InitialTable] = (),
         service_files: Sequence[tuple[int, int]] = (),
+        service_splits: Mapping[str, Sequence[Key]] | None = None,
     ) -> None:
         self.config = config
         self._context = context
@@ -60,16 +62,25 @@ class OtsCell:
         self._clients = 0
         self._tables = {table.name: table for table in sorted(config.tables, key=lambda table: table_prefix(table.name))}
         records = {name: _records(table) for name, table in self._tables.items()}
-        #: The start keys of the partitions of each table.
-        self._bounds = {name: _bounds(table, records[name]) for name, table in self._tables.items()}
-        bounds = (b"", *(low for lows in self._bounds.values() for low in lows))
+        splits = {
+            name: _split_evenly(records[name], config.count_partitions(table)) for name, table in self._tables.items()
+        }
+        self._splits = {**splits, **(service_splits or {})}
+        bounds = list_bounds(self._splits)
+        # Default partitions share files, so that the number of workers does not decide what pangu.dataset must be.
+        shared = {
+            encoded_key(table_prefix(name), key)
+            for name, table in self._tables.items()
+            if table.partitions is None
+            for key in splits[name]
+        }
         pangu = context.cell(PanguCell)
         files = (
             (pangu.dataset_path(number), pangu.dataset_size_bytes(number)) for number in range(pangu.dataset_paths())
         )
         there = [records[name] for name, table in self._tables.items() if table.records]
         reserved = [(pangu.service_file(number), size_bytes) for number, size_bytes in service_files]
-        rows = InitialRows([*service_tables, *there], bounds, chain(reserved, files), config.storage.block)
+        rows = InitialRows([*service_tables, *there], bounds, chain(reserved, files), config.storage.block, shared)
         self._records, self._initial = records, rows
         policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
         self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)
@@ -123,12 +134,15 @@ class OtsCell:
     def _create_tables(self, tables: TableClient) -> Generator[Any, Any, None]:
         for table in self._tables.values():
             yield from ensure_table(self._sim, tables, table.name, table.key)
-            # A partition that answers is served.
-            keys = [decoded_key(low) for low in self._bounds[table.name]][1:]
-            for first in range(0, len(keys), MAX_ROWS_READ):
-                read = partial(tables.get_batch, table.name, keys[first : first + MAX_ROWS_READ])
-                yield from retry_setup(self._sim, read, OtsError, TRANSIENT)
+            yield from self.await_partitions(tables, table.name)
         self._ready.open()
+
+    def await_partitions(self, tables: TableClient, table: str) -> Steps:
+        """During a set-up, wait until the initial partitions of an existing table answer reads."""
+        keys = self._splits.get(table, ())
+        for first in range(0, len(keys), MAX_ROWS_READ):
+            read = partial(tables.get_batch, table, keys[first : first + MAX_ROWS_READ])
+            yield from retry_setup(self._sim, read, OtsError, TRANSIENT)
 
 
 def ensure_table(sim: Simulation, client: TableClient, name: str, key: Mapping[str, KeyType]) -> Steps:
@@ -142,14 +156,21 @@ def ensure_table(sim: Simulation, client: TableClient, name: str, key: Mapping[s
 
 def _records(table: TableConfig) -> Records:
     """The initial records of a table, or sample records from which its partition bounds are computed."""
-    count = table.records or (_SAMPLE * table.partitions if table.partitions > 1 else 0)
+    partitions = table.partitions or 1
+    count = table.records or (_SAMPLE * partitions if partitions > 1 else 0)
     return Records(table_prefix(table.name), count, table.fields, table.field_size)
 
 
-def _bounds(table: TableConfig, records: Records) -> tuple[bytes, ...]:
-    """The start keys of the partitions of a table."""
-    cuts = dict.fromkeys(records.count * place // table.partitions for place in range(1, table.partitions))
-    return table_prefix(table.name), *(records.key(cut) for cut in cuts if cut)
+def _split_evenly(records: Records, partitions: int) -> Sequence[Key]:
+    """Return the keys that split the records into partitions of equal size."""
+    cuts = dict.fromkeys(records.count * place // partitions for place in range(1, partitions))
+    return [decoded_key(records.key(cut)) for cut in cuts if cut]
+
+
+def list_bounds(splits: Mapping[str, Sequence[Key]]) -> tuple[bytes, ...]:
+    """Return the ascending start keys of all partitions, given the keys at which each table is split."""
+    lows = {encoded_key(table_prefix(table), key[:1]) for table, keys in splits.items() for key in ((), *keys)}
+    return b"", *sorted(lows)
 
 
 def _service_description(config: OtsConfig, bounds: tuple[bytes, ...]) -> ServiceDescription:

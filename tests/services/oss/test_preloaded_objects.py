@@ -20,7 +20,7 @@ duration: 200s
 cluster: {racks: 3, machines_per_rack: 2, machine: {cores: 8, memory: 32GiB, disks: 1}, clients: {machines: 1}}
 pangu: {dataset: {bytes: 8MiB, file_size: 4MiB}}
 fuxi: {}
-ots: {workers: 2, tables: [{name: a, records: 10}, {name: z, records: 10}]}
+ots: {workers: 2, tables: [{name: a, records: 10, partitions: 1}, {name: z, records: 10, partitions: 1}]}
 oss: {servers: 2, small: 100kB, shared_file: 500kB, space: {count_every: 1s}}
 load:
   - {kind: objects, name: small, clients: 1, start: 199s, objects: 20, size: 50kB}

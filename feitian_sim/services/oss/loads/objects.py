@@ -48,16 +48,20 @@ _PASSING = (*UNCERTAIN, OPERATION_ABORTED, SERVICE_UNAVAILABLE)
 _EVALUATED = ("put", "delete", "get")
 
 
-def initial_buckets(config: ObjectsLoad | ObjectTraceLoad, name: str, cells: CellContext) -> list[PreloadedBucket]:
+def open_source(config: ObjectsLoad | ObjectTraceLoad, cells: CellContext) -> RequestSource:
+    """Return the source of a load's requests. Raises ScenarioError for an unusable input file."""
+    if isinstance(config, ObjectTraceLoad):
+        return RequestLog(cells.data_file(config.file))
+    return source_of(config, None if config.file is None else cells.data_file(config.file))
+
+
+def initial_buckets(
+    config: ObjectsLoad | ObjectTraceLoad, name: str, source: RequestSource, cells: CellContext
+) -> list[PreloadedBucket]:
     """The buckets of a load, with the objects that exist before its first request.
 
-    Raises ScenarioError for an unusable input file, and for an invalid name of a bucket or an object.
+    Raises ScenarioError for an invalid name of a bucket or an object.
     """
-    source: RequestSource
-    if isinstance(config, ObjectTraceLoad):
-        source = RequestLog(cells.data_file(config.file))
-    else:
-        source = source_of(config, None if config.file is None else cells.data_file(config.file))
     sizes = cells.sim.stream(f"load.{name}", "objects", "size")
     buckets = [PreloadedBucket(f"{name}-{number}", *source.initial_objects(number, sizes)) for number in source.buckets]
     for bucket in buckets:
@@ -88,7 +92,7 @@ class ObjectProcesses:
             for number in range(config.processes)
         ]
         # Nothing is preloaded where Pangu is yet to be installed. Clients that belong to no load then write the objects.
-        self._missing = [] if self._cell.preloaded.buckets else initial_buckets(config, name, context.cells)
+        self._missing = [] if self._cell.preloaded.buckets else initial_buckets(config, name, source, context.cells)
         self._writers = [
             self._cell.client(context.client_machine(number), f"{name}-setup-{number}")
             for number in range(config.processes if self._missing else 0)

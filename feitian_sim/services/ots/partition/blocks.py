@@ -98,7 +98,7 @@ class BlockReader:
         for file in files:
             index = self._initial.index(file)
             self._first_blocks[file.name] = count
-            self._warm_block_bytes = max(self._warm_block_bytes, index.place(1))
+            self._warm_block_bytes = max(self._warm_block_bytes, index.place(1) - index.place(0))
             count += index.count
         capacity = self._cache_bytes // max(1, self._warm_block_bytes)
         for file in files if capacity < count else ():
@@ -131,7 +131,7 @@ class BlockReader:
                 return None
             index = self.index(file)
             assert isinstance(index, InitialIndex), f"{file.name} has initial rows"
-            cached = self._cached[place] = index.block(number), index.place(1)
+            cached = self._cached[place] = index.block(number), index.place(1) - index.place(0)
             self._used_bytes += cached[1]
         self.hits += 1
         self._cached.move_to_end(place)

@@ -6,8 +6,8 @@ with a fixed number of rows, and an index that can be computed. A compaction rew
 
 from __future__ import annotations
 
-from bisect import bisect_left
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import Protocol
 
@@ -78,10 +78,12 @@ class ComputedTable:
         """See :class:`InitialTable`."""
         return self._row(number)
 
-    def file_sizes_bytes(self, block_bytes: int) -> list[int]:
-        """Return the file sizes needed to store these rows, assuming that the table has one partition."""
-        blocks = -(-self.count // _rows_in_block(block_bytes, self.row_bytes))
-        counts = [min(_BLOCKS_PER_FILE, blocks - first) for first in range(0, blocks, _BLOCKS_PER_FILE)]
+    def file_sizes_bytes(self, block_bytes: int, bounds: Sequence[bytes]) -> list[int]:
+        """Return the file sizes needed to store these rows, if partitions start at the ascending keys ``bounds``."""
+        counts: list[int] = []
+        for start, end in pairwise([0, *map(self.rows_before, bounds), self.count]):
+            blocks = -(-(end - start) // _rows_in_block(block_bytes, self.row_bytes))
+            counts += [min(_BLOCKS_PER_FILE, blocks - first) for first in range(0, blocks, _BLOCKS_PER_FILE)]
         return [count * max(block_bytes, self.row_bytes) for count in counts]
 
 
@@ -93,14 +95,16 @@ class InitialFile:
     table: int
     first: int
     end: int
+    #: Whether the file also holds rows of other partitions.
+    is_shared: bool = False
 
 
 class InitialRows:
     """Initial rows of all tables, and the files that hold them.
 
     ``bounds`` lists the start keys of the initial partitions, beginning with the empty key. ``files`` lists the dataset
-    files as (path, size in bytes); no two partitions share a file. Raises :class:`ScenarioError` if there are too few
-    files.
+    files as (path, size in bytes); each partition starts a new file. Those that start at one of the ``splits`` instead
+    continue in their predecessor's file, as after a split. Raises :class:`ScenarioError` if there are too few files.
     """
 
     def __init__(
@@ -109,6 +113,7 @@ class InitialRows:
         bounds: Sequence[bytes] = (b"",),
         files: Iterable[tuple[str, int]] = (),
         block_bytes: int = 64 << 10,
+        splits: Collection[bytes] = (),
     ) -> None:
         self._tables = tuple(tables)
         self._block_bytes = block_bytes
@@ -116,10 +121,13 @@ class InitialRows:
         # By table: the rows that its loads would read, and a sample of them as sorted (row, age).
         self._expected: dict[int, list[Iterable[int]]] = {}
         self._samples: dict[int, list[tuple[int, int]]] = {}
+        # By table and first row: the block of its file at which a partition's rows start.
+        self._first_blocks: dict[tuple[int, int], int] = {}
         free = iter(files)
         for number, table in enumerate(self._tables):
-            cuts = [*(table.rows_before(low) for low in bounds), table.count]
-            for low, (first, end) in zip(bounds, pairwise(cuts), strict=True):
+            starts = [table.rows_before(low) for low in bounds]
+            cuts = [start for low, start in zip(bounds, starts, strict=True) if low not in splits]
+            for first, end in pairwise([*cuts, table.count]):
                 while first < end:
                     path, size_bytes = next(free, ("", 0))
                     if not path:
@@ -130,8 +138,16 @@ class InitialRows:
                         )
                     until = min(end, first + rows_in_file(size_bytes, block_bytes, table.row_bytes))
                     if until > first:
-                        self._files[low].append(InitialFile(path, number, first, until))
+                        self._assign(InitialFile(path, number, first, until), bounds, starts)
                     first = until
+
+    def _assign(self, file: InitialFile, bounds: Sequence[bytes], starts: Sequence[int]) -> None:
+        """Give each partition its rows of a file. ``starts``: the number of the first row at each of the ``bounds``."""
+        inner = starts[bisect_right(starts, file.first) : bisect_left(starts, file.end)]
+        for first, end in pairwise([file.first, *inner, file.end]):
+            low = bounds[bisect_right(starts, first) - 1]
+            self._files[low].append(InitialFile(file.path, file.table, first, end, is_shared=bool(inner)))
+            self._first_blocks[file.table, first] = (first - file.first) // self.rows_per_block(file.table)
 
     def expect_reads(self, table: InitialTable, keys: Iterable[bytes]) -> None:
         """Register an endless sample of the keys that a load reads, from which caches are warmed."""
@@ -166,15 +182,25 @@ class InitialRows:
     def index(self, meta: FileMeta) -> InitialIndex:
         """The index of a file of initial rows."""
         table, per_block = self._tables[meta.table], self.rows_per_block(meta.table)
-        return InitialIndex(table, meta.first_row, meta.rows, per_block, max(self._block_bytes, table.row_bytes))
+        return InitialIndex(
+            table,
+            first=meta.first_row,
+            rows=meta.rows,
+            per_block=per_block,
+            block_bytes=max(self._block_bytes, table.row_bytes),
+            first_block=self._first_blocks[meta.table, meta.first_row],
+        )
 
 
 class InitialIndex:
     """Index of a file with initial rows."""
 
-    __slots__ = ("_block_bytes", "_found", "_per_block", "_rows", "_table")
+    __slots__ = ("_block_bytes", "_first_block", "_found", "_per_block", "_rows", "_table")
 
-    def __init__(self, table: InitialTable, first: int, rows: int, per_block: int, block_bytes: int) -> None:
+    def __init__(
+        self, table: InitialTable, first: int, rows: int, per_block: int, block_bytes: int, first_block: int
+    ) -> None:
+        self._first_block = first_block
         self._table = table
         self._rows = range(first, first + rows)
         self._per_block = per_block
@@ -203,7 +229,7 @@ class InitialIndex:
 
     def place(self, block: int) -> int:
         """The file offset of a block; for ``block == count``, the end of the last block."""
-        return block * self._block_bytes
+        return (self._first_block + block) * self._block_bytes
 
     def block(self, number: int) -> InitialBlock:
         """Return the block with this number. The caller has already read its bytes."""

@@ -20,7 +20,7 @@ from feitian_sim.services.ots.partition.blocks import BlockReader
 from feitian_sim.services.ots.partition.compaction_policies import CompactionPolicy
 from feitian_sim.services.ots.partition.compactions import Compactions
 from feitian_sim.services.ots.partition.done_requests import DoneFile, DoneRequests, Outcomes, outcomes_from
-from feitian_sim.services.ots.partition.initial_rows import InitialRows
+from feitian_sim.services.ots.partition.initial_rows import InitialFile, InitialRows
 from feitian_sim.services.ots.partition.partition import TablePartition
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 from feitian_sim.services.ots.partition.state import PartitionState
@@ -103,19 +103,20 @@ class TableProgram:
         )
 
     def _first_state(self, context: PartitionContext) -> Generator[Any, Any, PartitionState]:
-        """Move the preloaded files that hold this partition's initial rows into its folder."""
+        """Move the preloaded files that hold this partition's initial rows into its folder, or snapshot them."""
         files = self._initial.files(context.low)
         names = [f"initial-{file.table}-{file.first}" for file in files]
-        yield from _at_once(context, [_taken(context, file.path, name) for file, name in zip(files, names, strict=True)])
+        yield from _at_once(context, [_taken(context, file, name) for file, name in zip(files, names, strict=True)])
         metas = [self._initial.meta(file, name) for file, name in zip(files, names, strict=True)]
         level = self._policy.level_of(sum(meta.size_bytes for meta in metas))
         return PartitionState(tuple([replace(meta, level=level) for meta in metas]))
 
 
-def _taken(context: PartitionContext, path: str, name: str) -> Steps:
+def _taken(context: PartitionContext, file: InitialFile, name: str) -> Steps:
+    take = context.pangu().snapshot if file.is_shared else context.pangu().rename
     # An earlier try may have taken it already.
     with suppress(PanguRejected):
-        yield from context.pangu().rename(path, context.folder + name)
+        yield from take(file.path, context.folder + name)
 
 
 def _inherited(
