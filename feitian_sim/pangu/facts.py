@@ -347,7 +347,8 @@ class ChunkStatus(Fact):
     Servers are given as machine names, separated by spaces. ``believed`` are the servers that the active master lists.
     ``holders`` are up and have a complete, undamaged replica. ``promised``: whether a client got an acknowledgement for
     data in the chunk. ``alternatives``: if the believed servers violate the placement policy, the servers of other racks
-    that have room for a replica; otherwise empty.
+    that have room for a replica; otherwise empty. ``excluded``: the servers that still store a replica of a random access
+    file whose writer has continued without it.
     """
 
     chunk: int
@@ -357,6 +358,7 @@ class ChunkStatus(Fact):
     live_servers: int
     promised: bool
     alternatives: str = ""
+    excluded: str = ""
 
 
 @fact("pangu.chunk_hot")

@@ -81,6 +81,11 @@ def _status(believed: str, holders: str, *, promised: bool = True, alternatives:
     return pangu.ChunkStatus(7, 1, believed, holders, 5, promised, alternatives)
 
 
+def _excluded(server: str, at_s: int) -> list[Any]:
+    status = pangu.ChunkStatus(7, 1, f"{A} {B}", f"{A} {B}", 5, promised=True, excluded=server)
+    return [at_s, pangu.ReplicasLost(server, "silent", 1), 10, status]
+
+
 def _written_to(path: str, machine: str) -> trace.ReplicasAddressed:
     return trace.ReplicasAddressed(path, f"tcp://{machine}:7000")
 
@@ -214,6 +219,8 @@ SCOPED: list[tuple[str, Callable[[Pick], list[Any]]]] = [
     ("PG3/damage-unnoticed", lambda hit: [_rot(hit(7, 8)), _status(f"{A} {B} {C}", f"{B} {C}")]),
     ("PG3/empty-chunk-gone", lambda hit: [
         1, trace.ChunkClosed(7, 0, A), _failed(hit(A, B)), 10, _status("", "", promised=False)]),
+    ("PG3/just-excluded", lambda hit: _excluded(hit(OUT, C), at_s=9)),
+    ("PG3/just-excluded", lambda hit: _excluded(OUT, at_s=hit(9, 7))),
     ("PG3/never-in-core", lambda hit: [_status(OUT, hit(OUT, A), promised=False)]),
     ("PG3/no-good-copy-in-core", lambda hit: [_rot(hit(7, 8)), _status(OUT, OUT)]),
     ("PG3c/stripe-out-of-reach", lambda hit: [

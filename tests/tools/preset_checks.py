@@ -25,7 +25,7 @@ Node = dict[str, Any]
 
 _SEEDS_PER_PRESET = 10
 _FAULTS_S = 40
-#: A timeout beyond this means "never", and no run waits for it.
+#: A timeout beyond this means "never". No run can wait for it, so only safety is checked.
 _NEVER_S = 86_400
 #: Replicated logs that a preset leaves alone send few heartbeats, because some runs simulate each of them for an hour.
 _LOG = {"heartbeat": "1s", "election_timeout": "3s", "election_spread": "1s"}
@@ -99,7 +99,9 @@ def create_scenario(preset: str) -> Node:
     scenario: Node = {"name": preset, "extends": preset, "duration": "1h", "check": {"faults_until": f"{_FAULTS_S}s"}}
     scenario |= _SCENARIOS[preset]
     waits_s = [time_ns // SECOND + 1 for time_ns in find_waits(load_text(json.dumps(scenario)).scenario).values()]
-    longest_s = max(time_s for time_s in waits_s if time_s < _NEVER_S)
+    longest_s = max(waits_s)
+    if longest_s > _NEVER_S:
+        return scenario | {"duration": f"{3 * _FAULTS_S}s"}
     recovered_s = _FAULTS_S + TIMEOUTS_PER_RECOVERY * longest_s
     late_loads = [
         line | {"name": f"late-{line['kind']}", "start": f"{recovered_s}s"}

@@ -157,6 +157,14 @@ class ReplicasComeBack(Invariant):
         self._lost_disks: set[str] = set()
         self._damaged: Counter[int] = Counter()
         self._found: dict[int, dict[str, None]] = {}
+        # By server outside the core: when the replicas that it lost last must have been replaced.
+        self._repair_due_ns: dict[str, int] = {}
+
+    @on("pangu.replicas_lost")
+    def _on_replicas_lost(self, now_ns: int, fact: facts.ReplicasLost) -> None:
+        if fact.server not in self._core:
+            # A third of the bound is for detecting the loss, which is done.
+            self._repair_due_ns[fact.server] = now_ns + self._bound_ns * 2 // 3
 
     @on("pangu.corruption_found")
     def _noticed(self, now_ns: int, fact: facts.CorruptionFound) -> None:
@@ -196,6 +204,10 @@ class ReplicasComeBack(Invariant):
             return
         # Damage is beyond the budget, and the core has no good copy to repair from. PG1 checks whether one is left.
         if self.excuse("no-good-copy-in-core", self._damaged[fact.chunk] and self._core.isdisjoint(holders)):
+            return
+        # Faults continue outside the core: a server that comes and goes can cost a replica just before the end.
+        not_due = [server for server in fact.excluded.split() if now_ns < self._repair_due_ns.get(server, 0)]
+        if self.excuse("just-excluded", len(not_due) >= missing):
             return
         # Damage that no read or scrub has detected yet cannot be repaired. PG13 checks the scrubs.
         unnoticed = [

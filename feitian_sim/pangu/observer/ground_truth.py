@@ -303,9 +303,20 @@ class GroundTruth:
                 and _is_good(replicas, chunk, version, length_bytes)
                 and chunks.counts_on(chunk, server)
             ]
-            alternatives = _alternatives(context, chunk, length_bytes)
+            excluded = [
+                replicas.machine.name
+                for server, replicas in self._local_replicas.items()
+                if not chunks.counts_on(chunk, server) and replicas.store.get(chunk) is not None
+            ]
             reported = ChunkStatus(
-                chunk, version, " ".join(believed), " ".join(holders), living, chunk in promised, alternatives
+                chunk=chunk,
+                version=version,
+                believed=" ".join(believed),
+                holders=" ".join(holders),
+                live_servers=living,
+                promised=chunk in promised,
+                alternatives=_alternatives(context, chunk, length_bytes),
+                excluded=" ".join(excluded),
             )
             self._sim.emit(reported)
 
