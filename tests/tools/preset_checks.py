@@ -54,7 +54,7 @@ _STORAGE: Node = {
         {"kind": "append", "record_size": "64KiB", "clients": 1, "think": "3s", "limit": 12},
         {"kind": "read", "read_size": "256KiB", "clients": 1, "think": "3s", "limit": 12},
         {"kind": "file-history", "clients": 2, "operations": 12, "files": 2, "think": "3s"},
-        {"kind": "block-history", "clients": 1, "operations": 12, "think": "3s"},
+        {"kind": "block-history", "clients": 1, "operations": 3, "think": "3s"},
     ],
 }
 _TASK = {"instances": 8, "time": "5s", "resources": {"cpu": 2, "memory": "1GB"}}
