@@ -4,19 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from hashlib import blake2b
+from typing import assert_never
 
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Send
 from feitian_sim.pangu.master.legal_targets import stays_in_rack
 from feitian_sim.pangu.master.log_records import (
+    BackfillsEnded,
     ChunkAbandoned,
     ChunkAdded,
     ChunkSealed,
     ChunksReserved,
     Deleted,
     DirectoryMade,
+    DiskChanged,
     FileCreated,
     FileSealed,
+    GroupsAssigned,
+    GroupsMapped,
     HomeZoneSet,
     Record,
     Renamed,
@@ -72,8 +77,12 @@ def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
         case StripeAdded():
             left_out = mask_of(piece for piece, server in enumerate(record.servers) if server == NONE)
             reported = ("stripe", "", " ".join(map(str, record.chunks)), record.chunks[0], left_out)
+        case GroupsMapped() | GroupsAssigned() | BackfillsEnded() | DiskChanged():
+            reported = ("groups", "", "", -1, -1)
         case RequestRejected() | RequestSkipped():
             reported = ("reject", "", "", -1, -1)
+        case _:
+            assert_never(record)
     return RecordChosen(member, index, *reported)
 
 
