@@ -221,6 +221,9 @@ SCOPED: list[tuple[str, Callable[[Pick], list[Any]]]] = [
         1, trace.ChunkClosed(7, 0, A), _failed(hit(A, B)), 10, _status("", "", promised=False)]),
     ("PG3/just-excluded", lambda hit: _excluded(hit(OUT, C), at_s=9)),
     ("PG3/just-excluded", lambda hit: _excluded(OUT, at_s=hit(9, 7))),
+    ("PG3/just-excluded", lambda hit: [
+        pangu.ReplicasLost(OUT, "silent", 1), trace.ReplicaDropped(OUT, hit(7, 8), True, False, 2),
+        _status(f"{A} {B}", f"{A} {B}")]),
     ("PG3/never-in-core", lambda hit: [_status(OUT, hit(OUT, A), promised=False)]),
     ("PG3/no-good-copy-in-core", lambda hit: [_rot(hit(7, 8)), _status(OUT, OUT)]),
     ("PG3c/stripe-out-of-reach", lambda hit: [

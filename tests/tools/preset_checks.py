@@ -1,6 +1,6 @@
 """Runs ``feitian check`` with each preset, on a small scenario that exercises the preset's system.
 
-The presets take turns, so the default count is ten seeds of each. The scenarios are written to the output folder, for
+The presets take turns with ten seeds each, by default once. The scenarios are written to the output folder, for
 replays. The exit code is 1 if a seed violates an invariant.
 """
 
@@ -120,8 +120,8 @@ def _create_generator(path: Path) -> TrialGenerator:
 
 
 def _run_case(paths: Sequence[Path], campaign_seed: int, number: int) -> Record:
-    path = paths[number % len(paths)]
-    seed = campaign_seed * 100_000 + number // len(paths)
+    path = paths[number // _SEEDS_PER_PRESET % len(paths)]
+    seed = campaign_seed * 100_000 + number
     generator = _create_generator(path)
     failed = search_seeds(generator, first=seed, seeds=1).failed
     lines = [f"feitian check {path} --seed {seed} --seeds 1", *(finding.text for finding in failed), *generator.warnings]

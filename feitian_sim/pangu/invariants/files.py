@@ -159,12 +159,19 @@ class ReplicasComeBack(Invariant):
         self._found: dict[int, dict[str, None]] = {}
         # By server outside the core: when the replicas that it lost last must have been replaced.
         self._repair_due_ns: dict[str, int] = {}
+        # The same by chunk, for the servers that have returned and dropped their stale replica of it.
+        self._dropped_due_ns: dict[int, dict[str, int]] = {}
 
     @on("pangu.replicas_lost")
     def _on_replicas_lost(self, now_ns: int, fact: facts.ReplicasLost) -> None:
         if fact.server not in self._core:
             # A third of the bound is for detecting the loss, which is done.
             self._repair_due_ns[fact.server] = now_ns + self._bound_ns * 2 // 3
+
+    @on("pangu.replica_dropped")
+    def _on_replica_dropped(self, now_ns: int, fact: trace_facts.ReplicaDropped) -> None:
+        if fact.server in self._repair_due_ns and not fact.good:
+            self._dropped_due_ns.setdefault(fact.chunk, {})[fact.server] = self._repair_due_ns[fact.server]
 
     @on("pangu.corruption_found")
     def _noticed(self, now_ns: int, fact: facts.CorruptionFound) -> None:
@@ -206,7 +213,8 @@ class ReplicasComeBack(Invariant):
         if self.excuse("no-good-copy-in-core", self._damaged[fact.chunk] and self._core.isdisjoint(holders)):
             return
         # Faults continue outside the core: a server that comes and goes can cost a replica just before the end.
-        not_due = [server for server in fact.excluded.split() if now_ns < self._repair_due_ns.get(server, 0)]
+        not_due = {server for server in fact.excluded.split() if now_ns < self._repair_due_ns.get(server, 0)}
+        not_due |= {server for server, due_ns in self._dropped_due_ns.get(fact.chunk, {}).items() if now_ns < due_ns}
         if self.excuse("just-excluded", len(not_due) >= missing):
             return
         # Damage that no read or scrub has detected yet cannot be repaired. PG13 checks the scrubs.
