@@ -14,6 +14,7 @@ from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.kernel import SECOND, Distribution, Duration
 from feitian_sim.kernel.config_types import parsed_default
 from feitian_sim.kernel.setting_marks import WaitsWith
+from feitian_sim.kernel.units import parse_duration
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.scenario import Scenario, load_text
 from feitian_sim.scenario.invariants import known_invariants
@@ -62,6 +63,21 @@ def test_a_slow_election_raises_no_false_alarm():
     finding = evaluate_trial(generator, generator.trial(7100000))
     assert not finding.failed, finding.text
     assert finding.evaluated["RG2"]
+
+
+@pytest.mark.parametrize(
+    ("text", "timeout_s"),
+    [
+        ("extends: zookeeper\ncheck: {randomize: false}", 10.5),
+        ("extends: zookeeper\ncheck: {randomize: false, converge: 25s}", 10.5),
+        ("fuxi: {session: 100s}\ncheck: {randomize: false}", 100),
+    ],
+)
+def test_a_machine_that_keeps_flapping_cannot_stay_the_leader(text: str, timeout_s: float):
+    generator = _create_generator(text)
+    faults = [fault for seed in range(20) for fault in generator.trial(seed, triggers=False).faults]
+    flaps = [fault for fault in faults if fault["kind"] == "network-flap" and "duration" not in fault]
+    assert min(flap["down"] * parse_duration(flap["period"]) for flap in flaps) > timeout_s * SECOND
 
 
 def test_a_new_timeout_counts_without_a_marker():

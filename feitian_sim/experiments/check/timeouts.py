@@ -34,8 +34,7 @@ def fit_check(loaded: Loaded, check: CheckConfig) -> tuple[CheckConfig, str]:
     only, unless the check names its invariants.
     """
     scenario = loaded.scenario
-    safety = ids_and_names(safety_invariants(scenario.subsystems))
-    if check.invariants is not None and all(name in safety for name in check.invariants):
+    if not _checks_recovery(scenario, check):
         return check, ""
     if check.extend_converge:
         waits_ns = _find_longest_waits(loaded, check)
@@ -50,10 +49,28 @@ def fit_check(loaded: Loaded, check: CheckConfig) -> tuple[CheckConfig, str]:
         return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_seconds(needed_ns)} here"
     if not check.extend_converge or check.invariants is not None:
         return check, f"{reason}: an invariant of recovery may fail for that reason alone"
+    safety = ids_and_names(safety_invariants(scenario.subsystems))
     return check.model_copy(update={"invariants": safety}), (
         f"recovery is NOT checked, only safety: {reason}. Shorten these as the example check/everything does, or make "
         f"duration longer than {_seconds(check.faults_until + needed_ns)}"
     )
+
+
+def find_failover_ns(loaded: Loaded, check: CheckConfig) -> int:
+    """Return the longest silence after which a leader is replaced; 0 if recovery is not checked.
+
+    A leader whose outages are shorter stays the leader, and no protocol could serve its clients. Under a written
+    ``converge``, only the elections of the replicated logs count.
+    """
+    scenario = loaded.scenario
+    if not _checks_recovery(scenario, check):
+        return 0
+    logs = [section.log for section in (scenario.nuwa, scenario.pangu) if section is not None]
+    times_ns = [log.election_timeout + log.election_delay + log.election_spread // 2 for log in logs]
+    if check.extend_converge:
+        waits_ns = _find_longest_waits(loaded, check)
+        times_ns += [time_ns for key, time_ns in waits_ns.items() if key.endswith((".session", ".election_timeout"))]
+    return max(times_ns, default=0)
 
 
 def find_waits(scenario: Scenario) -> dict[str, int]:
@@ -84,6 +101,13 @@ def find_recovery_mark(model: type[BaseModel], name: str) -> Recovery | WaitsWit
                 if isinstance(marker, Recovery | WaitsWith):
                     return marker
     return None
+
+
+def _checks_recovery(scenario: Scenario, check: CheckConfig) -> bool:
+    if check.invariants is None:
+        return True
+    safety = ids_and_names(safety_invariants(scenario.subsystems))
+    return any(name not in safety for name in check.invariants)
 
 
 def _is_awaited(model: type[BaseModel], name: str, time_ns: int, parts: Collection[str]) -> bool:

@@ -19,7 +19,7 @@ from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.experiments.check.aim import aim, focus
 from feitian_sim.experiments.check.census import census
 from feitian_sim.experiments.check.knobs import Knobs, Setting
-from feitian_sim.experiments.check.timeouts import fit_check
+from feitian_sim.experiments.check.timeouts import find_failover_ns, fit_check
 from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.custom import FaultReference
@@ -104,6 +104,7 @@ class TrialGenerator:
         self.loaded = loaded
         #: The note says how the check was fitted to the scenario's timeouts.
         self.check, self.note = fit_check(loaded, check)
+        self._failover_ns = find_failover_ns(loaded, self.check)
         self._custom_logs = custom_logs(loaded.scenario, loaded.policies)
         tolerated = [log.tolerated for log in self._custom_logs.values()]
         budget = check.budget.within(tolerated, log_sizes(loaded.scenario).values())
@@ -249,7 +250,8 @@ class TrialGenerator:
             budget.down_of,
             self._clients,
             self.check.converge,
-            _max_outside(scenario),
+            max_outside=_max_outside(scenario),
+            failover_ns=self._failover_ns,
         )
         if self.profile == "none":
             outside, core = [], (*self.targets.servers, *self._clients)

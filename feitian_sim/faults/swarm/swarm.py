@@ -509,7 +509,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
     return lines
 
 
-def _permanent_fault(stream: Stream, machine: str, after_ns: int, timeout_ns: int) -> Line:
+def _permanent_fault(stream: Stream, machine: str, after_ns: int, timeout_ns: int, failover_ns: int) -> Line:
     """Generate a random permanent fault that leaves the machine down, cut off, or only briefly reachable."""
     at = f"{after_ns // _US}us"
     draw, target = stream.uniform(), {"machine": machine}
@@ -519,7 +519,8 @@ def _permanent_fault(stream: Stream, machine: str, after_ns: int, timeout_ns: in
         direction = ("both", "in", "out")[stream.integer(3)]
         return {"kind": "network-partition", "at": at, "groups": [[machine]], "direction": direction}
     # Down for longer than any election timeout: after a shorter outage it would still be the leader.
-    period = f"{int((0.25 + 0.2 * stream.uniform()) * timeout_ns) // _MS}ms"
+    period_ns = max(int((0.25 + 0.2 * stream.uniform()) * timeout_ns), 2 * failover_ns)
+    period = f"{period_ns // _MS}ms"
     # It starts earlier, so that this machine does not lead when the core is healed.
     at = f"{after_ns // 2 // _US}us"
     return {"kind": "network-flap", "at": at, "period": period, "down": 0.8, "target": target}
@@ -569,13 +570,15 @@ def draw_core(
     clients: Sequence[str],
     timeout_ns: int,
     max_outside: int | None = None,
+    failover_ns: int = 0,
 ) -> tuple[list[Line], tuple[str, ...]]:
     """Generate permanent faults that start at ``after_ns``; return them and the machines that stay healthy.
 
     ``down_of(members)`` is how many members of a leader-election group of that size may fail, and ``max_outside`` limits
     the total over all groups. The healthy machines (the *core*) must recover within ``timeout_ns``; every timeout in the
     scenario is well below it. Sometimes a whole zone fails instead, if that is within these limits. Servers that run
-    clients stay in the core, because the liveness invariants apply to every client.
+    clients stay in the core, because the liveness invariants apply to every client. A flapping machine is down for
+    longer than ``failover_ns``, the silence after which a leader is replaced.
     """
     zones = [
         zone for zone in _dispensable_zones(targets, down_of) if targets.client_hosts.isdisjoint(targets.zones[zone])
@@ -608,6 +611,6 @@ def draw_core(
                 outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:
-        lines.append(_permanent_fault(stream, machine, after_ns, timeout_ns))
+        lines.append(_permanent_fault(stream, machine, after_ns, timeout_ns, failover_ns))
     core = tuple(name for name in (*targets.servers, *clients) if name not in outside)
     return lines, core
