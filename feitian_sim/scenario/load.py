@@ -47,7 +47,7 @@ from feitian_sim.scenario.roles import machines_added_later
 from feitian_sim.scenario.source.extends import PRESET_FILE, extended, read_extended
 from feitian_sim.scenario.source.fragments import expand_fragments
 from feitian_sim.scenario.source.in_memory import InMemory, Origin, origin_of
-from feitian_sim.scenario.source.overrides import apply, key_path, order_settings, put
+from feitian_sim.scenario.source.overrides import apply, key_path, merge_value, order_settings, put
 from feitian_sim.scenario.source.parse import parse
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -262,10 +262,10 @@ def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenar
 
 def settings_written(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> dict[str, Any]:
     """Return a copy of the scenario's plain data with these dotted keys set, as ``--set`` would."""
-    source = Source(copy.deepcopy(dict(loaded.data)))
+    data = copy.deepcopy(dict(loaded.data))
     for path, value in order_settings((key_path(key) or (key,), value) for key, value in settings):
-        put(source, path, copy.deepcopy(value), type(loaded.scenario))
-    return source.data
+        data = merge_value(data, path, copy.deepcopy(value), type(loaded.scenario))
+    return data
 
 
 def data_dirs(given: Iterable[str | Path]) -> tuple[Path, ...]:

@@ -114,6 +114,13 @@ def put(source: Source, path: KeyPath, value: Any, model: type[BaseModel]) -> No
     apply_layer(source, Source(layer, places, places), model)
 
 
+def merge_value(data: dict[str, Any], path: KeyPath, value: Any, model: type[BaseModel]) -> dict[str, Any]:
+    """Return the plain ``data`` as :func:`put` leaves it, without the cost of positions. Raises ScenarioProblems."""
+    schema = KeySchema(model)
+    merged: dict[str, Any] = merge(data, _build_layer(data, path, value, schema), schema)
+    return merged
+
+
 def _build_layer(base: Any, path: KeyPath, value: Any, schema: KeySchema) -> Any:
     """Return the layer over ``base``, which is at ``schema.path``, that has ``value`` at ``path``."""
     depth = len(schema.path)
