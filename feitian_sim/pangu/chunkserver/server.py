@@ -172,7 +172,9 @@ class ChunkServer:
         )
         self._coding: StripeCoding | None = None
         if config.code is not None:
-            self._coding = StripeCoding(endpoint, self._datacenter, replicas, config, self._address_of, self._fence)
+            self._coding = StripeCoding(
+                endpoint, self._datacenter, replicas, config, self._address_of, self._fence, self._report_created
+            )
             Forwarding(endpoint, self._datacenter.network, self._address_of, config.client.data_deadline)
         self._hot: HotCopies | None = None
         readable: ReadableReplicas = replicas

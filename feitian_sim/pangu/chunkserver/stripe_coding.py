@@ -71,7 +71,10 @@ class StripeCoding:
         config: PanguConfig,
         address_of: Callable[[int], str],
         fence: Fence,
+        on_stored: Callable[[int], object],
     ) -> None:
+        """``on_stored(epoch)`` is called when a piece requested by the master of this epoch is stored."""
+        self._on_stored = on_stored
         self._endpoint = endpoint
         self._network = datacenter.network
         self._meter = datacenter.transfer_meter
@@ -330,6 +333,8 @@ class StripeCoding:
         elif sim.facts.wants(CloneStored):
             sim.emit(CloneStored(name, order.chunk, room.moved_bytes, sim.now - room.started_ns, room.max_bps))
         call.reply(Cloned(order.chunk, version, order.length_bytes, moved_bytes=order.length_bytes))
+        if not is_written:
+            self._on_stored(order.epoch)
 
     def _fail(self, call: IncomingCall, reason: str, at_fault: tuple[int, ...] = ()) -> None:
         room = self._rooms.pop(call, None)
