@@ -102,7 +102,23 @@ class Controller:
         # An offline machine may have got its last install just before the failover.
         for machine in (*self._database.waiting, *self._database.away):
             self._reconcile(machine)
+        self._return_upgraded()
         self.check()
+
+    def _return_upgraded(self) -> None:
+        """Return upgraded processes to service, since the previous controller may have died before that was answered."""
+        database = self._database
+        rollout = database.rollout
+        for role in () if self._is_initial_deployment else database.roles:
+            for machine in role.machines:
+                is_upgraded = database.installed(machine, role.name) not in ("", self._config.version)
+                is_in_rollout = rollout is not None and rollout.batch.role == role.name
+                if (
+                    (is_upgraded or is_in_rollout)
+                    and not database.is_leaving(machine)
+                    and role.name not in database.missing(machine)
+                ):
+                    self._operators.vacate(machine, role.name, noop, is_back=True)
 
     def end(self) -> None:
         """Stop this controller because its master has lost, or may have lost, leadership."""

@@ -41,6 +41,8 @@ class Instance:
     zone: int | None = None
     #: The only host on which it can run, because it keeps data on that host's disks; empty for any.
     pinned_to: str = ""
+    #: The target of its migration, until it runs there or stays. After the switch it equals ``host``.
+    moving_to: str = ""
 
 
 @record
@@ -74,5 +76,21 @@ class Snapshot:
     is_ready: bool = False
 
 
+@record
+class DrainedHost:
+    """A host that an operator has closed to instances, until it is returned to service."""
+
+    id: str
+
+
+@record
+class UnusedFile:
+    """The path of a file or layer that is to be deleted, unless a disk or snapshot references it."""
+
+    id: str
+    #: The disk whose host must close the file first; empty if none has it open.
+    disk: str = ""
+
+
 #: The kinds of records, in the order in which the log counts them.
-KINDS: tuple[type[Any], ...] = (Instance, Disk, Snapshot)
+KINDS: tuple[type[Any], ...] = (Instance, Disk, Snapshot, DrainedHost, UnusedFile)

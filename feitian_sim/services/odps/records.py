@@ -60,8 +60,15 @@ class Query:
     columns: tuple[tuple[str, str], ...] = ()
 
 
+@record
+class UnusedFile:
+    """The path of a file that no partition references any more, until it is deleted."""
+
+    id: str
+
+
 #: The kinds of records, in the order in which the log counts them.
-KINDS: tuple[type[Any], ...] = (Table, Partition, Query)
+KINDS: tuple[type[Any], ...] = (Table, Partition, Query, UnusedFile)
 
 
 def partition_id(table: Table, values: tuple[str, ...]) -> str:

@@ -1,6 +1,7 @@
 """The ODPS master's table metadata for all projects: partitions, sizes and lifecycles.
 
 Every change is logged before it is acknowledged. Files that no partition references any more are deleted afterwards.
+They are logged with the change, so that a new master finishes their deletion.
 """
 
 from __future__ import annotations
@@ -12,11 +13,11 @@ from typing import Any
 from feitian_sim.kernel import DAY, SECOND, Owner, Simulation, Timer
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.directories import list_paths
-from feitian_sim.pangu.client.retry import PanguError
+from feitian_sim.pangu.client.retry import PanguError, PanguRejected
 from feitian_sim.services.common.record_log import Change, RecordLog
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.facts import TableChanged
-from feitian_sim.services.odps.records import Partition, Table
+from feitian_sim.services.odps.records import Partition, Table, UnusedFile
 from feitian_sim.services.odps.stored_table import StoredTable
 
 _RETRY_NS = SECOND
@@ -49,6 +50,8 @@ class Warehouse:
             self._store(table, of_tables[table.id])
         self._lifecycle: Timer | None = None
         self._watch_lifecycles()
+        if unused := list(log.all(UnusedFile)):
+            owner.process(self._delete_unused(unused))
 
     def _store(self, table: Table, partitions: Iterable[Partition]) -> None:
         stored = StoredTable(table, tuple(sorted(partitions, key=lambda partition: partition.values)))
@@ -106,6 +109,7 @@ class Warehouse:
         self._store(table, there.values())
         needed = {path for partition in partitions for path, _, _ in partition.files}
         unneeded = [path for path in sorted(old_files) if path not in needed]
+        changes += map(UnusedFile, unneeded)
         self.log.write(changes, lambda: self._changed(reason, table, partitions, gone, unneeded, then))
         self._watch_lifecycles()
 
@@ -117,6 +121,7 @@ class Warehouse:
         self._sizes[table.project] -= stored.size_bytes
         files = [path for partition in stored.partitions for path, _, _ in partition.files]
         changes = [*more, (Table, table.id), *((Partition, partition.id) for partition in stored.partitions)]
+        changes += map(UnusedFile, files)
         self.log.write(changes, lambda: self._changed(reason, table, (), stored.partitions, files, then))
 
     def _changed(
@@ -135,8 +140,12 @@ class Warehouse:
             count = 0 if is_gone else len(partition.files)
             self._sim.emit(TableChanged(table.id, values, reason, count, size_bytes))
         if files:
-            self.owner.process(self._delete(files))
+            self.owner.process(self._delete_unused(files))
         then()
+
+    def _delete_unused(self, files: Sequence[str]) -> Generator[Any, Any, None]:
+        yield from self._delete(files)
+        self.log.write([(UnusedFile, path) for path in files])
 
     def delete_files_in(self, folder: str) -> Generator[Any, Any, None]:
         """Delete the files in a folder that no table references, waiting out an outage of Pangu."""
@@ -152,11 +161,16 @@ class Warehouse:
         """Delete unreferenced files. A query that is still reading such a file fails, as in the real service."""
         for path in files:
             self._contents.pop(path, None)
-            try:
-                yield from self._pangu.delete(path)
-            except PanguError:
-                # The file is orphaned: it takes up space until it is cleaned up.
-                continue
+            while True:
+                try:
+                    yield from self._pangu.delete(path)
+                except PanguRejected:
+                    # An earlier attempt has deleted it.
+                    break
+                except PanguError:
+                    yield self._sim.timeout(_RETRY_NS)
+                else:
+                    break
 
     # Lifecycles
 

@@ -15,7 +15,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Protocol
 
-from feitian_sim.kernel import SECOND, Timer
+from feitian_sim.kernel import SECOND, Timer, noop
 from feitian_sim.kuafu import CallError, IncomingCall
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
@@ -26,7 +26,7 @@ from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.errors import INSTANCE_STATUS, NO_STOCK, SAME_HOST, EcsError
 from feitian_sim.services.ecs.master.host_registry import Host, HostRegistry
 from feitian_sim.services.ecs.ports import host_at
-from feitian_sim.services.ecs.records import Disk, Instance
+from feitian_sim.services.ecs.records import Disk, DrainedHost, Instance, UnusedFile
 
 _CALL_NS = 5 * SECOND
 _RETRY_NS = SECOND
@@ -87,18 +87,29 @@ class Controller:
         self._pauses: dict[str, tuple[int, int]] = {}
         # Migrating instances, each with its target.
         self._moving: dict[str, str] = {}
+        # Those whose migration an earlier master has started, until their host registers.
+        self._inherited: set[str] = set()
         #: Disks without a running instance that a host has opened for a snapshot. It would fence a new boot.
         self.copying: set[str] = set()
         # Callbacks for changes of an instance; each returns whether it is done.
         self._watchers: dict[str, list[Callable[[], bool]]] = {}
 
     def start(self) -> None:
-        """Restore VM allocations from the stored records. Hosts report what is running when they register."""
-        for instance in self.instances.values():
+        """Restore drains, allocations and migrations from the records. Hosts report what runs when they register."""
+        for name in self.log.all(DrainedHost):
+            self.registry.vacate(name, is_vacated=True)
+        for instance in list(self.instances.values()):
             if instance.host:
                 self.registry.restore(instance, instance.host)
             elif instance.goal == "running":
                 self._pending[instance.id] = "host-lost"
+            elif instance.goal == "deleted":
+                self._remove(instance)
+            if instance.moving_to:
+                self._inherited.add(instance.id)
+                if instance.moving_to != instance.host:
+                    self.registry.restore(instance, instance.moving_to)
+                    self._moving[instance.id] = instance.moving_to
         self.on_pins_change()
         self._process.owner.on_resume(self.registry.discount_pause)
         self.check()
@@ -141,6 +152,14 @@ class Controller:
                 # It is migrating here. The source host reports the outcome.
                 continue
             boot, is_up = running.pop(name, (0, False))
+            if name in self._inherited:
+                self._inherited.remove(name)
+                if name in self._moving:
+                    self._drive_migration(instance, self._moving[name], noop)
+                elif instance.moving_to and instance.goal == "running" and boot != instance.boot:
+                    # The source has yet to learn of the switch, and to hand the instance over.
+                    self._process.later(self.config.hosts.timeout, self._arrived, name, instance.boot, host.name)
+                    continue
             if boot != instance.boot:
                 self._ended(instance, "host-died" if hello.millicores else "host-closed")
             elif is_up:
@@ -172,7 +191,8 @@ class Controller:
         for host in filter(None, (instance.host, target)):
             self.registry.free(instance.id, host)
         self._down_ns.setdefault(instance.id, self._sim.now)
-        self._replace(instance, host="")
+        self._inherited.discard(instance.id)
+        self._replace(instance, host="", moving_to="")
         if instance.goal == "running":
             self._pending[instance.id] = reason
 
@@ -329,6 +349,7 @@ class Controller:
         removed = tuple([disk for disk in disks if disk.is_system])
         changes: list[Change] = [(Instance, instance.id), *((Disk, disk.id) for disk in removed)]
         changes += [replace(disk, instance="") for disk in disks if not disk.is_system]
+        changes += [UnusedFile(path) for disk in removed for path in (*disk.files, *disk.layers)]
         self.log.write(changes, partial(self.on_removed, removed))
         if instance.pinned_to:
             self.on_pins_change()
@@ -384,6 +405,8 @@ class Controller:
         if self.booted.get(instance.id) == instance.boot:
             return
         self.booted[instance.id] = instance.boot
+        if instance.moving_to == instance.host:
+            self._replace(instance, moving_to="")
         down_ns = self._down_ns.pop(instance.id, -1)
         if down_ns >= 0:
             self._sim.emit(facts.InstanceRecovered(instance.id, instance.boot, instance.host, down_ns))
@@ -422,6 +445,12 @@ class Controller:
         if not found:
             raise EcsError(NO_STOCK, f"{target or 'no other host'} has no room for {instance.flavour}")
         self._moving[instance.id] = found
+        self._replace(instance, moving_to=found)
+        self._drive_migration(instance, found, then)
+        return found
+
+    def _drive_migration(self, instance: Instance, found: str, then: Callable[[str], object]) -> None:
+        """Command the source of a recorded migration to the host ``found``, and call ``then(error)`` at its end."""
         source = self.registry.hosts[instance.host]
         is_live = self._programs.is_live(instance.program)
         error = ["the instance has ended meanwhile"]
@@ -458,12 +487,11 @@ class Controller:
             return m.SendInstance(*name, found) if is_live else m.EndInstance(*name, reason="moved")
 
         self._send_command(source, order, is_moving, over, _LONG_NS)
-        return found
 
     def _stays(self, instance: Instance, target: str) -> None:
         del self._moving[instance.id]
         self.registry.free(instance.id, target)
-        self._notify_watchers(instance.id)
+        self._replace(instance, moving_to="")
 
     def _moved(self, instance: Instance, target: str, boot: int) -> None:
         del self._moving[instance.id]
@@ -554,11 +582,13 @@ class Controller:
     def vacate(self, name: str, is_back: bool, then: Callable[[], object]) -> None:
         """Drain all VMs from a host, or return it to service if ``is_back``; call ``then()`` when done."""
         host = self.registry.vacate(name, not is_back)
+        self.log.write([(DrainedHost, name) if is_back else DrainedHost(name)])
+        reply = partial(self.log.write, (), then)
         if is_back:
             self._place_pending()
-            then()
+            reply()
         else:
-            self._move_next(host, self._sim.now + self.config.hosts.evacuation_timeout, then)
+            self._move_next(host, self._sim.now + self.config.hosts.evacuation_timeout, reply)
 
     def _move_next(self, host: Host, until_ns: int, then: Callable[[], object]) -> None:
         """Migrate the next instance off a draining host; one at a time, so each gets the full bandwidth.

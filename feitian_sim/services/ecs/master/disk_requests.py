@@ -3,6 +3,7 @@
 Taking a snapshot does not pause the instance. The disk gets a new file, which takes all later writes. The content of the
 older file is copied into a *layer*, an immutable file, which then replaces the older file. A disk created from a snapshot
 shares the snapshot's layers and has one file of its own. A layer is deleted when nothing references it any more.
+Files to delete are logged with the change that frees them, so that a new master finishes their deletion.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.client.retry import PanguRejected
 from feitian_sim.runtime.retry_contract import Execution
 from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.services.common.record_log import Change
@@ -27,7 +29,7 @@ from feitian_sim.services.ecs.host.thin_file import ThinFile
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.paths import disk_path, layer_path
 from feitian_sim.services.ecs.ports import host_at
-from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
+from feitian_sim.services.ecs.records import Disk, Instance, Snapshot, UnusedFile
 
 _RETRY_NS = SECOND
 _COPY_NS = 3600 * SECOND
@@ -51,6 +53,9 @@ class DiskRequests:
         self._leaving: dict[str, None] = {}
         self._command_number = controller.epoch << 32
         controller.on_removed = self.removed
+        for unused in self._log.all(UnusedFile).values():
+            # After the controller has restored its hosts.
+            process.later(0, self._release, unused.disk, (unused.id,))
         for snapshot in self._snapshots.values():
             if not snapshot.is_ready:
                 process.owner.process(self._copy(snapshot.id))
@@ -116,7 +121,7 @@ class DiskRequests:
         requested: m.ChangeDisk = call.message
         if requested.change == "delete":
             disk = self.free(requested.user, requested.disk)
-            self._log.write(((Disk, disk.id),), call.promise(m.Done()))
+            self._log.write(((Disk, disk.id), *map(UnusedFile, (*disk.files, *disk.layers))), call.promise(m.Done()))
             self._log.write((), partial(self.removed, (disk,)))
             return
         disk = self._disk(requested.user, requested.disk)
@@ -185,13 +190,41 @@ class DiskRequests:
         """Delete those of the given files that no disk or snapshot references any more. Images are kept."""
         for path in paths:
             named = any(path in (*disk.layers, *disk.files) for disk in self._disks.values())
-            if named or "/images/" in path or any(path in snapshot.layers for snapshot in self._snapshots.values()):
-                continue
+            is_kept = named or "/images/" in path or any(path in snapshot.layers for snapshot in self._snapshots.values())
+            if not is_kept:
+                yield from self._delete_file(path)
+            if self._controller.is_over:
+                return
+            self._log.write(((UnusedFile, path),))
+
+    def _delete_file(self, path: str) -> Steps:
+        """Delete a file or layer, waiting out an outage of Pangu."""
+        while not self._controller.is_over:
             try:
                 yield from ThinFile.delete(self._pangu, path) if path.endswith("/") else self._pangu.delete(path)
-            except SimulatedError:
+            except PanguRejected:
                 # It was never made, or is gone already.
-                continue
+                return
+            except SimulatedError:
+                yield self._sim.timeout(_RETRY_NS)
+            else:
+                return
+
+    def _release(self, name: str, paths: tuple[str, ...]) -> None:
+        """Delete files, once the host of the disk ``name``, if there is one, has closed them."""
+
+        def delete() -> None:
+            self._process.owner.process(self._delete(paths))
+
+        if name not in self._disks:
+            delete()
+            return
+        disk = self._disks[name]
+
+        def drop(session: int, instance: Instance) -> m.DropFiles:
+            return m.DropFiles(session, instance.id, instance.boot, self._disks.get(name, disk))
+
+        self._controller.command_host_of(disk.instance, drop, delete)
 
     # Snapshots
 
@@ -226,6 +259,7 @@ class DiskRequests:
                 tries += 1
                 # Each attempt has its own path, so a partial layer is never mistaken for a complete one.
                 layer = layer_path(f"{name}.{self._controller.epoch}.{tries}")
+                self._log.write((UnusedFile(layer),))
                 is_open = bool(disk.instance and self._controller.instances[disk.instance].host)
                 if not is_open:
                     self._controller.copying.add(disk.id)
@@ -250,15 +284,10 @@ class DiskRequests:
 
         def durable() -> None:
             self._sim.emit(SnapshotReady(snapshot.id, disk.id, size_bytes, start_ns))
-            self._controller.command_host_of(disk.instance, drop, dropped)
+            self._release(disk.id, disk.files[:-1])
 
-        def drop(session: int, instance: Instance) -> m.DropFiles:
-            return m.DropFiles(session, instance.id, instance.boot, self._disks.get(disk.id, settled))
-
-        def dropped() -> None:
-            self._process.owner.process(self._delete(disk.files[:-1]))
-
-        self._log.write((settled, replace(snapshot, layers=layers, is_ready=True)), durable)
+        copied = [UnusedFile(path, disk.id) for path in disk.files[:-1]]
+        self._log.write((settled, replace(snapshot, layers=layers, is_ready=True), (UnusedFile, layer), *copied), durable)
 
     def delete_snapshot(self, call: Execution) -> None:
         """Delete a snapshot. Its layers are kept as long as a disk references them."""
@@ -268,7 +297,7 @@ class DiskRequests:
             raise EcsError(errors.NO_SNAPSHOT, f"{requested.user} has no snapshot {requested.snapshot}")
         if not snapshot.is_ready:
             raise EcsError(errors.DISK_STATUS, f"{snapshot.id} is just being made")
-        self._log.write(((Snapshot, snapshot.id),), call.promise(m.Done()))
+        self._log.write(((Snapshot, snapshot.id), *map(UnusedFile, snapshot.layers)), call.promise(m.Done()))
         self._log.write((), lambda: self._process.owner.process(self._delete(snapshot.layers)))
 
     def describe(self, call: IncomingCall, found: Any) -> None:
