@@ -122,6 +122,12 @@ def large_machine(limit_memory: Callable[..., None]) -> None:
 
 
 @pytest.fixture
+def blank_images(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Figures are built and written, but not rendered, which takes most of their time."""
+    monkeypatch.setattr("feitian_sim.report.figure_builder.Drawing.image", lambda *_: b"<svg></svg>")
+
+
+@pytest.fixture
 def queue(tmp_path: Path) -> Path:
     """The file of a scenario that takes milliseconds and has chance in it: requests at the cores of one machine."""
     path = tmp_path / "queue.yaml"

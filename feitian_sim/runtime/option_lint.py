@@ -75,7 +75,10 @@ def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, Base
     if isinstance(value, BaseModel):
         yield path, value
         for name, field in type(value).model_fields.items():
-            yield from models_in(getattr(value, name), (*path, field.alias or name))
+            inner = getattr(value, name)
+            # Most values are scalars, and the tests for abstract classes are slow.
+            if inner is not None and not isinstance(inner, (int, float, str)):
+                yield from models_in(inner, (*path, field.alias or name))
     elif isinstance(value, tuple):
         for index, item in enumerate(value):
             yield from models_in(item, (*path, index))

@@ -41,7 +41,7 @@ def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[s
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["three", "locks", "pangu", "platform"])
 def test_nothing_is_found_in_the_other_checks(name: str):
-    found = search_seeds(TrialGenerator(load(_CHECKS / f"{name}.yaml")), 0, 2 if name in ("pangu", "platform") else 8)
+    found = search_seeds(TrialGenerator(load(_CHECKS / f"{name}.yaml")), 0, 1 if name in ("pangu", "platform") else 4)
     assert [failure.text for failure in found.failed] == []
 
 

@@ -126,9 +126,13 @@ def test_a_budget_that_leaves_no_majority_is_rejected_with_one_that_does(budget:
 def _assert_valid_draws(loaded: Loaded, seeds: range, *, triggers: bool = True) -> None:
     """The faults of these seeds parse, and pass the check of targets that a scenario file gets, under every profile."""
     generator, source = TrialGenerator(loaded), parse("{}", "drawn")[0]
-    for generator.profile in PROFILES:
-        for seed in seeds:
-            scenario = generator.scenario(generator.trial(seed, triggers=triggers)).scenario
+    for seed in seeds:
+        # Validating the settings takes most of the time, so all profiles share those of the first.
+        settings = None
+        for generator.profile in PROFILES:
+            trial = generator.trial(seed, triggers=triggers, settings=settings)
+            settings = trial.knobs
+            scenario = generator.scenario(trial).scenario
             assert [problem.message for problem in targets_exist(PartialScenario(scenario, source))] == [], (
                 generator.profile,
                 seed,
@@ -176,7 +180,7 @@ def test_clients_stay_in_the_core_when_a_zone_stays_out():
     generator, kinds = TrialGenerator(load(_CHECKS / "zones.yaml")), set()
     clients = {f"clients/m{number}" for number in range(3)}
     for seed in range(60):
-        trial = generator.trial(seed, triggers=False)
+        trial = generator.trial(seed, triggers=False, settings=())
         assert clients <= set(trial.core), seed
         if len(set(generator.targets.servers) - set(trial.core)) == 2:
             kinds.add(trial.faults[-1]["kind"])

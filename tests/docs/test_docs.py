@@ -159,7 +159,7 @@ def test_examples_parse_and_lint(page: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("_empty_folder")
+@pytest.mark.usefixtures("_empty_folder", "blank_images")
 @pytest.mark.parametrize("page", [page for page in pages() if simulates(page)], ids=page_id)
 def test_examples_run(page: Path) -> None:
     follow(page, simulate=True)

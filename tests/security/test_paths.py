@@ -23,7 +23,6 @@ from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import TrialGenerator
 from feitian_sim.experiments.runs import single_run
 from feitian_sim.kernel import EnvironmentFailure
-from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.scenario import load
 from tests.support.paths import TEST_DATA
 
@@ -114,12 +113,6 @@ class Site:
 def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Site:
     monkeypatch.chdir(tmp_path)
     return Site(tmp_path)
-
-
-@pytest.fixture
-def blank_images(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Figures are built and written, but not rendered, which takes most of their time."""
-    monkeypatch.setattr(Drawing, "image", lambda *_: b"<svg></svg>")
 
 
 def edit(path: Path, **changes: Any) -> None:

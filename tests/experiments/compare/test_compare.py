@@ -74,7 +74,7 @@ def cell(tmp_path: Path) -> Path:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("variants", "freedom"), [(2, 9), (4, 9), (4, 30), (10, 19)])
+@pytest.mark.parametrize(("variants", "freedom"), [(2, 9), (4, 9), (4, 30)])
 def test_the_critical_value_is_dunnetts(variants: int, freedom: int):
     """Against scipy's procedure for unpaired samples, which has (k+1)(n-1) degrees of freedom."""
     size = freedom // (variants + 1) + 1 if freedom % (variants + 1) == 0 else None

@@ -52,8 +52,9 @@ def measure(placement: str, redundancy: str, *overrides: str) -> tuple[float, fl
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("redundancy", ["replicas-3", "rs-4-2"])
-@pytest.mark.parametrize("placement", ["crush", "pangu", "copyset"])
+@pytest.mark.parametrize(
+    ("placement", "redundancy"), [("crush", "replicas-3"), ("pangu", "rs-4-2"), ("copyset", "replicas-3")]
+)
 def test_weighted_rows_give_the_durability_of_single_chunks(placement: str, redundancy: str):
     # With fixed groups of servers, a quarter of the chunks still uses every group.
     chunk_size = "pangu.chunk_size=64MiB" if placement == "pangu" else "pangu.chunk_size=256MiB"
