@@ -190,7 +190,7 @@ def test_a_bound_that_is_too_short_is_kept_with_a_warning():
     # Only the invariants of repair: a write that meets a dead server can outlast this bound too, and PG8L would be first.
     check = "{converge: 5s, invariants: [PG3, PG3c]}"
     generator = TrialGenerator(load_text(f"{_USUAL}duration: 20s\ncheck: {check}\n"))
-    assert evaluate_trial(generator, generator.trial(7)).invariant in ("PG3", "PG3c")
+    assert evaluate_trial(generator, generator.trial(7, settings=())).invariant in ("PG3", "PG3c")
     assert "may fail for that reason alone" in generator.note
 
 
@@ -269,7 +269,7 @@ def test_a_misspelt_knob_is_rejected_with_its_line():
 @pytest.mark.slow
 def test_the_line_that_replays_a_seed_has_the_settings(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     file = tmp_path / "usual.yaml"
-    file.write_text(f"{_USUAL}duration: 20s\ncheck: {{}}\n")
+    file.write_text(f"{_USUAL}duration: 20s\ncheck: {{randomize: false}}\n")
     invoke(["check", str(file), "--set", "check.converge=5s", "--seed", "7", "-n", "1", "--no-shrink", "--double", "0"])
     out = capsys.readouterr().out
     assert f"replay it: feitian check {file} --set check.converge=5s --profile swarm --seed 7" in out
