@@ -252,6 +252,8 @@ class ReplicasStatus(Fact):
     server: str
     replicas: int
     orphans: str
+    #: If all orphans are quarantined as damaged: the interval at which the server reminds the master of them; else 0.
+    report_every_ns: int = 0
 
 
 @fact("pangu.space_status", canonical=False, detail=True)

@@ -230,6 +230,7 @@ SCOPED: list[tuple[str, Callable[[Pick], list[Any]]]] = [
         _role("pangu.chunkserver", f"{A} {B} {C}"), pangu.ChunkUnavailable(hit(2, 9)),
         StripeStatus(0, 3, "", "", "", f"{A} {B}", True, 4, 1, 4, "1 2 3", f"{A} {B} {OUT}")]),
     ("PG4/other-racks-were-absent", lambda hit: [_crash(hit(B, C)), _status("r0/m0 r0/m1 r0/m2", "", alternatives=B)]),
+    ("PG8G/report-not-due", lambda hit: [trace.ReplicasStatus(A, 1, "7", hit(3600, 2) * SECOND)]),
     ("PG8L/data-damaged", lambda hit: [_rot(7), _unreadable(hit("/f", "/other")), _STALLED]),
     ("PG8L/data-damaged", lambda hit: [_rot(7), _unreadable(hit("/f", "/other")), *_STALLED_AT_END]),
     ("PG8L/data-damaged", lambda hit: [_written_to("/f", A), _lost_record(hit(A, B), "pangu.blocks"), _STALLED]),

@@ -175,6 +175,8 @@ class NothingIsLeftOver(Invariant):
         super().__init__()
         assert config.liveness is not None
         self._core = dict.fromkeys(config.liveness.core)
+        # After a report, the master drops a replica within a heartbeat timeout, for which a third of the bound allows.
+        self._dropped_ns = config.liveness.after + config.converge // 3
         # When the last replicas became unneeded.
         self._last_ns = -_IN_FLIGHT_NS
 
@@ -192,7 +194,8 @@ class NothingIsLeftOver(Invariant):
         if fact.server not in self._core or now_ns < self._last_ns + _IN_FLIGHT_NS:
             return
         self.evaluated += 1
-        if fact.orphans:
+        awaits_report = fact.report_every_ns and now_ns < self._dropped_ns + fact.report_every_ns
+        if fact.orphans and not self.excuse("report-not-due", awaits_report):
             self.violate(now_ns, f"{fact.server} keeps replicas that are no longer needed, of chunks {fact.orphans}")
 
 

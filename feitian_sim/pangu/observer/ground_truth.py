@@ -340,7 +340,8 @@ class GroundTruth:
                 or not (context.state.chunks.knows(chunk) or self._durable.state().chunks.knows(chunk))
             ]
             if replicas.machine.up:
-                self._sim.emit(ReplicasStatus(replicas.machine.name, len(held), " ".join(map(str, orphans))))
+                every_ns = context.config.report_every if all(map(replicas.is_quarantined, orphans)) else 0
+                self._sim.emit(ReplicasStatus(replicas.machine.name, len(held), " ".join(map(str, orphans)), every_ns))
 
     def emit_space(self) -> None:
         """Publish for checkers the space that each running server uses, and the size of its replicas."""
