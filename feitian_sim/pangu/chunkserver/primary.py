@@ -108,10 +108,12 @@ class Primary:
         request: OpenWrite = call.message
         if self._queue_meter.level and not self._queues:
             self._queue_meter.set(0)
+        if call.has_expired:
+            call.expire()
+            return
         rejection = self._rejection_reason(request)
         if rejection is not None:
             call.reply(rejection)
-            self._next(request.chunk)
             return
         offset_bytes = self._writes.length(request.chunk, request.version)
         assert offset_bytes is not None
@@ -121,7 +123,6 @@ class Primary:
             )
         except WriteImpossible as error:
             call.reply(WriteRefused(str(error), failed=(self._endpoint.address,)))
-            self._next(request.chunk)
             return
         self._last_number += 1
         disks = [disk.name, *[""] * len(request.secondaries)]
@@ -156,6 +157,9 @@ class Primary:
     def _opened(self, session: WriteSession) -> None:
         if session.failed:
             session.call.reply(self._end(session, WriteRefused("a secondary has no room", failed=tuple(session.failed))))
+        elif session.call.has_expired:
+            # No commit will come, and the other writers would wait for ``session_ns``.
+            session.call.reply(self._end(session, WriteRefused("the turn is over")))
         else:
             session.timer = self._endpoint.owner.timer(self._session_ns, self._expire, session.number)
             session.call.reply(WriteOpened(session.number, tuple(session.disks), session.offset_bytes))
@@ -256,8 +260,8 @@ class Primary:
         del self._by_number[session.number]
 
     def _next(self, chunk: int) -> None:
-        queue = self._queues.get(chunk)
-        if queue and chunk not in self._sessions:
+        """Start the next session. Any number of writers may be rejected first, as when the chunk is full."""
+        while chunk not in self._sessions and (queue := self._queues.get(chunk)):
             call = queue.popleft()
             if not queue:
                 del self._queues[chunk]
