@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from feitian_sim.kuafu.connection import ConnectionEnd
     from feitian_sim.kuafu.credits import Credits
     from feitian_sim.kuafu.endpoint import Endpoint
+    from feitian_sim.kuafu.inbox import Inbox
     from feitian_sim.kuafu.proxy import Proxy
 
 ErrorKind = Literal["deadline", "refused", "reset", "remote", "denied", "too-large", "unavailable", "uncertain"]
@@ -251,13 +252,15 @@ Envelope = Request | Response
 class IncomingCall:
     """Server-side state of a request. The handler answers it exactly once, immediately or later."""
 
-    __slots__ = ("answered", "is_shed", "message", "on_answer", "request", "server")
+    __slots__ = ("answered", "inbox", "is_shed", "message", "on_answer", "request", "server")
 
     def __init__(self, server: Endpoint, request: Request) -> None:
         self.server = server
         self.request = request
         self.message = request.message
         self.answered = self.is_shed = False
+        #: The inbox in which it takes up room, if any.
+        self.inbox: Inbox | None = None
         #: Called when the answer has been sent.
         self.on_answer: Callable[[], object] | None = None
 
@@ -289,7 +292,7 @@ class IncomingCall:
     def is_behind_bulk(self, silence_ns: int) -> bool:
         """Return whether large requests, which this one may have overtaken, are still arriving on its connection."""
         end = self.request.end
-        return end.account_of(self.request.address, bulk=True).transit > 0 and end.is_acknowledging(silence_ns)
+        return end.account_of(self.request, bulk=True).transit > 0 and end.is_acknowledging(silence_ns)
 
     def expire(self) -> None:
         """End the call without a reply, because the caller's deadline passed while it was queued."""

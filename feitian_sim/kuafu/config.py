@@ -62,14 +62,14 @@ class KuafuConfig(StrictModel):
     window: Annotated[Size, Times(0.25, 0.5, 2), Acts.CAPACITY] = Field(
         default=written("4MiB"),
         gt=0,
-        description="Bytes of messages that one side of a connection may have sent and not been answered, in size units; "
-        "default 4MiB. Source: the usual largest TCP window of Linux (net.ipv4.tcp_wmem).",
+        description="Bytes of one method's messages that one side of a connection may have sent and not been answered, "
+        "in size units; default 4MiB. Source: the usual largest TCP window of Linux (net.ipv4.tcp_wmem).",
     )
     inbox: Annotated[Size, Times(0.25, 0.5, 2), Acts.CAPACITY] = Field(
         default=written("16MiB"),
         gt=0,
-        description="Bytes of requests that a process holds unanswered before its proxy keeps the others back, in size "
-        "units; default 16MiB. Source: four connections' windows.",
+        description="Bytes of one method's requests that a process holds unanswered before its proxy keeps the others "
+        "back, in size units; default 16MiB. Source: four connections' windows.",
     )
     quantum: Annotated[Size, Times(0.25, 4)] = Field(
         default=written("4KiB"),

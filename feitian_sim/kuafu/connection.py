@@ -2,7 +2,7 @@
 
 Each end sends through its machine's proxy (threads that encode), the network, and the other proxy (threads that
 decode). A lost message is sent again, with a pause that doubles each time, until the other end is considered gone.
-Each end has one account of credits for each process that it calls, refilled by the answers, and one account for its own
+Each end has one account of credits for each method that it calls, refilled by the answers, and one account for its own
 answers, refilled as they arrive. So an answer never waits for a request. Messages without credit wait in a fair queue.
 
 Each process that uses a connection proves its identity once. If the connection is closed because it was idle, both
@@ -20,8 +20,9 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.resources import open_meter
 from feitian_sim.kuafu.call import Envelope, Request, Response
-from feitian_sim.kuafu.credits import Credits
+from feitian_sim.kuafu.credits import AccountKey, Credits, get_account_key
 from feitian_sim.kuafu.facts import WindowExhausted
+from feitian_sim.kuafu.fair_queue import FairQueue
 
 if TYPE_CHECKING:
     from feitian_sim.hardware import Flow
@@ -66,6 +67,7 @@ class ConnectionEnd:
     """One end of a connection between two proxies; it sends messages under flow control."""
 
     __slots__ = (
+        "_before_handshake",
         "_kuafu",
         "_sim",
         "connection",
@@ -100,9 +102,9 @@ class ConnectionEnd:
         self.ready = False
         #: Whether only the other end knows of the connection, whose SYN was lost and waits to be repeated.
         self.needs_own_syn = False
-        # Accounts of credits: one for requests to each process, by address, and one for bulk requests to it, by address
-        # and ``/bulk``; and one for all answers.
-        self.request_credits: dict[str, Credits] = {}
+        # The requests that wait for the handshake, in order.
+        self._before_handshake: list[Request] = []
+        self.request_credits: dict[AccountKey, Credits] = {}
         self.response_credits = Credits(kuafu.config.window)
         #: Time of the last use, by which an idle connection is recognized.
         self.last_ns = kuafu.sim.now
@@ -119,31 +121,34 @@ class ConnectionEnd:
 
     # Sending
 
-    def account_of(self, address: str, *, bulk: bool) -> Credits:
-        """Return the flow-control account for the remote process at ``address``, creating it if needed."""
-        name = f"{address}/bulk" if bulk else address
-        account = self.request_credits.get(name)
+    def account_of(self, request: Request, *, bulk: bool) -> Credits:
+        """Return the flow-control account for small or for bulk requests like this one, creating it if needed."""
+        key = get_account_key(request, bulk)
+        account = self.request_credits.get(key)
         if account is None:
             config = self._kuafu.config
-            account = self.request_credits[name] = Credits(config.max_message_size if bulk else config.window)
+            account = self.request_credits[key] = Credits(config.max_message_size if bulk else config.window)
         return account
 
     def query(self, request: Request) -> None:
         """Send a request or one-way message, or queue it until flow-control credit is available."""
-        size_bytes = request.size_bytes
-        account = self.request_credits.get(request.address)
-        if account is None or size_bytes > self._kuafu.bulk_above:
-            account = self.account_of(request.address, bulk=size_bytes > self._kuafu.bulk_above)
-        request.account = account
-        if self.ready and not account.waiting and account.take(size_bytes):
-            self._send(request)
-        else:
-            self._start_wait(account)
-            account.wait(request.caller, size_bytes, request, self._kuafu.config.quantum)
+        request.account = self.account_of(request, bulk=request.size_bytes > self._kuafu.bulk_above)
+        if not self.ready:
+            self._before_handshake.append(request)
             if self.needs_own_syn:
                 self.near.join_handshake(self)
-            if self.ready and self._sim.facts.wants(WindowExhausted):
-                self._sim.emit(WindowExhausted(self.machine.name, request.address))
+        elif not self._send_or_queue(request) and self._sim.facts.wants(WindowExhausted):
+            self._sim.emit(WindowExhausted(self.machine.name, request.address))
+
+    def _send_or_queue(self, request: Request) -> bool:
+        """Return whether the request had credit, and has left."""
+        account = request.account
+        if not account.waiting and account.take(request.size_bytes):
+            self._send(request)
+            return True
+        self._start_wait(account)
+        account.wait(request.caller, request.size_bytes, request, self._kuafu.config.quantum)
+        return False
 
     def answer(self, response: Response) -> None:
         """Send a response, or queue it until flow-control credit is available."""
@@ -171,10 +176,20 @@ class ConnectionEnd:
             self._start_wait(account)
 
     def send_waiting(self) -> None:
-        """Send queued messages until the credits run out."""
+        """Send what has waited for the handshake. The callers of a process take turns, each in its own order."""
+        if not self.ready:
+            return
+        queues: dict[str, FairQueue] = {}
+        for request in self._before_handshake:
+            if request.address not in queues:
+                queues[request.address] = FairQueue(self._kuafu.config.quantum)
+            queues[request.address].push(request.caller, request.size_bytes, request)
+        self._before_handshake.clear()
+        for queue in queues.values():
+            while queue:
+                self._send_or_queue(queue.pop())
         for account in (*self.request_credits.values(), self.response_credits):
-            if account.waiting:
-                self._send_waiting(account)
+            self._send_waiting(account)
 
     def _send_waiting(self, account: Credits) -> None:
         waiting = account.waiting
@@ -184,7 +199,7 @@ class ConnectionEnd:
             self._send(waiting.pop())
         self._meter_wait(account)
         if not waiting:
-            # Most connections have a queue only during the handshake, and it is larger than all the rest of them.
+            # A queue is rarely needed, and is larger than all the rest of a connection.
             account.waiting = None
 
     def _send(self, envelope: Envelope) -> None:
@@ -353,7 +368,7 @@ class ConnectionEnd:
     def _is_in_use(self) -> bool:
         """Whether any message is in transit, unanswered or waiting at this end."""
         accounts = (*self.request_credits.values(), self.response_credits)
-        return any(account.used or account.waiting for account in accounts)
+        return bool(self._before_handshake) or any(account.used or account.waiting for account in accounts)
 
     def check(self) -> None:
         """Raise AssertionError if a flow-control account of this end does not balance."""

@@ -1,7 +1,9 @@
 """Credits: how many bytes one end of a connection may have in transit to, or unanswered by, one process at the other end.
 
-Each called process has its own account on each connection, so a slow process blocks only its own callers. Bulk messages
-have a second account, so that they do not block small ones. Messages without credit wait in the account's fair queue.
+Each method of a called process has its own account on each connection. So a slow process blocks only its own callers,
+and requests that are held cannot keep out those of another method, for which they may be waiting (:mod:`.inbox`).
+Requests that wait for others of the same method name a ``channel``, which has an account to itself. Bulk messages have a
+second account, so that they do not block small ones. Messages without credit wait in the account's fair queue.
 
 At every instant the credits in use are either in transit or held at the other end: ``used = transit + held``. A message
 larger than the whole window is sent alone, and the account is overdrawn until the answer. Credits are never clamped:
@@ -13,7 +15,16 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import Any
 
+from feitian_sim.kuafu.call import Request
 from feitian_sim.kuafu.fair_queue import FairQueue
+
+#: The address, the message class, the channel, and whether the messages are bulk. A plain tuple: each request makes one.
+AccountKey = tuple[str, type, Hashable, bool]
+
+
+def get_account_key(request: Request, bulk: bool) -> AccountKey:
+    """Return the key of the account for small or for bulk requests like this one."""
+    return request.address, type(request.message), getattr(request.message, "channel", ""), bulk
 
 
 class Credits:

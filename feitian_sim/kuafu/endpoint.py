@@ -7,8 +7,8 @@ deadline, or by an error that the proxy or the operating system reports.
 
 Serving: each served message class states the permission that it needs. The guard checks every message in one place
 before any handler, so a server cannot bypass it. A request counts as held from its arrival. If the process dies, its
-proxy therefore knows to which callers a reset must be sent. A process that holds too many bytes gets no more requests
-until it has answered some.
+proxy therefore knows to which callers a reset must be sent. A process that holds too many bytes of a method gets no more
+of its requests until it has answered some (:mod:`.inbox`).
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from feitian_sim.kuafu.client import CallEvent, CallFuture
 from feitian_sim.kuafu.facts import AnsweredAgain
 from feitian_sim.kuafu.fair_queue import FairQueue
 from feitian_sim.kuafu.guard import Credential, Need
+from feitian_sim.kuafu.inbox import Inbox
 from feitian_sim.kuafu.messages import RESET_BYTES, wire_bytes
 from feitian_sim.kuafu.method_stats import ServiceCounters, method_name
 from feitian_sim.kuafu.reply_table import ReplyTable
@@ -45,14 +46,12 @@ class Endpoint:
     """An RPC port on a machine, owned by one process until that process dies."""
 
     __slots__ = (
-        "_admits",
-        "_backlog",
         "_backlog_since_ns",
         "_checks_ns",
         "_entry",
         "_handlers",
         "_held",
-        "_held_bytes",
+        "_inboxes",
         "_kuafu",
         "_needs",
         "_once",
@@ -104,13 +103,10 @@ class Endpoint:
         self._entry: Need | None = None
         # Requests that have arrived and are not answered, by the call's number.
         self._held: dict[int, IncomingCall] = {}
-        self._held_bytes = 0
+        self._inboxes: dict[type, Inbox] = {}
         # Requests that wait for the end of a pause or of their permission check, by the call's number.
         self._unadmitted: dict[int, Request] = {}
-        self._backlog: FairQueue | None = None
         self._backlog_since_ns = 0
-        # Whether requests from the backlog are being admitted now.
-        self._admits = False
         self._once: dict[type, None] = {}
         self._replies: ReplyTable | None = None
         #: The account of its process; set where accounts are kept.
@@ -478,18 +474,24 @@ class Endpoint:
                 note_handler(request.caller.address, request.message)
             return
         self._unadmitted.pop(request.number, None)
-        if self._held_bytes and self._held_bytes + request.size_bytes > self._kuafu.inbox_bytes:
-            if self._backlog is None:
-                self._backlog = FairQueue(self._kuafu.config.quantum)
+        kind = type(request.message)
+        inbox = self._inboxes.get(kind)
+        if inbox is None:
+            inbox = self._inboxes[kind] = Inbox(self._kuafu.inbox_bytes)
+        if inbox.backlog is None:
+            if inbox.has_room(request.size_bytes):
+                self._handle(request, inbox)
+                return
+            if not any(other.backlog for other in self._inboxes.values()):
                 self._backlog_since_ns = self.sim.now
-            self._backlog.push(request.end, request.size_bytes, request)
-        else:
-            self._handle(request)
+            inbox.backlog = FairQueue(self._kuafu.config.quantum)
+        inbox.backlog.push(request.end, request.size_bytes, request)
 
-    def _handle(self, request: Request) -> None:
+    def _handle(self, request: Request, inbox: Inbox) -> None:
         call = IncomingCall(self, request)
+        call.inbox = inbox
         self._held[request.number] = call
-        self._held_bytes += request.size_bytes
+        inbox.held_bytes += request.size_bytes
         handler = self._handlers.get(type(request.message))
         if handler is None:
             call.fail("no call handler for the message")
@@ -526,7 +528,6 @@ class Endpoint:
         request = call.request
         if self._held.pop(request.number, None) is None:
             return
-        self._held_bytes -= request.size_bytes
         if request.number not in request.caller.calls and not call.is_shed:
             self.counters_of(call).abandoned += 1
         self._respond(request, message, error)
@@ -534,8 +535,20 @@ class Endpoint:
             self._replies.ended(request.once, message, error)
         if call.on_answer is not None:
             call.on_answer()
-        if self._backlog is not None and not self._admits:
-            self._admit_more(self._backlog)
+        self.release_inbox(call)
+
+    def release_inbox(self, call: IncomingCall) -> None:
+        """Give a call's room in the inbox to the next requests, whose handlers may run at once.
+
+        A handler must do this before it waits for another request of the same method. The caller's window still bounds
+        what it holds.
+        """
+        inbox = call.inbox
+        if inbox is not None:
+            call.inbox = None
+            inbox.held_bytes -= call.request.size_bytes
+            if inbox.backlog is not None and not inbox.is_admitting:
+                self._admit_more(inbox)
 
     def expire(self, call: IncomingCall) -> None:
         """End a call whose caller has given up and would discard the answer."""
@@ -548,16 +561,16 @@ class Endpoint:
         if call.request.once is not None and self._replies is not None:
             self._replies.reopen(call.request.once)
 
-    def _admit_more(self, backlog: FairQueue) -> None:
+    def _admit_more(self, inbox: Inbox) -> None:
         """Handle backlogged requests while the inbox has room. Iterative, since many may expire in a row."""
         open_meter(self.sim, "inbox", self.address.removeprefix("tcp://")).add(self.sim.now - self._backlog_since_ns)
         self._backlog_since_ns = self.sim.now
-        self._admits = True
-        while backlog and (not self._held_bytes or self._held_bytes + backlog.next_size() <= self._kuafu.config.inbox):
-            self._handle(backlog.pop())
-        self._admits = False
-        if not backlog:
-            self._backlog = None
+        inbox.is_admitting = True
+        while inbox.backlog and inbox.has_room(inbox.backlog.next_size()):
+            self._handle(inbox.backlog.pop(), inbox)
+        inbox.is_admitting = False
+        if not inbox.backlog:
+            inbox.backlog = None
 
     def _respond(self, request: Request, message: object, error: CallError | None) -> None:
         self._unadmitted.pop(request.number, None)
@@ -571,13 +584,14 @@ class Endpoint:
             pending.stop_timer()
         self.calls.clear()
         held = [call.request for call in self._held.values()]
-        held += self._backlog.clear() if self._backlog is not None else []
+        for inbox in self._inboxes.values():
+            held += inbox.backlog.clear() if inbox.backlog is not None else []
         held += self._unadmitted.values()
         self._unadmitted.clear()
         for call in self._held.values():
             call.answered = True
         self._held.clear()
-        self._held_bytes = 0
+        self._inboxes.clear()
         if not self.machine.up or not self.proxy.alive:
             return
         for request in held:
@@ -585,10 +599,10 @@ class Endpoint:
 
     @property
     def inbox_bytes(self) -> int:
-        """Bytes of unanswered requests above which a process gets no more; the same for all processes."""
+        """Bytes of unanswered requests of a method above which a process gets no more; the same for all processes."""
         return self._kuafu.inbox_bytes
 
     @property
     def held_bytes(self) -> int:
-        """Total bytes of the requests that the process has accepted and not yet answered."""
-        return self._held_bytes
+        """Total bytes of the requests in the inboxes of the process."""
+        return sum(inbox.held_bytes for inbox in self._inboxes.values())

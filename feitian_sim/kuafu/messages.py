@@ -21,7 +21,7 @@ class Message(Protocol):
 
     A request with a true ``is_answered_later`` is a long poll: its duration says nothing about the server's latency. A
     reply with file data has ``with_flipped_bits(uniform)``, which returns the corrupted copy that a faulty server sends;
-    the random number ``uniform`` selects the position.
+    the random number ``uniform`` selects the position. A request's ``channel`` selects its window (:mod:`.credits`).
     """
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.kuafu.call import Envelope, Request, Response
 from feitian_sim.kuafu.connection import Connection, ConnectionEnd
-from feitian_sim.kuafu.credits import Credits
+from feitian_sim.kuafu.credits import AccountKey, Credits, get_account_key
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.facts import (
     AccountReported,
@@ -22,6 +22,7 @@ from feitian_sim.kuafu.facts import (
     RequestChecked,
 )
 from feitian_sim.kuafu.guard import Need
+from feitian_sim.kuafu.method_stats import method_name
 
 if TYPE_CHECKING:
     from feitian_sim.kuafu.proxy import Proxy
@@ -41,7 +42,7 @@ class TracedConnectionEnd(ConnectionEnd):
     def query(self, request: Request) -> None:
         """See :class:`ConnectionEnd`."""
         bulk = request.size_bytes > self._kuafu.bulk_above
-        self._emit_made(request, self.account_of(request.address, bulk=bulk), request.caller.address)
+        self._emit_made(request, self.account_of(request, bulk=bulk), request.caller.address)
         super().query(request)
 
     def answer(self, response: Response) -> None:
@@ -79,10 +80,11 @@ class TracedConnectionEnd(ConnectionEnd):
         super().check()
         if not self.connection.plain:
             return
-        accounts = [(f"{self._name}/{address}", account) for address, account in self.request_credits.items()]
+        accounts = [(self._format_account(key), account) for key, account in self.request_credits.items()]
         accounts.append((f"{self._name}/answers", self.response_credits))
         for name, account in accounts:
             waiting_bytes = account.waiting.size_bytes if account.waiting is not None else 0
+            waiting_bytes += sum(request.size_bytes for request in self._before_handshake if request.account is account)
             reported = AccountReported(name, self.machine.name, self.peer.name, account.used, waiting_bytes)
             self._sim.emit(reported)
 
@@ -126,10 +128,13 @@ class TracedConnectionEnd(ConnectionEnd):
 
     def _name_of(self, envelope: Envelope) -> str:
         """Return the name of the flow-control account charged for an envelope."""
-        if type(envelope) is Response:
+        if isinstance(envelope, Response):
             return f"{self._name}/answers"
-        bulk = "/bulk" if envelope.size_bytes > self._kuafu.bulk_above else ""
-        return f"{self._name}/{envelope.address}{bulk}"  # type: ignore[union-attr]
+        return self._format_account(get_account_key(envelope, envelope.size_bytes > self._kuafu.bulk_above))
+
+    def _format_account(self, key: AccountKey) -> str:
+        address, kind, channel, bulk = key
+        return f"{self._name}/{address}/{method_name(kind)}/{channel}{'/bulk' if bulk else ''}"
 
     def _stream_of(self, envelope: Envelope) -> str:
         """Return the name of the ordered stream to which an envelope belongs, or an empty string.

@@ -62,7 +62,7 @@ def test_k7_a_slow_receiver_holds_no_more_than_its_inbox_and_one_message() -> No
     assert len(harness.ends) == 200
     assert 50 * KIB < maximum <= 110 * KIB
     for end in harness.kuafu.proxies[server.machine.index].ends.values():
-        assert not end.other.account_of(server.address, bulk=False).used
+        assert not any(account.used for account in end.other.request_credits.values())
 
 
 def test_k7_what_expires_while_it_waits_for_room_ends_however_much_it_is() -> None:

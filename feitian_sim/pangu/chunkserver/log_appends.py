@@ -104,6 +104,7 @@ class LogAppends:
         elif offset_bytes > end_bytes:
             self._early[chunk, offset_bytes] = call
             self._owner.call_later(self._timeout_ns, self._give_up, call)
+            self._endpoint.release_inbox(call)
         elif offset_bytes < end_bytes or end_bytes + size_bytes > self._chunk_size_bytes:
             self._reject(call, f"the chunk has {end_bytes} bytes: nothing can be added at {offset_bytes}")
         else:

@@ -120,6 +120,7 @@ class RepairTransfers:
 
     def _serve(self, call: IncomingCall) -> None:
         self.gather(call, call.message, partial(self._combined, call))
+        self._endpoint.release_inbox(call)
 
     def _combined(self, call: IncomingCall, pieces: Pieces) -> None:
         request: CombineSlice = call.message

@@ -156,6 +156,11 @@ class AppendLog:
         """Bytes on the wire: the headers plus the data."""
         return 256 + self.extent.length_bytes
 
+    @property
+    def channel(self) -> int:
+        """Each chunk has its own windows: the early appends of two logs could keep out each other's predecessors."""
+        return self.chunk
+
 
 @record
 class LogAppended:

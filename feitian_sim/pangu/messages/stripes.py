@@ -149,6 +149,16 @@ class CombineSlice:
         return self.order.trees[self.number]
 
     @property
+    def channel(self) -> int:
+        """The helper's depth in the tree. Each depth has its own window, since a request waits for deeper ones."""
+        depth = 0
+        node = self.helper
+        while node in self.tree:
+            node = self.tree[node]
+            depth += 1
+        return depth
+
+    @property
     def size_bytes(self) -> int:
         """The size of this slice of the rebuilt piece."""
         start, end = self._cut(self.order.length_bytes)

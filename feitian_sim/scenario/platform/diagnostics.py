@@ -9,13 +9,11 @@ from feitian_sim.kernel.diagnostic import Diagnostic, Severity, create_degraded,
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_number
 from feitian_sim.kernel.phrases import format_list
-from feitian_sim.kernel.request_bins import binned_kinds
-from feitian_sim.kernel.request_latency import has_requests, loads_of
 from feitian_sim.kernel.shortfall import Refined, format_remedy, read_shortfalls
 from feitian_sim.runtime.overload_metrics import recovery_of, trigger_times_s
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.platform.requests import is_load_withheld, requests_of
+from feitian_sim.scenario.platform.requests import find_requests, is_load_withheld
 from feitian_sim.workloads.custom import is_controller
 
 
@@ -47,12 +45,10 @@ def diagnose_recovery(scenario: Scenario, facts: FactTables, tables: Tables) -> 
     if not (cuts_s := trigger_times_s(tables)):
         return
     shortfalls = read_shortfalls(tables)
-    request_kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))]
     for name, load in zip(load_names(scenario.load), scenario.load, strict=True):
         if is_controller(load) or is_load_withheld(shortfalls, name, getattr(load, "kind", "")):
             continue
-        kinds = [kind for kind in request_kinds if (loads_of(tables.columns(kind)) == name).any()]
-        requests = requests_of(tables, name, kinds or binned_kinds(facts.kinds()), scenario.used, cuts_s)
+        requests = find_requests(facts, tables, name, scenario.used, cuts_s)
         recovery = None if requests is None else recovery_of(requests)
         if recovery is not None and not recovery.has_recovered:
             message = (

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from feitian_sim.kernel import FactTables
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.kernel.request_bins import with_bins
+from feitian_sim.kernel.request_bins import binned_kinds, with_bins
+from feitian_sim.kernel.request_latency import has_requests, loads_of
 from feitian_sim.kernel.shortfall import Shortfall, find_shortfall
 from feitian_sim.runtime.load_requests import LoadRequests
 from feitian_sim.runtime.subsystem import Subsystem, resolved
@@ -29,6 +31,15 @@ def requests_of(
             if found is not None and load in found.load:
                 return found.of_load(load)
     return LoadRequests.of_any_kind(whole_run, load, kinds)
+
+
+def find_requests(
+    facts: FactTables, tables: Tables, load: str, subsystems: Sequence[Subsystem], cuts_s: Sequence[float] = ()
+) -> LoadRequests | None:
+    """Like :func:`requests_of`, for all kinds of facts that name the load."""
+    request_kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))]
+    kinds = [kind for kind in request_kinds if (loads_of(tables.columns(kind)) == load).any()]
+    return requests_of(tables, load, kinds or binned_kinds(facts.kinds()), subsystems, cuts_s)
 
 
 def is_load_withheld(shortfalls: Sequence[Shortfall], load: str, op: str) -> bool:

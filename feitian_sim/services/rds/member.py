@@ -143,9 +143,18 @@ class Member:
         )
         execute = partial(self._as_primary, Primary.execute)
         begin = admit(execute)
+
+        def serve_statements(call: IncomingCall) -> None:
+            # Statements may wait for the locks of a transaction, whose later ones must therefore need neither their
+            # threads nor their room in the inbox.
+            if call.message.is_first:
+                begin(call)
+            else:
+                execute(call)
+            self.endpoint.release_inbox(call)
+
         return {
-            # Later statements bypass the queue: the requests that hold the threads may be waiting for their locks.
-            m.Execute: lambda call: begin(call) if call.message.is_first else execute(call),
+            m.Execute: serve_statements,
             m.RollBack: lambda call: self._as_primary(Primary.roll_back, call),
             m.GetCommitStatus: lambda call: self._as_primary(Primary.send_commit_status, call),
             m.Follow: lambda call: self._as_primary(Primary.admit, call),

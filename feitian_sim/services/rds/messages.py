@@ -37,6 +37,11 @@ class Execute:
         """Bytes on the wire."""
         return _HEADER_BYTES + _STATEMENT_BYTES * len(self.statements) + self.rows_bytes
 
+    @property
+    def channel(self) -> str:
+        """Each connection has its own window: statements that wait for a lock must not keep out those of its holder."""
+        return self.connection
+
 
 @record
 class Executed:

@@ -113,7 +113,7 @@ class Primary:
         self.gate.durable_lsn = self._storage.log.durable_lsn
         self._links: dict[str, _Link] = {}
         # A follower holds messages that overtake others. If they filled its inbox, the missing one could never enter.
-        # The other half of the inbox is for clients.
+        # The other half of the inbox is a margin.
         self._window_bytes = member.endpoint.inbox_bytes // 2
         # The in-sync set (members that may take over): as desired, and as written in Nuwa.
         self._in_sync: tuple[str, ...] = (member.name,)

@@ -7,7 +7,7 @@ from typing import Any
 from feitian_sim.hardware.network.messages import Messenger
 from feitian_sim.kuafu.connection import ConnectionEnd
 from feitian_sim.kuafu.credits import Credits
-from feitian_sim.kuafu.endpoint import Endpoint
+from feitian_sim.kuafu.inbox import Inbox
 from tests.tools.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant
@@ -100,18 +100,14 @@ def _forgotten_behind_a_clog(patch: Patch, hit: Hit) -> None:
 
 
 def _inbox_without_end(patch: Patch, hit: Hit) -> None:
-    admit = Endpoint._admit
+    has_room = Inbox.has_room
 
-    def admitted(self: Endpoint, request: Any) -> None:
-        held_bytes = self._held_bytes
-        if request.number and held_bytes and held_bytes + request.size_bytes > self._kuafu.inbox_bytes:
+    def always(self: Inbox, size_bytes: int) -> bool:
+        if not has_room(self, size_bytes):
             hit()
-            self._unadmitted.pop(request.number, None)
-            self._handle(request)
-        else:
-            admit(self, request)
+        return True
 
-    patch.setattr(Endpoint, "_admit", admitted)
+    patch.setattr(Inbox, "has_room", always)
 
 
 MUTANTS: tuple[Mutant, ...] = (
