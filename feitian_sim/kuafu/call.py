@@ -6,6 +6,8 @@ note, a one-way message without an answer.
 A call's timeout is a deadline, unless its message has a true attribute ``has_idle_timeout``. Then it bounds the silence,
 like the timeout of a socket: it does not expire while the request or the answer is being transmitted, and starts again
 when the request has arrived. A transfer that is retried until it succeeds needs this, or a slow link would stop it.
+While flow control holds the request back, it also starts again with each answer to the requests ahead: a busy server is
+not a silent one.
 """
 
 from __future__ import annotations
@@ -26,8 +28,9 @@ if TYPE_CHECKING:
     from feitian_sim.kuafu.proxy import Proxy
 
 ErrorKind = Literal["deadline", "refused", "reset", "remote", "denied", "too-large", "unavailable", "uncertain"]
-#: Where a request is: waiting for credit or the connection; on the network, itself or its answer; or neither.
-Stage = Literal["queued", "in-transit", "at-rest"]
+#: Where a request is: waiting for credit or the connection; on the network, itself or its answer; waiting for room in the
+#: inbox; or none of these.
+Stage = Literal["queued", "in-transit", "backlogged", "at-rest"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,6 +120,8 @@ class PendingCall:
             active_ns = self.caller.now_ns
         else:
             active_ns = self.since_ns if self.delivered_ns is None else self.delivered_ns
+            if self.request is not None and self.request.stage in ("queued", "backlogged"):
+                active_ns = max(active_ns, self.request.account.answered_ns)
         return active_ns if self.cutoff_ns is None else min(active_ns, self.cutoff_ns)
 
     def measure_transmission_ns(self, error: CallError) -> int:
@@ -203,12 +208,20 @@ class Request:
         self.stage: Stage = "queued"
         self.tries = 0
 
+    def restart_idle_timeout(self) -> None:
+        """Record that it has reached the server's proxy or process, if its call has an idle timeout."""
+        pending = self.caller.calls.get(self.number)
+        if pending is not None and pending.request is self:
+            pending.delivered_ns = self.caller.now_ns
+            self.deadline_ns = pending.active_ns + pending.within_ns
+
     def is_moving(self, silence_ns: int) -> bool:
         """Return whether it or its answer is being transmitted, or it is queued behind messages that are.
 
         See :meth:`ConnectionEnd.is_acknowledging` for ``silence_ns``.
         """
-        if self.stage == "at-rest" or (self.stage == "queued" and self.end.ready and not self.account.transit):
+        is_blocked = self.stage == "queued" and self.end.ready and not self.account.transit
+        if is_blocked or self.stage in ("backlogged", "at-rest"):
             return False
         return self.end.is_acknowledging(silence_ns)
 

@@ -285,10 +285,7 @@ class ConnectionEnd:
         request.stage = "at-rest"
         if request.number:
             account.arrived(request.size_bytes)
-            pending = request.caller.calls.get(request.number)
-            if pending is not None and pending.request is request:
-                pending.delivered_ns = self._sim.now
-                request.deadline_ns = pending.active_ns + pending.within_ns
+            request.restart_idle_timeout()
         else:
             account.consumed(request.size_bytes)
             if account.waiting:
@@ -325,6 +322,7 @@ class ConnectionEnd:
         request = response.request
         account = request.account
         account.answered(request.size_bytes)
+        account.answered_ns = self._sim.now
         if account.waiting:
             request.end._send_waiting(account)
         if request.once is not None and response.incarnation:

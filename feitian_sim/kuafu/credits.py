@@ -30,7 +30,7 @@ def get_account_key(request: Request, bulk: bool) -> AccountKey:
 class Credits:
     """Flow-control account: the bytes in use out of a window, and the messages waiting for credit."""
 
-    __slots__ = ("held", "returned", "transit", "used", "waiting", "waiting_since_ns", "window")
+    __slots__ = ("answered_ns", "held", "returned", "transit", "used", "waiting", "waiting_since_ns", "window")
 
     def __init__(self, window: int) -> None:
         self.window = window
@@ -42,6 +42,8 @@ class Credits:
         self.held = 0
         #: Total returned since the start.
         self.returned = 0
+        #: When the last answer arrived.
+        self.answered_ns = 0
         self.waiting: FairQueue | None = None
         #: The time up to which the wait of those messages is metered; None if they wait only for the handshake.
         self.waiting_since_ns: int | None = None

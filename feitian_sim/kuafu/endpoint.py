@@ -485,6 +485,7 @@ class Endpoint:
             if not any(other.backlog for other in self._inboxes.values()):
                 self._backlog_since_ns = self.sim.now
             inbox.backlog = FairQueue(self._kuafu.config.quantum)
+        request.stage = "backlogged"
         inbox.backlog.push(request.end, request.size_bytes, request)
 
     def _handle(self, request: Request, inbox: Inbox) -> None:
@@ -567,7 +568,10 @@ class Endpoint:
         self._backlog_since_ns = self.sim.now
         inbox.is_admitting = True
         while inbox.backlog and inbox.has_room(inbox.backlog.next_size()):
-            self._handle(inbox.backlog.pop(), inbox)
+            request: Request = inbox.backlog.pop()
+            request.stage = "at-rest"
+            request.restart_idle_timeout()
+            self._handle(request, inbox)
         inbox.is_admitting = False
         if not inbox.backlog:
             inbox.backlog = None
