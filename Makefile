@@ -12,7 +12,7 @@ PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/python -m pytest -n $(WORKERS) --dist wo
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run notebooks test test-slow test-all durations coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks failovers testbed plans comparisons preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help run notebooks test test-slow test-all durations coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks concurrency failovers testbed plans comparisons preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
@@ -91,6 +91,9 @@ bottlenecks: $(DEVELOPING)  ## check the reported utilisation on planted bottlen
 
 failovers: $(DEVELOPING)  ## fail masters over during random long operations, resumably; ARGS='-n 220 --seed 2'
 	$(BIN)/python -m tests.tools.failovers -j $(WORKERS) $(ARGS)
+
+concurrency: $(DEVELOPING)  ## closed loads with 1, 64 and 2,000 clients and no fault, resumably; ARGS='--only blocks -v'
+	$(BIN)/python -m tests.tools.concurrency -j $(WORKERS) $(ARGS)
 
 testbed: $(DEVELOPING)  ## as root: predict real systems, then run them; ARGS='--ceph 8 --hdfs 4 --seed 2'
 	$(BIN)/python -m tests.tools.testbed $(ARGS)

@@ -46,6 +46,7 @@ STEPS: Mapping[str, Step] = {
     "fuzz": Step(("make", "fuzz", "ARGS=-n 250"), _TOOLS, minutes=6),
     "accuracy": Step(("make", "accuracy", "ARGS=-n 72"), _TOOLS, minutes=10),
     "bottlenecks": Step(("make", "bottlenecks", "ARGS=-n 60"), _TOOLS, minutes=3),
+    "concurrency": Step(("make", "concurrency", "ARGS=--only narrow"), _TOOLS, minutes=1),
     "plans": Step(("make", "plans", "ARGS=-n 12"), _TOOLS, minutes=6),
     "comparisons": Step(("make", "comparisons", "ARGS=-n 30"), _TOOLS, minutes=3),
     "checks": Step(("make", "checks", "ARGS=--seeds 10"), _CODE, minutes=15),

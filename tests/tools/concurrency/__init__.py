@@ -1,0 +1,1 @@
+"""The campaign that checks that healthy systems survive concurrency."""
