@@ -88,8 +88,15 @@ class RowLocks:
 
     def victim(self, holder: Holder) -> Holder | None:
         """The deadlock victim if this transaction is in a cycle: fewest rows written, then the youngest."""
-        circle = self._cycle(holder)
+        circle = self._cycle(holder) if self._may_block_others(holder) else []
         return min(circle, key=lambda candidate: (candidate.weight, -candidate.number)) if circle else None
+
+    def _may_block_others(self, holder: Holder) -> bool:
+        """Whether any request may wait for this transaction. If none does, a long queue need not be searched."""
+        request = self._waiting.get(holder.number)
+        if request is not None and self._locks[request.row].queue[-1] is not request:
+            return True
+        return any(self._locks[row].queue for row in self._held.get(holder.number, ()))
 
     def blockers(self, request: Request) -> Iterator[Holder]:
         """The transactions for which a request waits: conflicting holders, and conflicting requests before it."""
