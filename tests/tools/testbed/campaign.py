@@ -20,7 +20,7 @@ from ruamel.yaml.error import YAMLError
 
 from feitian_sim.report.style import image
 from tests.tools.digests import SCENARIOS
-from tests.tools.testbed import results
+from tests.tools.testbed import disks, results
 from tests.tools.testbed.experiment import Experiment
 from tests.tools.testbed.hdfs import JARS_VARIABLE, JDK_VARIABLE
 from tests.tools.testbed.service_results import ServiceResults
@@ -119,8 +119,13 @@ def main(arguments: list[str] | None = None) -> int:
         experiments |= {options.output / path.stem: _read_experiment(path) for path in options.files}
         if not experiments or options.jobs < 1:
             parser.error("name a FILE, or draw experiments as with --ceph N; --jobs must be at least 1")
-        systems = {experiments[folder].system for folder in experiments if not (folder / "recording.csv").exists()}
-        if systems and not options.predict_only and (missing := list_missing(systems)):
+        pending = [experiments[folder] for folder in experiments if not (folder / "recording.csv").exists()]
+        missing = []
+        if pending and not options.predict_only:
+            missing = list_missing({experiment.system for experiment in pending})
+            if any(list_fields(experiment).get("disk") == "hdd" for experiment in pending):
+                missing += disks.list_missing()
+        if missing:
             parser.exit(2, f"the testbed needs {'; '.join(missing)}. See docs/how-to/run-the-testbed.md\n")
         predictions = {folder: predict(folder, experiment) for folder, experiment in experiments.items()}
     except ValueError as error:

@@ -1,4 +1,4 @@
-"""A real Ceph: one monitor and one manager on the hub, and OSDs that keep their objects in memory."""
+"""A real Ceph: one monitor and one manager on the hub, and OSDs that keep their objects in memory or in BlueStore."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import time
 import uuid
 from typing import Any
 
+from tests.tools.testbed.disks import HardDisks
 from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, CLIENTS, KEPT_WRITES, Experiment
 from tests.tools.testbed.lab import HUB, Lab, LabError, address_of, run
 
@@ -38,7 +39,10 @@ osd_data = {folder}/osd$id
 mgr_module_path = {folder}/modules
 mgr_stats_period = 1
 mgr_tick_period = 1
-osd_objectstore = memstore
+osd_objectstore = {store}
+bluestore_debug_enforce_settings = hdd
+# The dataset would fit into the cache, which that of a real cluster does not.
+bluestore_default_buffered_read = false
 memstore_device_bytes = 4000000000
 osd_pool_default_size = {width}
 osd_pool_default_pg_autoscale_mode = off
@@ -57,7 +61,9 @@ class Ceph:
         self._lab = lab
         self._experiment = experiment
         self._config = lab.folder / "ceph.conf"
-        self._data = random.Random(0).randbytes(experiment.object_bytes)
+        self._disks = HardDisks(lab)
+        # Ceph stores zeros like any data, and an emulated disk needs no memory for them.
+        self._data = bytes(experiment.object_bytes)
         self._finished: list[int] = []
         self._recovered = 0
         self.version = " ".join(run("ceph-osd", "--version").split()[:3])
@@ -69,6 +75,7 @@ class Ceph:
             self._start_osds(host)
         self._await_osds(hosts)
         self._create_pool()
+        self._disks.slow_down()
         self._before = self._list_groups()
         # As in the scenario, each client is separate. Threads of one client would share one connection to each OSD.
         self._clients = [self._connect() for _ in range(0 if experiment.load == "none" else CLIENTS)]
@@ -82,6 +89,7 @@ class Ceph:
                 fsid=fsid,
                 hub=HUB,
                 folder=folder,
+                store="bluestore" if self._experiment.disk == "hdd" else "memstore",
                 width=self._experiment.width,
                 down_out_s=CEPH_DOWN_OUT_S,
                 backfills=self._experiment.throttle,
@@ -120,6 +128,8 @@ class Ceph:
             key = str(uuid.uuid4())
             self._query("osd new", uuid=key, id=osd)
             (self._lab.folder / f"osd{osd}").mkdir()
+            if self._experiment.disk == "hdd":
+                (self._lab.folder / f"osd{osd}" / "block").symlink_to(self._disks.add(osd))
             run("ceph-osd", "-c", str(self._config), "-i", str(osd), "--mkfs", "--osd-uuid", key, "--no-mon-config")
             with self._config.open("a") as config:
                 config.write(f"[osd.{osd}]\ncrush_location = root=default host=host{host}\n")

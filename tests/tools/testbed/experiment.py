@@ -7,6 +7,8 @@ import random
 from dataclasses import dataclass, fields, replace
 from typing import Any
 
+from tests.tools.testbed.disks import SCENARIO_DISKS
+
 #: The time of the crash, the kill or the join.
 EVENT_S = 40
 #: The clients of a load. Each reads or writes one whole object after the other.
@@ -16,7 +18,12 @@ KEPT_WRITES = 32
 #: ``mon_osd_down_out_interval``; and ``dfs.namenode.heartbeat.recheck-interval``, which makes a DataNode dead after 40 s.
 CEPH_DOWN_OUT_S = 30
 HDFS_RECHECK_S = 5
-_CHOICES = {"system": ("ceph", "hdfs"), "load": ("none", "read", "write"), "event": ("crash", "kill", "join")}
+_CHOICES = {
+    "system": ("ceph", "hdfs"),
+    "load": ("none", "read", "write"),
+    "event": ("crash", "kill", "join"),
+    "disk": tuple(SCENARIO_DISKS),
+}
 #: The shortest repair that is drawn, with a margin above two minutes.
 _REPAIR_S = 150
 
@@ -27,8 +34,10 @@ class Experiment:
 
     system: str
     servers: int = 6
-    #: OSDs on each server. Their data is in memory.
+    #: OSDs on each server.
     disks: int = 1
+    #: ``memory``, or for Ceph also ``hdd``: BlueStore on the emulated hard disks of :mod:`.disks`.
+    disk: str = "memory"
     #: Placement groups of Ceph.
     groups: int = 64
     #: ``replicas-N``, or for Ceph also ``rs-K-M``.
@@ -57,6 +66,8 @@ class Experiment:
             raise ValueError(f"servers: {self.redundancy} needs {self.width} and a spare; found {self.servers}")
         if self.system == "hdfs" and (self.event == "join" or self.data_pieces > 1 or self.disks > 1):
             raise ValueError("HDFS 2 has no codes, moves nothing to a server that joins, and runs with one disk here")
+        if self.system == "hdfs" and self.disk != "memory":
+            raise ValueError(f"disk: expected memory, since only Ceph runs on emulated disks; found {self.disk!r}")
 
     @property
     def width(self) -> int:
@@ -74,8 +85,6 @@ class Experiment:
 
     def build_scenario(self, name: str) -> dict[str, Any]:
         """Return the scenario: the system's preset, and what its operator knows."""
-        memory = {"capacity": "4GB", "read_bandwidth": "2GB/s", "write_bandwidth": "2GB/s", "seek": "20us"}
-        memory_disk = memory | {"sync_latency": "0s", "half_duplex": False}
         pangu: dict[str, Any] = {
             "redundancy": self.redundancy,
             "dataset": {"bytes": f"{self.objects * self.object_kib}KiB", "file_size": f"{self.object_kib}KiB"},
@@ -95,7 +104,11 @@ class Experiment:
             "cluster": {
                 "racks": racks,
                 "machines_per_rack": self.servers // racks,
-                "machine": {"disks": self.disks, "nic": f"{self.link_mbit}Mbit/s", "disk": memory_disk},
+                "machine": {
+                    "disks": self.disks,
+                    "nic": f"{self.link_mbit}Mbit/s",
+                    "disk": dict(SCENARIO_DISKS[self.disk]),
+                },
                 "clients": {"machines": 1, "nic": "10Gbit/s"},
             },
             "pangu": pangu,

@@ -45,6 +45,8 @@ class Lab:
         self._killed: set[str] = set()
         #: The data of all servers, in memory.
         self.folder = Path(tempfile.mkdtemp(prefix=self._hub, dir="/dev/shm"))
+        #: The paths in ``folder`` on which servers mount a file system.
+        self.mounts: list[Path] = []
 
     def connect(self, hosts: int) -> None:
         """Move this process into the hub's namespace, and attach the hosts."""
@@ -148,13 +150,17 @@ class Lab:
             time.sleep(0.25)
 
     def close(self) -> None:
-        """Stop all servers by their process ids, and remove the namespaces and the files."""
+        """Stop all servers by their process ids, and remove the mounts, the namespaces and the files."""
         for process in self._processes.values():
             # Without a wait so far, the id cannot belong to another process.
             if process.returncode is None:
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(process.pid, signal.SIGKILL)
                 process.wait()
+        for mount in self.mounts:
+            # Its server may have failed before it mounted anything.
+            with contextlib.suppress(LabError):
+                run("umount", "--lazy", "--no-canonicalize", str(mount))
         for namespace in self._namespaces:
             run("ip", "netns", "del", namespace)
         shutil.rmtree(self.folder)
