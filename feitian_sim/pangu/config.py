@@ -10,6 +10,7 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import (
     Field,
+    PrivateAttr,
     SerializerFunctionWrapHandler,
     ValidationInfo,
     ValidatorFunctionWrapHandler,
@@ -26,6 +27,7 @@ from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import Cost, IfDefault, Interval, OneOf, Threshold, Times
 from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.pangu.listed_groups import ListedGroups
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.pangu.redundancy.custom import custom_code_from
 from feitian_sim.pangu.throttle import Throttle, ThrottleConfig
@@ -774,6 +776,17 @@ class PanguConfig(StrictModel):
         default=written("64B"),
         description="What a chunk takes in the master's snapshot, in size units; default 64B. Source: GFS, sec. 2.6.1.",
     )
+
+    _listed_groups: ListedGroups | None = PrivateAttr(default=None)
+
+    @property
+    def listed_groups(self) -> ListedGroups | None:
+        """The contents of the file ``placement.map``, if there is one."""
+        return self._listed_groups
+
+    def install_listed_groups(self, listed: ListedGroups) -> None:
+        """Keep the contents of the file ``placement.map``; called when the scenario is loaded."""
+        self._listed_groups = listed
 
     @field_validator("redundancy")
     @classmethod

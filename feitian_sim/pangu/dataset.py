@@ -123,8 +123,15 @@ def laid_out(
         raise ScenarioError(f"the dataset cannot be placed: {error}") from error
 
 
-def preloaded(policy: PlacementPolicy, view: ClusterView, config: PanguConfig, stream: Stream, sizes: Ints) -> Servers:
-    """Choose a row of servers for each chunk or stripe of ``sizes``, following the fill of the machine list, if any."""
+def preloaded(
+    policy: PlacementPolicy, view: ClusterView, config: PanguConfig, stream: Stream, sizes: Ints, first: int = 0
+) -> Servers:
+    """Choose a row of servers for each chunk or stripe of ``sizes``, which are numbered from ``first``.
+
+    The rows follow the listed placement groups, or else the fill of the machine list, if any.
+    """
+    if (dealt := policy.deal_to_listed_groups(first, len(sizes))) is not None:
+        return view.disk_list.server[dealt].astype(np.int32)
     if (stated := stated_groups(policy, view)) is not None:
         return view.disk_list.server[deal_to_groups(*stated, sizes)].astype(np.int32)
     sizes = round_up(sizes, config.allocation_unit)
@@ -200,6 +207,8 @@ def preloaded_disks(
     result is -1, and everywhere if it is None.
     """
     listed = view.disk_list
+    if (dealt := policy.deal_to_listed_groups(first, len(sizes))) is not None:
+        return listed.index[dealt]
     if (stated := stated_groups(policy, view)) is not None:
         return listed.index[deal_to_groups(*stated, sizes)]
     if listed.initial_bytes is None:

@@ -22,7 +22,7 @@ from feitian_sim.scenario.plugins import imported_beside
 
 _READ_AT_ONCE_BYTES = 1 << 20
 #: The keys whose text is the name of a data file.
-_FILE_KEYS = ("file", "hosts", "labels")
+_FILE_KEYS = ("file", "hosts", "labels", "map")
 
 
 def input_hashes(

@@ -19,8 +19,10 @@ from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.kernel.problem import DICT_NAME, Position, Problem
 from feitian_sim.kernel.value_errors import format_value_error
+from feitian_sim.pangu.listed_groups import read_listed_groups
 from feitian_sim.pangu.loads.client_demand import count_client_machines
 from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement.crush import CrushPlacement
 from feitian_sim.pangu.redundancy.custom import LoadedCode
 from feitian_sim.process_lock import exclusive
 from feitian_sim.runtime.custom_classes import split_reference
@@ -255,7 +257,8 @@ def with_settings(loaded: Loaded, settings: Sequence[tuple[str, Any]]) -> Scenar
     partial_scenario, sized = with_dataset_size(partial_scenario)
     partial_scenario = _with_client_machines(partial_scenario)
     partial_scenario, coded = own_parts.with_loaded_code(partial_scenario, loaded.policies)
-    if problems := listed + sized + coded + list(errors_of_settings(partial_scenario)):
+    mapped = _install_listed_groups(replace(partial_scenario, policies=loaded.policies))
+    if problems := listed + sized + coded + mapped + list(errors_of_settings(partial_scenario)):
         raise ScenarioProblems(problems)
     return partial_scenario.scenario
 
@@ -336,6 +339,7 @@ def _checked(
             partial_scenario, wrong = own_parts.with_loaded_code(partial_scenario, own)
         partial_scenario = replace(partial_scenario, policies=own)
         problems += _apply_disk_fill(partial_scenario)
+        problems += [] if wrong else _install_listed_groups(partial_scenario)
         # Some rules try out a policy, which may be a user's.
         with blaming(tuple(part.own for part in own)):
             problems += errors_of(partial_scenario) if lint else []
@@ -416,6 +420,25 @@ def _with_listed_machines(
             partial_scenario.problem(("cluster", "added"), str(error))
         ]
     return partial_scenario, []
+
+
+def _install_listed_groups(partial_scenario: PartialScenario) -> list[Problem]:
+    """Read the file ``pangu.placement.map`` into the scenario, and return its problems."""
+    pangu = partial_scenario.scenario.pangu
+    if pangu is None or not partial_scenario.is_valid(("cluster",), ("pangu",)):
+        return []
+    policy = partial_scenario.create_policy("pangu.placement")
+    if not isinstance(policy, CrushPlacement) or policy.map is None:
+        return []
+    try:
+        listed = read_listed_groups(partial_scenario.data_file(policy.map), partial_scenario.cluster, pangu.scheme.width)
+    except ScenarioError as error:
+        return [partial_scenario.problem(("pangu", "placement", "map"), str(error))]
+    if policy.groups not in (None, len(listed.names)):
+        message = f"{policy.map} has {len(listed.names)} groups, not {policy.groups}: remove either groups or map"
+        return [partial_scenario.problem(("pangu", "placement", "groups"), message)]
+    pangu.install_listed_groups(listed)
+    return []
 
 
 def _apply_disk_fill(partial_scenario: PartialScenario) -> list[Problem]:

@@ -108,6 +108,8 @@ class Formulas:
         self._has_plugins = bool(today.policies)
         self._has_closed_load = len(self._demands) < len(scenario.load)
         placement = today.create_policy("pangu.placement")
+        if placement is not None and self._pangu.listed_groups is not None:
+            placement = placement.with_listed_groups(self._pangu.listed_groups)
         #: The most servers from which a lost one is rebuilt; None for all.
         self._peers = placement.max_repair_peers(self._scheme.width) if placement is not None else None
         self._backfilling = placement if placement is not None and placement.backfills else None

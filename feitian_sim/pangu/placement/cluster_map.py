@@ -7,6 +7,7 @@ from functools import cached_property
 
 import numpy as np
 
+from feitian_sim.pangu.listed_groups import ListedGroups
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.mixing import Words, row_hashes
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
@@ -85,6 +86,18 @@ class ClusterMap:
         #: By the bytes of a mask of usable servers, their groups: for those at the start, and for the latest.
         self.initial: dict[bytes, GroupTable] = {}
         self.latest: dict[bytes, GroupTable] = {}
+        #: The groups of a real cluster, and for each state that they list, a mask of its disks and its table.
+        self.listed: ListedGroups | None = None
+        self.listed_states: list[tuple[Mask, GroupTable]] = []
+
+    def find_listed_table(self, usable: Mask, members: Mask) -> GroupTable | None:
+        """Return the table of the smallest listed state with all ``usable`` disks, and only servers of ``members``."""
+        states = [
+            (disks, table)
+            for disks, table in self.listed_states
+            if disks[usable].all() and members[self.disks.server[disks]].all()
+        ]
+        return min(states, key=lambda state: int(state[0].sum()))[1] if states else None
 
     def __deepcopy__(self, _memo: object) -> ClusterMap:
         # Its tables are large, and depend on nothing that changes.

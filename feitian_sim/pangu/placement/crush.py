@@ -44,6 +44,17 @@ class CrushPlacement(HashedGroupsPlacement):
         description="Attempts for each replica or piece, after which the best of all legal servers is taken (count); "
         "default 50. Source: Ceph, choose_total_tries.",
     )
+    map: str | None = Field(
+        default=None,
+        min_length=1,
+        description="CSV file with the groups of a real cluster, which replaces groups and balancer (no unit); default "
+        "none. Columns: group (a name), disks (as in r0/m1/d0 r2/m0/d1, the primary first), and optionally objects "
+        "(the group's part of the dataset), out and in. Rows without out and in come first, and give the start. Other "
+        "rows give a group's disks once the disks or machines in `out` are out and those in `in` have joined, with - for "
+        "a piece without a disk; unchanged groups may be left out. Hashing decides what is not listed. Source: "
+        "`ceph pg dump`, and `osdmaptool --test-map-pgs-dump` for changes.",
+        examples=["groups.csv"],
+    )
 
     @property
     def attempt_limit(self) -> int:

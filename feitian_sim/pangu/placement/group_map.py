@@ -55,6 +55,7 @@ class GroupMap:
         *,
         may_break_rule: bool,
     ) -> None:
+        self._cluster = cluster
         self._view = cluster.view.copy()
         self._weights = cluster.disk_weight.astype(np.float64)
         self._ends = np.cumsum(cluster.disk_weight)
@@ -64,7 +65,9 @@ class GroupMap:
         self._seed = seed
         self._cost_limit = NEVER if may_break_rule else ILLEGAL
         self._start = find_table(members)
-        # The groups if all disks of the members were usable, and those that differ from it.
+        # The groups if all disks of the members were usable.
+        self._whole = self._start
+        # That table or the nearest listed one, and the groups that differ from it.
         self._base = self._start
         self._displaced = np.zeros(0, dtype=np.int64)
         # The lowest cost of each piece under the rule, and the slots of the servers for which it was computed.
@@ -91,9 +94,13 @@ class GroupMap:
         Its number chooses among groups with the same disks.
         """
         groups = _match(self._start, disks, numbers)
-        if self._base is not self._start:
-            unknown = np.flatnonzero(groups == NO_GROUP)
-            groups[unknown] = _match(self._base, disks[unknown], numbers[unknown])
+        if self._cluster.listed is not None:
+            dealt = self._cluster.listed.deal(numbers)
+            groups = np.where((self._start.disks[dealt] == disks).all(axis=1), dealt, groups)
+        for table in (self._whole, *(table for _, table in self._cluster.listed_states)):
+            if table is not self._start:
+                unknown = np.flatnonzero(groups == NO_GROUP)
+                groups[unknown] = _match(table, disks[unknown], numbers[unknown])
         return groups
 
     def remap(self, usable: Mask) -> tuple[Ints, Servers]:
@@ -102,9 +109,12 @@ class GroupMap:
         is_lost = np.r_[lost, False]
         is_usable = np.r_[usable, False]
         servers = np.unique(self.server_of[:-1][lost])
-        if self.has_new_servers(usable):
+        if has_grown := self.has_new_servers(usable):
             self._members[self.server_of[:-1][usable]] = True
-            self._base = self._find_table(self._members)
+            self._whole = self._find_table(self._members)
+        base = self._cluster.find_listed_table(usable, self._members) or self._whole
+        if has_grown or base is not self._base:
+            self._base = base
             groups = np.arange(len(self.disks))
         else:
             if len(servers) > _FEW_SERVERS:

@@ -14,7 +14,8 @@ import numpy as np
 import numpy.typing as npt
 from pydantic import Field, PrivateAttr
 
-from feitian_sim.kernel import Stream
+from feitian_sim.kernel import ScenarioError, Stream
+from feitian_sim.pangu.listed_groups import ListedGroups
 from feitian_sim.pangu.placement.bulk import fill_in_blocks
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, GroupTable
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -78,6 +79,7 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
     _other: ClusterMap | None = PrivateAttr(default=None)
     _given: SpreadRule | None = PrivateAttr(default=None)
     _is_code: bool = PrivateAttr(default=False)
+    _listed: ListedGroups | None = PrivateAttr(default=None)
 
     @property
     def attempt_limit(self) -> int:
@@ -89,6 +91,19 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         made = self.model_copy(deep=True)
         made._is_code = True
         return made
+
+    def with_listed_groups(self, listed: ListedGroups) -> HashedGroupsPlacement:
+        """Return a copy that hashes only what ``listed`` does not say."""
+        made = self.model_copy(update={"groups": len(listed.names)}, deep=True)
+        made._listed = listed
+        return made
+
+    def deal_to_listed_groups(self, first: int, count: int) -> Servers | None:
+        """Give each listed group a share of the rows in proportion to its objects."""
+        if self._listed is None:
+            return None
+        cluster = self._prepared()
+        return self._table(cluster, cluster.present).disks[self._listed.deal(np.arange(first, first + count))]
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
         """Seed the hash function, record the weights, and compute every placement group's disks."""
@@ -245,11 +260,11 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
                     return group, now.rows[group]
             return stream.integer(self._count), np.zeros(0, dtype=np.int64)
         group, usable = stream.integer(self._count), view.alive & cluster.with_disks
-        if self._count <= _FEW_GROUPS or usable.tobytes() in (*cluster.initial, *cluster.latest):
+        if self._count <= _FEW_GROUPS or cluster.listed or usable.tobytes() in (*cluster.initial, *cluster.latest):
             return group, self._table(cluster, usable).rows[group]
         row = cluster.home.rows[group]
         if row.min() < 0 or not usable[row].all():
-            row = cluster.server_of[self._redrawn(cluster, np.array([group]), usable)[0]]
+            row = cluster.server_of[self._redrawn(cluster, cluster.home, np.array([group]), usable)[0]]
         return group, row
 
     def _map_of(self, view: ClusterView) -> ClusterMap:
@@ -266,6 +281,13 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
         cluster = ClusterMap(view)
         empty = np.full((self._count, self._replicas), -1, dtype=np.int32)
         cluster.hashed = disks = self._completed(cluster, np.arange(self._count), empty, cluster.with_disks)
+        if self._listed is not None and before is None:
+            self._apply_listed(cluster, self._listed)
+            return cluster
+        if before is not None and before.listed is not None and cluster.disks.extends(before.disks):
+            cluster.present = view.alive & cluster.with_disks
+            cluster.home = self._extend(cluster, before.home.disks, np.arange(view.count) >= before.view.count)
+            return cluster
         if before is not None and before.home.disks is not before.hashed and cluster.disks.extends(before.disks):
             kept = np.where(disks == before.hashed, before.home.disks, disks)
             is_legal = all_differ(kept) & (self._given or _DISTINCT_RACKS).holds(view, cluster.server_of[kept])
@@ -280,6 +302,62 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
             disks = self._remapped(cluster, self._table(cluster, present).disks, present, view.disk_list.initial_bytes)
             cluster.initial = {present.tobytes(): GroupTable(disks, cluster.server_of[disks])}
         return cluster
+
+    def _apply_listed(self, cluster: ClusterMap, listed: ListedGroups) -> None:
+        """Set the tables of ``cluster`` to the listed ones. Raises ScenarioError if these do not fit the scenario."""
+        view = cluster.view
+        present = view.alive & cluster.with_disks
+        cluster.present = present
+        cluster.listed = listed
+        servers = cluster.server_of[listed.start]
+        if len(absent := servers[~present[servers]]):
+            raise ScenarioError(
+                f"{listed.path}: {view.names[absent[0]]} has groups at the start, but joins later: name it in the "
+                "column `in` of the rows that use it"
+            )
+        rule = self._given or _DISTINCT_RACKS
+        for disks in (listed.start, *listed.after.values()):
+            is_illegal = (disks >= 0).all(axis=1) & ~rule.holds(view, cluster.server_of[disks.clip(0)])
+            if is_illegal.any():
+                raise ScenarioError(
+                    f"{listed.path}: group {listed.names[is_illegal.argmax()]!r} breaks the spread rule {rule}: set "
+                    "pangu.spread to the failure domain of the real cluster, or remove pangu.placement.map"
+                )
+        is_added = present & ~_mask(view, servers.ravel()) & listed.has_added_machines
+        start = self._extend(cluster, listed.start, is_added)
+        cluster.initial = {present.tobytes(): start}
+        cluster.listed_states = [(present[cluster.disks.server], start)]
+        for change, disks in listed.after.items():
+            usable = present[cluster.disks.server]
+            usable[list(change.joined)] = True
+            usable[list(change.out)] = False
+            cluster.listed_states.append((usable, self._extend(cluster, disks, is_added)))
+        whole = cluster.find_listed_table(cluster.with_disks[cluster.disks.server], cluster.with_disks)
+        cluster.home = whole or self._extend(cluster, start.disks, cluster.with_disks & ~present)
+
+    def _extend(self, cluster: ClusterMap, disks: Servers, is_new: Mask) -> GroupTable:
+        """Return the groups ``disks`` after the servers ``is_new`` have taken the pieces that hash to them."""
+        rule = self._given or _DISTINCT_RACKS
+        disks = disks.copy()
+        for place, targets in enumerate(cluster.hashed.T):
+            left = np.flatnonzero(np.r_[is_new, False][cluster.server_of[targets]] & (disks >= 0).all(axis=1))
+            for replaced in np.roll(np.arange(self._replicas), -place):
+                if not len(left):
+                    break
+                moved = disks[left]
+                moved[:, replaced] = targets[left]
+                is_legal = all_differ(moved) & rule.holds(cluster.view, cluster.server_of[moved])
+                disks[left[is_legal]] = moved[is_legal]
+                left = left[~is_legal]
+        return GroupTable(disks, cluster.server_of[disks])
+
+    def _find_base(self, cluster: ClusterMap, usable: Mask) -> GroupTable:
+        """Return the table from which that of the ``usable`` servers follows by replacing the other servers."""
+        if cluster.listed is None:
+            return cluster.home
+        nearest = cluster.find_listed_table(usable[cluster.disks.server], cluster.present | usable)
+        start = cluster.initial[cluster.present.tobytes()]
+        return nearest or self._extend(cluster, start.disks, usable & ~cluster.present)
 
     def _remapped(self, cluster: ClusterMap, disks: Servers, usable: Mask, stated: Floats | None) -> Servers:
         """Return the groups after pieces have moved to the ``stated`` bytes of each disk, or else by the balancer."""
@@ -309,16 +387,16 @@ class HashedGroupsPlacement(DistinctRacksPlacement):
             return home
         key = usable.tobytes()
         if key not in cluster.initial and key not in cluster.latest:
+            home = self._find_base(cluster, usable)
             lost = np.unique(np.flatnonzero(~np.r_[usable, False][home.rows]) // self._replicas)
             disks, rows = home.disks.copy(), home.rows.copy()
-            disks[lost] = self._redrawn(cluster, lost, usable)
+            disks[lost] = self._redrawn(cluster, home, lost, usable)
             rows[lost] = cluster.server_of[disks[lost]]
             cluster.latest = {key: GroupTable(disks, rows, home, lost)}
         return cluster.initial.get(key) or cluster.latest[key]
 
-    def _redrawn(self, cluster: ClusterMap, groups: Ints, usable: Mask) -> Servers:
-        """Return the disks of ``groups`` that have lost a server."""
-        home = cluster.home
+    def _redrawn(self, cluster: ClusterMap, home: GroupTable, groups: Ints, usable: Mask) -> Servers:
+        """Return the disks of ``groups`` that have lost a server of the table ``home``."""
         # Remapped pieces cannot be computed again, so there the survivors stay.
         stays = np.r_[usable, False][home.rows[groups]] & (home.disks is not cluster.hashed)
         return self._completed(cluster, groups, np.where(stays, home.disks[groups], -1), usable)

@@ -28,6 +28,7 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.rule import Chooser, SpreadRule
 
 if TYPE_CHECKING:
+    from feitian_sim.pangu.listed_groups import ListedGroups
     from feitian_sim.pangu.placement.group_map import GroupMap
 
 _RULES = ("place_many", "place", "next_server")
@@ -209,6 +210,14 @@ class PlacementPolicy(StrictModel):
     def for_stripes(self) -> PlacementPolicy:
         """Return the policy that will place stripes, whose pieces are not interchangeable. Optional."""
         return self
+
+    def with_listed_groups(self, listed: ListedGroups) -> PlacementPolicy:
+        """Return the policy that will use the groups of a real cluster. Optional, for policies with groups of disks."""
+        return self
+
+    def deal_to_listed_groups(self, first: int, count: int) -> Servers | None:
+        """With listed groups, return the disks of the dataset's rows from ``first`` on: int32[count, width]."""
+        return None
 
     def chooser(
         self, view: ClusterView, existing: Sequence[int], stream: Stream, writer: int | None, size_bytes: int

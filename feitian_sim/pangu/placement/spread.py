@@ -46,6 +46,8 @@ def with_spread(policy: PlacementPolicy, config: PanguConfig, view: ClusterView,
     """
     rule = rule_for(policy, config, view, scheme) if policy.rule is None else None
     policy = policy.for_stripes() if scheme.is_code else policy
+    if config.listed_groups is not None and scheme.is_code == config.scheme.is_code:
+        policy = policy.with_listed_groups(config.listed_groups)
     return policy if rule is None else under_rule(policy, rule, is_code=scheme.is_code)
 
 

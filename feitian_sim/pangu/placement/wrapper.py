@@ -60,6 +60,10 @@ class PlacementWrapper(PlacementPolicy):
         """Delegates to the inner policy."""
         self._inner.add_servers(view, servers, stream)
 
+    def deal_to_listed_groups(self, first: int, count: int) -> Servers | None:
+        """Delegates to the inner policy."""
+        return self._inner.deal_to_listed_groups(first, count)
+
     def group_disks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers | None:
         """Delegates to the inner policy."""
         return self._inner.group_disks(view, rows, first)

@@ -224,7 +224,7 @@ def _place(
             servers = view.disk_list.server[disks].astype(np.int32)
             given = view.disk_list.index[disks]
         else:
-            servers = np.ascontiguousarray(preloaded(policy, view, config, stream, longest), dtype=np.int32)
+            servers = np.ascontiguousarray(preloaded(policy, view, config, stream, longest, first), dtype=np.int32)
             given = preloaded_disks(policy, view, servers, longest, first)
         given = servers[:0] if given is None else np.ascontiguousarray(given, dtype=np.int32)
         full = index_loops.deal(table.arrays, first, servers, given, table.first_disk, ends, room_bytes, dealt)
