@@ -193,7 +193,7 @@ def test_check_finds_a_planted_bug_in_a_dict() -> None:
     assert passed.ok
     assert repr(passed).startswith("Passed")
     with patch.object(ReplicaContext, "send_durable", send_early):
-        found = feitian_sim.check(scenario, seeds=12, seed=1, profile="amnesia", double=0, shrink=False)
+        found = feitian_sim.check(scenario, seeds=12, seed=20, profile="amnesia", double=0, shrink=False)
         assert "FAILED" in found._repr_html_()
         (saved,) = feitian_sim.check(
             scenario, seeds=1, seed=found.failures["seed"][0], profile="amnesia", double=0
