@@ -190,6 +190,7 @@ def _coverage_document(coverage: Coverage) -> dict[str, Any]:
 
 def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
+    from feitian_sim.experiments.check.timeouts import checks_recovery
     from feitian_sim.scenario.invariants import known_invariants
 
     generator, found, kept, leaks = checked.generator, checked.found, checked.kept, checked.leaks
@@ -240,14 +241,15 @@ def _print(checked: Checked, first: int, overrides: tuple[str, ...]) -> None:
         ("seeds run", str(found.seeds), f"from {first}, profile {generator.profile}"),
         ("seeds that failed", str(len(found.failed)), ""),
         ("checks", f"{sum(found.evaluated.values()):,}", f"by {counted(len(found.evaluated), 'invariant')}"),
-        ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
+        ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second of simulation"),
         ("behaviours", f"{len(found.behaviours):,}", _growth(found)),
     ]
     if unevaluated := checked.unevaluated:
         label = "never evaluated" + (" or always excused" if any(map(found.excuses_of, unevaluated)) else "")
         rows.append((label, str(len(unevaluated)), f"fails a check of {counted(ENOUGH_SEEDS, 'seed')} or more"))
     click.echo("")
-    print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
+    scope = "" if checks_recovery(generator.loaded.scenario, generator.check) else "safety only"
+    print_table((generator.loaded.scenario.name, "FAILED" if checked.failed else "passed", scope), rows)
     for warning in generator.warnings:
         click.echo(f"warning: {warning}", err=True)
 

@@ -34,7 +34,7 @@ def fit_check(loaded: Loaded, check: CheckConfig) -> tuple[CheckConfig, str]:
     only, unless the check names its invariants.
     """
     scenario = loaded.scenario
-    if not _checks_recovery(scenario, check):
+    if not checks_recovery(scenario, check):
         return check, ""
     if check.extend_converge:
         waits_ns = _find_longest_waits(loaded, check)
@@ -63,7 +63,7 @@ def find_failover_ns(loaded: Loaded, check: CheckConfig) -> int:
     ``converge``, only the elections of the replicated logs count.
     """
     scenario = loaded.scenario
-    if not _checks_recovery(scenario, check):
+    if not checks_recovery(scenario, check):
         return 0
     logs = [section.log for section in (scenario.nuwa, scenario.pangu) if section is not None]
     times_ns = [log.election_timeout + log.election_delay + log.election_spread // 2 for log in logs]
@@ -103,7 +103,8 @@ def find_recovery_mark(model: type[BaseModel], name: str) -> Recovery | WaitsWit
     return None
 
 
-def _checks_recovery(scenario: Scenario, check: CheckConfig) -> bool:
+def checks_recovery(scenario: Scenario, check: CheckConfig) -> bool:
+    """Return whether ``check`` evaluates any invariant other than those of safety."""
     if check.invariants is None:
         return True
     safety = ids_and_names(safety_invariants(scenario.subsystems))
