@@ -52,9 +52,8 @@ class ServiceServer(AppMasterServer):
         self._has_table = False
         self._is_saving = False
         self._plans = [self._plan(role) for role in range(len(self._roles))]
-        self._pins_paths = {
-            role: plan.pins_path for role, plan in enumerate(self._plans) if isinstance(plan, PinsWorkers)
-        }
+        plans: list[object] = [*self._plans]
+        self._pins_paths = {role: plan.pins_path for role, plan in enumerate(plans) if isinstance(plan, PinsWorkers)}
         self._pins: dict[int, Pins] = {}
         self._nuwa = host.nuwa(f"fuxi.service.{self._app}.{self._attempt}", timeout_ns=cell.config.session)
         self._file = TableFile(self._sim, self._owner, self._app, self._nuwa, self.kill, host.config.retry)
