@@ -43,6 +43,8 @@ osd_objectstore = {store}
 bluestore_debug_enforce_settings = hdd
 # The dataset would fit into the cache, which that of a real cluster does not.
 bluestore_default_buffered_read = false
+# BlueStore reads blobs of 64 KiB in any order. The kernel would merge them for a block device, but does not for a file.
+bluestore_max_blob_size_hdd = 4194304
 memstore_device_bytes = 4000000000
 osd_pool_default_size = {width}
 osd_pool_default_pg_autoscale_mode = off

@@ -20,8 +20,8 @@
 
 /* An access within this distance of the head needs no seek. It is about one track. */
 #define NEAR_BYTES (2 << 20)
-/* An access that arrives this soon after the last one has ended was already waiting: this process woke up late. */
-#define WAKE_UP_S 0.0005
+/* An access that arrives this soon after the last reply was already waiting, even if that reply was late. */
+#define HANDOVER_S 0.0005
 
 /* The content of COUNTERS_FILE. */
 struct counters {
@@ -36,6 +36,7 @@ static char *content;
 static struct counters *counters;
 static off_t head_offset;
 static double free_at_s;
+static double replied_at_s;
 static volatile sig_atomic_t is_slow;
 
 static void slow_down(int signal_number) {
@@ -48,10 +49,11 @@ static double read_clock_s(void) {
     return now.tv_sec + now.tv_nsec / 1e9;
 }
 
-static void sleep_until(double time_s) {
+static void delay_reply_until(double time_s) {
     struct timespec end = {.tv_sec = time_s};
     end.tv_nsec = (time_s - end.tv_sec) * 1e9;
     clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL);
+    replied_at_s = read_clock_s();
 }
 
 /* Move the head over an access, and return the time at which the access ends. */
@@ -60,7 +62,7 @@ static double schedule_access(off_t offset, size_t size, int64_t *seeks) {
         return 0;
     }
     double now_s = read_clock_s();
-    if (now_s > free_at_s + WAKE_UP_S) {
+    if (now_s > replied_at_s + HANDOVER_S) {
         free_at_s = now_s;
     }
     if (llabs(offset - head_offset) > NEAR_BYTES) {
@@ -85,7 +87,7 @@ static int read_disk(const char *path, char *buffer, size_t size, off_t offset, 
     }
     double end_s = schedule_access(offset, size, &counters->read_seeks);
     memcpy(buffer, content + offset, size);
-    sleep_until(end_s);
+    delay_reply_until(end_s);
     return size;
 }
 
@@ -98,7 +100,7 @@ static int write_disk(const char *path, const char *buffer, size_t size, off_t o
     if (memcmp(content + offset, buffer, size) != 0) {
         memcpy(content + offset, buffer, size);
     }
-    sleep_until(end_s);
+    delay_reply_until(end_s);
     return size;
 }
 
