@@ -20,14 +20,26 @@ import numpy as np
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import check_columns
 from feitian_sim.kernel.metric import Floats, Tables
+from feitian_sim.kernel.request_bins import with_bins
 
 #: The quantities of a timeline, with their units.
 UNITS: Mapping[str, str] = MappingProxyType(
-    {"repair-start": "s", "repair-rate": "B/s", "clients-before": "B/s", "clients-during": "B/s"}
+    {
+        "repair-start": "s",
+        "repair-time": "s",
+        "repair-tail": "s",
+        "repair-rate": "B/s",
+        "clients-before": "B/s",
+        "clients-during": "B/s",
+    }
 )
+#: The kinds of facts that report finished copies.
+COPY_FACTS = ("pangu.repair", "pangu.move", "pangu.move_batch")
 _COLUMNS = ("time_s", "restored_kib", "client_kib")
 #: Clients start together, and their first requests are left out.
-_WARMUP_S = 5.0
+WARMUP_S = 5.0
+#: The share of the bytes that ``repair-time`` covers. The rest is the tail, which a single late copy can decide.
+_REPAIRED_RATIO = 0.99
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,10 +54,11 @@ class Timeline:
     def measure(self, quantity: str) -> float | None:
         """Return a quantity in its unit of :data:`UNITS`; None without a repair or without clients.
 
-        The repair lasts from the last sample without a finished copy to the first sample with all of them.
+        The repair lasts from the last sample without a finished copy to the first sample with all of them. The first
+        sample with 99 % of the bytes divides it into ``repair-time`` and ``repair-tail``.
         """
         if quantity == "clients-before":
-            return self._measure_clients(_WARMUP_S, self.event_s)
+            return self._measure_clients(WARMUP_S, self.event_s)
         total_bytes = float(self.restored_bytes[-1])
         if not total_bytes:
             return None
@@ -53,6 +66,11 @@ class Timeline:
         end_s = float(self.times_s[np.argmax(self.restored_bytes == total_bytes)])
         if quantity == "repair-start":
             return start_s - self.event_s
+        tail_start_s = float(self.times_s[np.argmax(self.restored_bytes >= _REPAIRED_RATIO * total_bytes)])
+        if quantity == "repair-time":
+            return tail_start_s - start_s
+        if quantity == "repair-tail":
+            return end_s - tail_start_s
         if quantity == "repair-rate":
             return total_bytes / (end_s - start_s)
         return self._measure_clients(start_s, end_s)
@@ -108,7 +126,7 @@ def read_recording(path: Path) -> Timeline:
 
 
 def build_timeline(tables: Tables, event_s: float) -> Timeline:
-    """Return the timeline of a run of Pangu's explicit model, sampled once a second."""
+    """Return the timeline of a run of either model of Pangu, sampled once a second."""
     times_s = np.arange(int(tables.duration_s) + 1, dtype=np.float64)
 
     def accumulate(columns: Mapping[str, np.ndarray]) -> Floats:
@@ -117,8 +135,9 @@ def build_timeline(tables: Tables, event_s: float) -> Timeline:
         seconds = np.ceil(columns["time_s"]).astype(np.int64)
         return np.cumsum(np.bincount(seconds, columns["size_bytes"], len(times_s)))[: len(times_s)].astype(np.float64)
 
-    restored_bytes = accumulate(tables.columns("pangu.repair")) + accumulate(tables.columns("pangu.move"))
-    requests = tables.columns("pangu.operation")
+    copies = [accumulate(tables.columns(kind)) for kind in COPY_FACTS]
+    restored_bytes = np.sum(copies, axis=0)
+    requests = with_bins(tables, times_s).columns("pangu.operation")
     if requests:
         is_counted = requests["ok"] & np.isin(requests["op"], ("read", "write"))
         requests = {name: requests[name][is_counted] for name in ("time_s", "size_bytes")}

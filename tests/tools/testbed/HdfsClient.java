@@ -5,18 +5,23 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.hdfs.DistributedFileSystem;
 
 /**
  * Writes a dataset, prints LOADED, and waits for the file "start". Its clients then read or write whole files, and print
- * FINISHED for each.
+ * FINISHED for each, with its start and end in nanoseconds of the monotonic clock. When the file "refresh" appears, it makes
+ * the NameNode read its list of excluded hosts.
  *
- * <p>Arguments: none, read or write; files; bytes of each; clients; written files that are kept; seconds.
+ * <p>Arguments: none, read or write; files; bytes of each; clients; written files that are kept; seconds; arrivals
+ * per second, or 0 for a closed load.
  */
 public class HdfsClient {
     private static final AtomicInteger numbers = new AtomicInteger();
@@ -28,7 +33,8 @@ public class HdfsClient {
         int files = Integer.parseInt(arguments[1]);
         int sizeBytes = Integer.parseInt(arguments[2]);
         int clients = load.equals("none") ? 0 : Integer.parseInt(arguments[3]);
-        int keptWrites = Integer.parseInt(arguments[4]);
+        double ratePerSecond = Double.parseDouble(arguments[6]);
+        int keptWrites = ratePerSecond > 0 ? Integer.MAX_VALUE : Integer.parseInt(arguments[4]);
         byte[] data = new byte[sizeBytes];
         fileSystem = FileSystem.get(new Configuration());
         new ForkJoinPool(8)
@@ -39,22 +45,47 @@ public class HdfsClient {
             Thread.sleep(50);
         }
         long endMillis = System.currentTimeMillis() + 1000L * Integer.parseInt(arguments[5]);
-        for (int client = 0; client < clients; client++) {
-            Random random = new Random(client);
-            new Thread(() -> {
-                while (System.currentTimeMillis() < endMillis) {
-                    try {
-                        if (load.equals("read")) {
-                            read(new Path("/f" + random.nextInt(files)), sizeBytes);
-                        } else {
-                            replaceOldest(data, keptWrites);
-                        }
-                        System.out.println("FINISHED");
-                    } catch (IOException | UncheckedIOException error) {
-                        System.out.println("failed: " + error);
-                    }
+        IntConsumer request = fileToRead -> {
+            long startNanos = System.nanoTime();
+            try {
+                if (load.equals("read")) {
+                    read(new Path("/f" + fileToRead), sizeBytes);
+                } else {
+                    replaceOldest(data, keptWrites);
                 }
-            }).start();
+                System.out.println("FINISHED " + startNanos + " " + System.nanoTime());
+            } catch (IOException | UncheckedIOException error) {
+                System.out.println("failed: " + error);
+            }
+        };
+        if (ratePerSecond > 0) {
+            new Thread(() -> runOpenLoad(request, files, ratePerSecond, endMillis)).start();
+        } else {
+            for (int client = 0; client < clients; client++) {
+                Random random = new Random(client);
+                new Thread(() -> {
+                    while (System.currentTimeMillis() < endMillis) {
+                        request.accept(random.nextInt(files));
+                    }
+                }).start();
+            }
+        }
+        while (System.currentTimeMillis() < endMillis) {
+            if (new File("refresh").delete()) {
+                ((DistributedFileSystem) fileSystem).refreshNodes();
+            }
+            Thread.sleep(100);
+        }
+    }
+
+    private static void runOpenLoad(IntConsumer request, int files, double ratePerSecond, long endMillis) {
+        Random random = new Random(0);
+        long arrivalNanos = System.nanoTime();
+        while (System.currentTimeMillis() < endMillis) {
+            arrivalNanos += (long) (-1e9 * Math.log(1 - random.nextDouble()) / ratePerSecond);
+            LockSupport.parkNanos(arrivalNanos - System.nanoTime());
+            int fileToRead = random.nextInt(files);
+            new Thread(() -> request.accept(fileToRead)).start();
         }
     }
 

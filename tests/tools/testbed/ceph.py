@@ -7,18 +7,24 @@ import importlib
 import itertools
 import json
 import random
+import re
+import signal
 import threading
 import time
 import uuid
+from pathlib import Path
 from typing import Any
 
 from tests.tools.testbed.disks import HardDisks
-from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, CLIENTS, KEPT_WRITES, Experiment
+from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, CLIENTS, KEPT_WRITES, Experiment, Step
 from tests.tools.testbed.lab import HUB, Lab, LabError, address_of, run
+from tests.tools.testbed.system import Request
 
 #: Entries of a group's log. With so few, a young pool is backfilled as an old one would be, and not replayed.
 _LOG_ENTRIES = 5
 _MAX_REQUESTS = 1_000_000
+#: In the OSDs of a group, a piece without a place.
+_NO_OSD = 2**31 - 1
 _CONFIG = """[global]
 fsid = {fsid}
 mon_host = v2:{hub}:3300
@@ -53,11 +59,12 @@ osd_max_backfills = {backfills}
 osd_min_pg_log_entries = {log_entries}
 osd_max_pg_log_entries = {log_entries}
 osd_pg_log_trim_min = 1
+osd_fast_shutdown = false
 """
 
 
 class Ceph:
-    """See :class:`.measure.System`. Raises LabError."""
+    """See :class:`.system.System`. Raises LabError."""
 
     def __init__(self, lab: Lab, experiment: Experiment) -> None:
         self._lab = lab
@@ -66,8 +73,11 @@ class Ceph:
         self._disks = HardDisks(lab)
         # Ceph stores zeros like any data, and an emulated disk needs no memory for them.
         self._data = bytes(experiment.object_bytes)
-        self._finished: list[int] = []
-        self._recovered = 0
+        self._requests: list[Request] = []
+        self._numbers = itertools.count()
+        self._written: collections.deque[str] = collections.deque()
+        self._recovered_objects: collections.Counter[str] = collections.Counter()
+        self._copied_pieces = 0
         self.version = " ".join(run("ceph-osd", "--version").split()[:3])
         self._start_monitor()
         for host in range(experiment.servers):
@@ -78,7 +88,8 @@ class Ceph:
         self._await_osds(hosts)
         self._create_pool()
         self._disks.slow_down()
-        self._before = self._list_groups()
+        # The OSDs of each group when it was last clean.
+        self._holders = {group["pgid"]: group["up"] for group in self._list_groups()}
         # As in the scenario, each client is separate. Threads of one client would share one connection to each OSD.
         self._clients = [self._connect() for _ in range(0 if experiment.load == "none" else CLIENTS)]
 
@@ -126,6 +137,12 @@ class Ceph:
 
     def _create_osds(self, host: int) -> None:
         """Create the OSDs of a host. They enter the CRUSH map when they first start."""
+        experiment = self._experiment
+        location = ["root=default"]
+        if experiment.racks > 1:
+            location.append(f"rack=rack{experiment.find_rack(host)}")
+        # CRUSH hashes the ids of buckets, which would otherwise depend on the order in which the OSDs boot.
+        self._query("osd crush add-bucket", name=f"host{host}", type="host", args=location)
         for osd in self._list_osds(host):
             key = str(uuid.uuid4())
             self._query("osd new", uuid=key, id=osd)
@@ -134,7 +151,8 @@ class Ceph:
                 (self._lab.folder / f"osd{osd}" / "block").symlink_to(self._disks.add(osd))
             run("ceph-osd", "-c", str(self._config), "-i", str(osd), "--mkfs", "--osd-uuid", key, "--no-mon-config")
             with self._config.open("a") as config:
-                config.write(f"[osd.{osd}]\ncrush_location = root=default host=host{host}\n")
+                config.write(f"[osd.{osd}]\ncrush_location = {' '.join(location)} host=host{host}\n")
+                config.write(f"osd_crush_initial_weight = {experiment.find_weight(host)}\n")
                 config.write(f"public_addr = {address_of(host)}\ncluster_addr = {address_of(host)}\n")
 
     def _start_osds(self, host: int) -> None:
@@ -146,12 +164,15 @@ class Ceph:
 
     def _create_pool(self) -> None:
         experiment = self._experiment
-        options = {}
+        domain = experiment.failure_domain
         if experiment.data_pieces > 1:
             parities = experiment.width - experiment.data_pieces
-            profile = [f"k={experiment.data_pieces}", f"m={parities}", "crush-failure-domain=host"]
+            profile = [f"k={experiment.data_pieces}", f"m={parities}", f"crush-failure-domain={domain}"]
             self._query("osd erasure-code-profile set", name="code", profile=profile)
             options = {"pool_type": "erasure", "erasure_code_profile": "code"}
+        else:
+            self._query("osd crush rule create-replicated", name="replicas", root="default", type=domain)
+            options = {"pool_type": "replicated", "rule": "replicas"}
         self._query("osd pool create", pool="data", pg_num=experiment.groups, pgp_num=experiment.groups, **options)
         self._lab.wait_until(self._is_clean)
         self._pool = self._cluster.open_ioctx("data")
@@ -161,7 +182,9 @@ class Ceph:
                 self._pool.write_full(f"o{number}", b"x")
         for number in range(experiment.objects):
             self._pool.write_full(f"o{number}", self._data)
-        self._lab.wait_until(lambda: sum(group[0] for group in self._list_groups().values()) == experiment.objects)
+        self._lab.wait_until(
+            lambda: sum(group["stat_sum"]["num_objects"] for group in self._list_groups()) == experiment.objects
+        )
         # A new OSD reports no peer as failed within its first heartbeats.
         time.sleep(5)
 
@@ -170,56 +193,126 @@ class Ceph:
         clean = sum(state["count"] for state in states if state["state_name"] == "active+clean")
         return bool(clean == self._experiment.groups)
 
-    def _list_groups(self) -> dict[str, tuple[int, list[int]]]:
-        """Return the objects and the OSDs of each placement group."""
-        groups = self._query("pg dump", dumpcontents=["pgs"])["pg_stats"]
-        return {group["pgid"]: (group["stat_sum"]["num_objects"], group["up"]) for group in groups}
+    def _list_groups(self) -> list[dict[str, Any]]:
+        return list(self._query("pg dump", dumpcontents=["pgs"])["pg_stats"])
+
+    def dump_groups(self) -> list[str]:
+        """Return the lines of a ``pangu.placement.map``: the groups now, and as ``crushtool`` maps them after each step.
+
+        This changes nothing in the cluster.
+        """
+        experiment = self._experiment
+        crush_map = self._lab.folder / "crushmap"
+        crush_map.write_bytes(self._cluster.mon_command(json.dumps({"prefix": "osd getcrushmap"}), b"")[1])
+        if self._map_groups(crush_map, []) != self._holders:
+            raise LabError("crushtool does not reproduce the cluster's map of groups")
+        objects = {group["pgid"]: group["stat_sum"]["num_objects"] for group in self._list_groups()}
+        lines = ["group,disks,objects,out,in"]
+        lines += [f"{name},{self._name_disks(osds)},{objects[name]},," for name, osds in sorted(self._holders.items())]
+        out_hosts: list[int] = []
+        for step in experiment.list_steps():
+            if step.action == "restart":
+                continue
+            if step.action == "join":
+                for osd in self._list_osds(step.host):
+                    item = f"--add-item {osd} {experiment.find_weight(step.host)} osd.{osd} --loc host host{step.host}"
+                    run("crushtool", "-i", str(crush_map), "-o", str(crush_map), *item.split())
+                change = f",{experiment.name_machine(step.host)}"
+            else:
+                out_hosts.append(step.host)
+                change = " ".join(map(experiment.name_machine, out_hosts)) + ","
+            for name, osds in self._map_groups(crush_map, out_hosts).items():
+                if osds != self._holders[name]:
+                    lines.append(f"{name},{self._name_disks(osds)},,{change}")
+        return lines
+
+    def _map_groups(self, crush_map: Path, out_hosts: list[int]) -> dict[str, list[int]]:
+        """Return the OSDs that CRUSH gives each group while these hosts are out."""
+        (pool,) = self._query("osd dump")["pools"]
+        options = f"--rule {pool['crush_rule']} --pool-id {pool['pool']} --num-rep {pool['size']}"
+        options += f" --min-x 0 --max-x {pool['pg_num'] - 1}"
+        options += "".join(f" --weight {osd} 0" for host in out_hosts for osd in self._list_osds(host))
+        output = run("crushtool", "-i", str(crush_map), "--test", "--show-mappings", *options.split())
+        mappings = re.findall(r"x (\d+) (\[.*\])", output)
+        return {f"{pool['pool']}.{int(number):x}": json.loads(osds) for number, osds in mappings}
+
+    def _name_disks(self, osds: list[int]) -> str:
+        names = []
+        for osd in osds + [_NO_OSD] * (self._experiment.width - len(osds)):
+            host, disk = divmod(osd, self._experiment.disks)
+            names.append("-" if osd == _NO_OSD else f"{self._experiment.name_machine(host)}/d{disk}")
+        return " ".join(names)
 
     def start_clients(self) -> None:
-        numbers = itertools.count()
-        written: collections.deque[str] = collections.deque()
+        pools = [client.open_ioctx("data") for client in self._clients]
+        if self._experiment.rate_per_s:
+            threading.Thread(target=self._run_open_load, args=(pools,), daemon=True).start()
+            return
+        for number, pool in enumerate(pools):
+            threading.Thread(target=self._run_client, args=(pool, random.Random(number)), daemon=True).start()
 
-        def request(pool: Any, rng: random.Random) -> None:
-            while (number := next(numbers)) < _MAX_REQUESTS:
-                if self._experiment.load == "read":
-                    pool.read(f"o{rng.randrange(self._experiment.objects)}", len(self._data))
-                else:
-                    pool.write_full(f"w{number}", self._data)
-                    written.append(f"w{number}")
-                    if len(written) > KEPT_WRITES:
-                        pool.aio_remove(written.popleft())
-                self._finished.append(number)
+    def _run_open_load(self, pools: list[Any]) -> None:
+        rng = random.Random(0)
+        arrival_s = time.monotonic()
+        for pool in itertools.islice(itertools.cycle(pools), _MAX_REQUESTS):
+            arrival_s += rng.expovariate(self._experiment.rate_per_s)
+            time.sleep(max(0.0, arrival_s - time.monotonic()))
+            arguments = pool, rng.randrange(self._experiment.objects)
+            threading.Thread(target=self._send_request, args=arguments, daemon=True).start()
 
-        for number, client in enumerate(self._clients):
-            arguments = client.open_ioctx("data"), random.Random(number)
-            threading.Thread(target=request, args=arguments, daemon=True).start()
+    def _run_client(self, pool: Any, rng: random.Random) -> None:
+        for _ in range(_MAX_REQUESTS):
+            self._send_request(pool, rng.randrange(self._experiment.objects))
+            if len(self._written) > KEPT_WRITES:
+                pool.aio_remove(self._written.popleft())
 
-    def count_requests(self) -> int:
-        return len(self._finished)
+    def _send_request(self, pool: Any, object_to_read: int) -> None:
+        start_s = time.monotonic()
+        if self._experiment.load == "read":
+            pool.read(f"o{object_to_read}", len(self._data))
+        else:
+            name = f"w{next(self._numbers)}"
+            pool.write_full(name, self._data)
+            self._written.append(name)
+        self._requests.append(Request(start_s, time.monotonic()))
 
-    def kill_last_server(self) -> None:
-        for osd in self._list_osds(self._experiment.servers - 1):
-            self._lab.kill(f"osd{osd}")
+    def list_requests(self) -> list[Request]:
+        return list(self._requests)
 
-    def add_last_server(self) -> None:
-        self._start_osds(self._experiment.servers - 1)
-        self._await_osds(self._experiment.servers)
+    def apply(self, step: Step) -> None:
+        osds = self._list_osds(step.host)
+        match step.action:
+            case "crash" | "kill":
+                for osd in osds:
+                    self._lab.kill(f"osd{osd}")
+            case "stop":
+                # Objects in memory survive only an orderly stop.
+                for osd in osds:
+                    self._lab.send_signal(f"osd{osd}", signal.SIGTERM)
+            case "restart":
+                for osd in osds:
+                    self._lab.wait_for_exit(f"osd{osd}")
+                self._start_osds(step.host)
+            case "join":
+                self._start_osds(step.host)
+                self._await_osds(self._experiment.servers)
+            case "drain":
+                self._query("osd out", ids=[str(osd) for osd in osds])
 
     def poll_repair(self) -> tuple[int, bool]:
-        groups = self._query("pg dump", dumpcontents=["pgs"])["pg_stats"]
-        # A group's count can fall while it peers.
-        self._recovered = max(self._recovered, sum(group["stat_sum"]["num_objects_recovered"] for group in groups))
-        return self._recovered, self._is_clean()
+        groups = self._list_groups()
+        for group in groups:
+            name = group["pgid"]
+            # A group's count can fall while it peers. It has an object once, however many OSDs have received it.
+            objects = max(0, group["stat_sum"]["num_objects_recovered"] - self._recovered_objects[name])
+            self._recovered_objects[name] += objects
+            self._copied_pieces += objects * max(1, self._count_new_osds(self._holders[name], group["up"]))
+            if group["state"] == "active+clean":
+                self._holders[name] = group["up"]
+        return self._copied_pieces, all(group["state"] == "active+clean" for group in groups)
 
-    def count_restored_pieces(self) -> int:
+    def _count_new_osds(self, before: list[int], after: list[int]) -> int:
         """Count the pieces whose OSD has changed. Those of a code cannot change their position either."""
-        if not self._is_clean():
-            raise LabError(f"the repair is not complete after {self._experiment.duration_s} s: raise duration_s")
-        pieces = 0
-        for name, (objects, osds) in self._list_groups().items():
-            before = self._before[name][1]
-            if self._experiment.data_pieces > 1:
-                pieces += objects * sum(old != new for old, new in zip(before, osds, strict=True))
-            else:
-                pieces += objects * len(set(osds) - set(before))
-        return pieces
+        if self._experiment.data_pieces > 1:
+            return sum(new not in (old, _NO_OSD) for old, new in zip(before, after, strict=True))
+        return len(set(after) - set(before))

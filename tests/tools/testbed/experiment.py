@@ -2,38 +2,54 @@
 
 from __future__ import annotations
 
-import math
-import random
-from dataclasses import dataclass, fields, replace
-from typing import Any
+from dataclasses import dataclass, fields
+from typing import Any, NamedTuple
 
 from tests.tools.testbed.disks import SCENARIO_DISKS
 
-#: The time of the crash, the kill or the join.
+#: The time of the event.
 EVENT_S = 40
-#: The clients of a load. Each reads or writes one whole object after the other.
+#: The file beside a scenario with Ceph's map of groups.
+GROUP_MAP = "groups.csv"
+#: A large server has so many times the capacity, and the weight in CRUSH.
+LARGE_WEIGHT = 2
+#: The clients of a closed load. Each reads or writes one whole object after the other.
 CLIENTS = 8
-#: A write load deletes an object after this many later ones.
+#: A closed write load deletes an object after this many later ones.
 KEPT_WRITES = 32
 #: ``mon_osd_down_out_interval``; and ``dfs.namenode.heartbeat.recheck-interval``, which makes a DataNode dead after 40 s.
 CEPH_DOWN_OUT_S = 30
 HDFS_RECHECK_S = 5
 _CHOICES = {
     "system": ("ceph", "hdfs"),
-    "load": ("none", "read", "write"),
-    "event": ("crash", "kill", "join"),
     "disk": tuple(SCENARIO_DISKS),
+    "failure_domain": ("host", "rack"),
+    "load": ("none", "read", "write"),
+    "event": ("crash", "kill", "join", "drain", "return", "second-failure"),
 }
-#: The shortest repair that is drawn, with a margin above two minutes.
-_REPAIR_S = 150
+
+
+class Step(NamedTuple):
+    """A part of an event. ``action``: crash, kill, stop, restart, join or drain."""
+
+    time_s: int
+    action: str
+    host: int
 
 
 @dataclass(frozen=True, slots=True)
 class Experiment:
-    """Servers on shaped links, of which the last crashes, is killed or joins at :data:`EVENT_S`. Raises ValueError."""
+    """Servers on shaped links, of which the last meets the event at :data:`EVENT_S`. Raises ValueError."""
 
     system: str
     servers: int = 6
+    #: So many of the last servers have :data:`LARGE_WEIGHT`.
+    large_servers: int = 0
+    #: Several racks share the servers equally, and each has an uplink. The clients are outside them.
+    racks: int = 1
+    uplink_mbit: int = 10
+    #: Of Ceph's rule. HDFS always follows its default policy.
+    failure_domain: str = "host"
     #: OSDs on each server.
     disks: int = 1
     #: ``memory``, or for Ceph also ``hdd``: BlueStore on the emulated hard disks of :mod:`.disks`.
@@ -48,7 +64,11 @@ class Experiment:
     #: ``osd_max_backfills``, or ``dfs.namenode.replication.max-streams``.
     throttle: int = 1
     load: str = "none"
+    #: The Poisson arrivals of an open load; 0 for a closed load.
+    rate_per_s: float = 0.0
     event: str = "crash"
+    #: The time from the event until the server returns, or until the first server is killed too.
+    second_step_s: int = 70
     #: The measurement ends here, or shortly after the repair.
     duration_s: int = 900
 
@@ -57,8 +77,13 @@ class Experiment:
             value = getattr(self, field.name)
             if field.name in _CHOICES and value not in _CHOICES[field.name]:
                 raise ValueError(f"{field.name}: expected {', '.join(_CHOICES[field.name])}; found {value!r}")
-            if field.type == "int" and not (isinstance(value, int) and value > 0):
-                raise ValueError(f"{field.name}: expected a whole number above 0; found {value!r}")
+            minimum = 0 if field.default == 0 else 1
+            if field.type == "int" and not (isinstance(value, int) and value >= minimum):
+                raise ValueError(f"{field.name}: expected a whole number of at least {minimum}; found {value!r}")
+        if not isinstance(self.rate_per_s, int | float) or self.rate_per_s < 0:
+            raise ValueError(f"rate_per_s: expected a number of at least 0; found {self.rate_per_s!r}")
+        if self.rate_per_s and self.load == "none":
+            raise ValueError("rate_per_s: needs `load: read` or `load: write`")
         kind, *numbers = self.redundancy.split("-")
         if (kind, len(numbers)) not in (("replicas", 1), ("rs", 2)) or not all(map(str.isdigit, numbers)):
             raise ValueError(f"redundancy: expected replicas-3 or rs-2-1, with any numbers; found {self.redundancy!r}")
@@ -68,6 +93,26 @@ class Experiment:
             raise ValueError("HDFS 2 has no codes, moves nothing to a server that joins, and runs with one disk here")
         if self.system == "hdfs" and self.disk != "memory":
             raise ValueError(f"disk: expected memory, since only Ceph runs on emulated disks; found {self.disk!r}")
+        self._check_layout()
+
+    def _check_layout(self) -> None:
+        if self.system == "hdfs" and (self.large_servers or self.failure_domain != "host"):
+            raise ValueError("large_servers and failure_domain are for Ceph: the placement of HDFS has neither")
+        if self.servers % self.racks or self.servers < 2 * self.racks:
+            raise ValueError(f"racks: expected equal racks of two or more servers; found {self.racks} for {self.servers}")
+        if self.failure_domain == "rack" and self.racks < self.width:
+            raise ValueError(f"racks: {self.redundancy} across racks needs {self.width}; found {self.racks}")
+        if self.large_servers % self._machines_per_rack or self.large_servers >= self.servers:
+            raise ValueError(f"large_servers: expected whole racks, and not all servers; found {self.large_servers}")
+        if self.event == "second-failure" and min(self.width - self.data_pieces, self.servers - self.width) < 2:
+            raise ValueError("event: second-failure needs a redundancy that survives two losses, and two spare servers")
+        if self.list_steps()[-1].time_s >= self.duration_s:
+            raise ValueError(f"duration_s: expected more than {self.list_steps()[-1].time_s}; found {self.duration_s}")
+
+    @property
+    def _machines_per_rack(self) -> int:
+        """In the scenario. Kinds of machine fill whole racks, so a Ceph without racks gets one for each server."""
+        return 1 if self.system == "ceph" and self.racks == 1 else self.servers // self.racks
 
     @property
     def width(self) -> int:
@@ -83,8 +128,29 @@ class Experiment:
     def object_bytes(self) -> int:
         return self.object_kib << 10
 
-    def build_scenario(self, name: str) -> dict[str, Any]:
-        """Return the scenario: the system's preset, and what its operator knows."""
+    def find_rack(self, host: int) -> int:
+        return host * self.racks // self.servers
+
+    def find_weight(self, host: int) -> int:
+        return LARGE_WEIGHT if host >= self.servers - self.large_servers else 1
+
+    def name_machine(self, host: int) -> str:
+        """Return the name of a host in the scenario."""
+        rack, position = divmod(host, self._machines_per_rack)
+        return f"r{rack}/m{position}"
+
+    def list_steps(self) -> list[Step]:
+        """Return the steps of the event, in order of time."""
+        last = self.servers - 1
+        later_s = EVENT_S + self.second_step_s
+        if self.event == "return":
+            return [Step(EVENT_S, "stop", last), Step(later_s, "restart", last)]
+        if self.event == "second-failure":
+            return [Step(EVENT_S, "kill", last), Step(later_s, "kill", 0)]
+        return [Step(EVENT_S, self.event, last)]
+
+    def build_scenario(self, name: str, group_map: str | None = None) -> dict[str, Any]:
+        """Return the scenario: the system's preset, and what its operator knows. ``group_map``: the name of a file."""
         pangu: dict[str, Any] = {
             "redundancy": self.redundancy,
             "dataset": {"bytes": f"{self.objects * self.object_kib}KiB", "file_size": f"{self.object_kib}KiB"},
@@ -93,10 +159,14 @@ class Experiment:
         if self.system == "ceph":
             # No module of the manager runs, and so no balancer.
             pangu["placement"] = {"kind": "crush", "groups": self.groups, "balancer": False}
+            if group_map:
+                pangu["placement"] = {"kind": "crush", "map": group_map, "balancer": False}
+            if self.failure_domain == "rack":
+                pangu["spread"] = {"rack": 1}
             pangu["repair"]["delay"] = f"{CEPH_DOWN_OUT_S}s"
         else:
             pangu["heartbeat"] = {"timeout": f"{2 * HDFS_RECHECK_S + 30}s"}
-        racks = self.servers if self.system == "ceph" else 1
+        racks = self.servers // self._machines_per_rack
         scenario: dict[str, Any] = {
             "extends": self.system,
             "name": name,
@@ -113,57 +183,45 @@ class Experiment:
             },
             "pangu": pangu,
         }
-        if self.load == "read":
-            scenario["load"] = [{"kind": "read", "clients": CLIENTS}]
-        elif self.load == "write":
-            size = f"{self.object_kib}KiB"
-            scenario["load"] = [{"kind": "write", "clients": CLIENTS, "file_size": size, "overwrite_after": KEPT_WRITES}]
-        target = {"machine": f"r{racks - 1}/m{self.servers // racks - 1}"}
-        at = f"{EVENT_S}s"
-        if self.event == "join":
-            scenario["operations"] = [{"kind": "machine-add", "at": at, "target": target}]
-        elif self.event == "kill":
-            scenario["faults"] = [{"kind": "process-kill", "at": at, "target": target | {"role": "pangu.chunkserver"}}]
+        cluster = scenario["cluster"]
+        if self.racks > 1:
+            cluster["network"] = {"kind": "tree", "uplink": f"{self.uplink_mbit}Mbit/s"}
+        if self.large_servers:
+            amount, prefix, unit = cluster["machine"]["disk"]["capacity"].partition("G")
+            cluster["machines"] = [
+                {"name": "small", "racks": racks - self.large_servers // self._machines_per_rack},
+                {"name": "large", "machine": {"disk": {"capacity": f"{LARGE_WEIGHT * int(amount)}{prefix}{unit}"}}},
+            ]
+        if self.load != "none":
+            scenario["load"] = [self._build_load()]
+        return scenario | self._build_event()
+
+    def _build_load(self) -> dict[str, Any]:
+        load: dict[str, Any] = {"kind": self.load}
+        if self.rate_per_s:
+            load["arrival"] = {"kind": "poisson", "rate": f"{self.rate_per_s}/s"}
         else:
-            scenario["faults"] = [{"kind": "machine-crash", "at": at, "duration": "1d", "target": target}]
-        return scenario
+            load["clients"] = CLIENTS
+        if self.load == "write":
+            load["file_size"] = f"{self.object_kib}KiB"
+            if not self.rate_per_s:
+                load["overwrite_after"] = KEPT_WRITES
+        return load
 
-
-def draw(system: str, seed: int, number: int) -> Experiment:
-    """Draw an experiment. Loads and events take turns, and every fourth pool of Ceph is erasure-coded."""
-    rng = random.Random(f"{system} {seed} {number}")
-    load = _CHOICES["load"][(number + seed) % 3]
-    if system == "hdfs":
-        experiment = Experiment(
-            system=system,
-            servers=rng.randint(5, 7),
-            object_kib=rng.choice([128, 256, 512, 1024]),
-            link_mbit=rng.choice([5, 8, 12]),
-            throttle=rng.choice([1, 2, 4, 10]),
-            load=load,
-            event=("crash", "kill")[number % 2],
-        )
-        # The NameNode starts two copies for each live DataNode in 3 s, and a DataNode one for each stream.
-        max_objects_per_s = (experiment.servers - 1) * min(2, experiment.throttle) / 3
-        link_share = 0.8
-    else:
-        is_coded = number % 4 == 3
-        experiment = Experiment(
-            system=system,
-            servers=rng.randint(6 if is_coded else 5, 7),
-            disks=rng.choice([1, 1, 2]),
-            groups=rng.choice([32, 64, 128]),
-            redundancy=rng.choice(["rs-2-2", "rs-3-2"] if is_coded else ["replicas-3", "replicas-3", "replicas-2"]),
-            object_kib=rng.choice([192, 384, 768, 1536]),
-            link_mbit=rng.choice([5, 8, 12]),
-            throttle=rng.choice([1, 1, 2, 4]),
-            load=load,
-            event=_CHOICES["event"][(number + number // 3) % 3],
-        )
-        max_objects_per_s = math.inf
-        link_share = 0.35 if experiment.throttle * experiment.disks == 1 else 0.55
-    # Only the size of the dataset rests on this estimate of the repair.
-    links = 1 if experiment.event == "join" else link_share * (experiment.servers - 1)
-    objects_per_s = min(max_objects_per_s, links * experiment.link_mbit * 125_000 / experiment.object_bytes)
-    lost_objects = _REPAIR_S * objects_per_s
-    return replace(experiment, objects=math.ceil(lost_objects * experiment.servers / experiment.width))
+    def _build_event(self) -> dict[str, Any]:
+        entries: list[dict[str, Any]] = []
+        for step in self.list_steps():
+            target = {"machine": self.name_machine(step.host)}
+            at = f"{step.time_s}s"
+            match step.action:
+                case "join":
+                    entries.append({"kind": "machine-add", "at": at, "target": target})
+                case "drain":
+                    entries.append({"kind": "machine-drain", "at": at, "target": target})
+                case "crash":
+                    entries.append({"kind": "machine-crash", "at": at, "duration": "1d", "target": target})
+                case "kill" | "stop":
+                    entries.append({"kind": "process-kill", "at": at, "target": target | {"role": "pangu.chunkserver"}})
+                case "restart":
+                    entries[-1]["restart_after"] = f"{self.second_step_s}s"
+        return {"operations" if self.event in ("join", "drain") else "faults": entries}

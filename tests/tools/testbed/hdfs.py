@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import os
 import re
-from collections import Counter
+from collections import defaultdict
 from pathlib import Path
 
-from tests.tools.testbed.experiment import CLIENTS, HDFS_RECHECK_S, KEPT_WRITES, Experiment
-from tests.tools.testbed.lab import HUB, Lab, LabError, address_of
+from tests.tools.testbed.experiment import CLIENTS, HDFS_RECHECK_S, KEPT_WRITES, Experiment, Step
+from tests.tools.testbed.lab import HUB, Lab, address_of
+from tests.tools.testbed.system import Request
 
 #: The variables that name a JDK 8 and the folder with the jars of Hadoop.
 JDK_VARIABLE = "FEITIAN_JDK"
@@ -24,7 +25,7 @@ log4j.appender.console.layout=org.apache.log4j.SimpleLayout
 
 
 class Hdfs:
-    """See :class:`.measure.System`. Raises LabError."""
+    """See :class:`.system.System`. Raises LabError."""
 
     def __init__(self, lab: Lab, experiment: Experiment) -> None:
         self._lab = lab
@@ -33,9 +34,11 @@ class Hdfs:
         jars = Path(os.environ[JARS_VARIABLE])
         self._class_path = f"{lab.folder}:{jars}/*"
         self.version = f"HDFS {next(jars.glob('hadoop-hdfs-*.jar')).stem.removeprefix('hadoop-hdfs-')}"
-        # The blocks of the server that has stopped, and those that have been restored since.
-        self._lost: set[str] = set()
-        self._restored: set[str] = set()
+        # The hosts that are down or being drained.
+        self._absent: set[int] = set()
+        # For each block of such a host, all hosts that have had it.
+        self._affected: dict[str, set[int]] = {}
+        self._copied_replicas = 0
         self._configure()
         source = Path(__file__).with_name("HdfsClient.java")
         lab.start("javac", [str(self._binaries / "javac"), "-proc:none", "-cp", self._class_path, "-d", ".", str(source)])
@@ -43,14 +46,19 @@ class Hdfs:
         lab.wait_for_exit("format")
         self._start_java("namenode", "name", f"{_SERVER_PACKAGE}.namenode.NameNode")
         for host in range(experiment.servers):
-            self._start_java(f"datanode{host}", address_of(host), f"{_SERVER_PACKAGE}.datanode.DataNode", host=host)
+            self._start_datanode(host)
         lab.wait_until(lambda: lab.read_log("namenode").count("registerDatanode") >= experiment.servers)
         lab.wait_for_exit("javac")
         numbers = (experiment.objects, experiment.object_bytes, CLIENTS, KEPT_WRITES, experiment.duration_s)
-        self._start_java("client", "client", "HdfsClient", experiment.load, *map(str, numbers))
+        self._start_java(
+            "client", "client", "HdfsClient", experiment.load, *map(str, numbers), str(experiment.rate_per_s)
+        )
         lab.wait_until(lambda: "LOADED" in lab.read_log("client"))
         self._restart_namenode()
-        self._dataset = set().union(*map(self._list_blocks, range(experiment.servers)))
+        self._dataset = set(self._locate_blocks())
+
+    def _start_datanode(self, host: int) -> None:
+        self._start_java(f"datanode{host}", address_of(host), f"{_SERVER_PACKAGE}.datanode.DataNode", host=host)
 
     def _restart_namenode(self) -> None:
         """Make the NameNode forget the copies that it has requested while the dataset was written.
@@ -77,7 +85,14 @@ class Hdfs:
             "dfs.namenode.heartbeat.recheck-interval": HDFS_RECHECK_S * 1000,
             "dfs.namenode.replication.max-streams": experiment.throttle,
             "dfs.namenode.replication.max-streams-hard-limit": 2 * experiment.throttle,
+            "dfs.hosts.exclude": folder / "excluded",
         }
+        (folder / "excluded").touch()
+        if experiment.racks > 1:
+            settings["net.topology.node.switch.mapping.impl"] = "org.apache.hadoop.net.TableMapping"
+            settings["net.topology.table.file.name"] = folder / "racks"
+            lines = [f"{address_of(host)} /rack{experiment.find_rack(host)}\n" for host in range(experiment.servers)]
+            (folder / "racks").write_text("".join(lines))
         properties = "".join(
             f"<property><name>{name}</name><value>{value}</value></property>" for name, value in settings.items()
         )
@@ -101,22 +116,38 @@ class Hdfs:
     def start_clients(self) -> None:
         (self._lab.folder / "start").touch()
 
-    def count_requests(self) -> int:
-        return self._lab.read_log("client").count("FINISHED")
+    def list_requests(self) -> list[Request]:
+        times_ns = re.findall(r"FINISHED (\d+) (\d+)\n", self._lab.read_log("client"))
+        return [Request(int(start_ns) / 1e9, int(end_ns) / 1e9) for start_ns, end_ns in times_ns]
 
-    def kill_last_server(self) -> None:
-        last = self._experiment.servers - 1
-        self._lab.kill(f"datanode{last}")
-        # A written file may be deleted before it is repaired, so only the dataset counts.
-        self._lost = self._list_blocks(last) & self._dataset
+    def _locate_blocks(self) -> dict[str, set[int]]:
+        holders = defaultdict(set)
+        for host in range(self._experiment.servers):
+            for block in self._list_blocks(host):
+                holders[block].add(host)
+        return holders
 
-    def add_last_server(self) -> None:
-        raise LabError("HDFS moves nothing to a server that joins")
+    def apply(self, step: Step) -> None:
+        if step.action == "restart":
+            self._start_datanode(step.host)
+            self._absent.remove(step.host)
+            return
+        if step.action == "drain":
+            (self._lab.folder / "excluded").write_text(address_of(step.host))
+            (self._lab.folder / "refresh").touch()
+        else:
+            self._lab.kill(f"datanode{step.host}")
+        self._absent.add(step.host)
+        for block, hosts in self._locate_blocks().items():
+            # A closed load may delete a file before it is repaired. A block with fewer replicas is still being written.
+            is_kept = block in self._dataset or (self._experiment.rate_per_s and len(hosts) >= self._experiment.width)
+            if step.host in hosts and is_kept:
+                self._affected.setdefault(block, hosts)
 
     def poll_repair(self) -> tuple[int, bool]:
-        copies = Counter(block for host in range(self._experiment.servers - 1) for block in self._list_blocks(host))
-        self._restored |= {block for block in self._lost if copies[block] >= self._experiment.width}
-        return len(self._restored), self._restored == self._lost
-
-    def count_restored_pieces(self) -> int:
-        return len(self._restored)
+        holders = self._locate_blocks()
+        for block, known in self._affected.items():
+            self._copied_replicas += len(holders[block] - known)
+            known.update(holders[block])
+        is_complete = all(len(holders[block] - self._absent) >= self._experiment.width for block in self._affected)
+        return self._copied_replicas, is_complete

@@ -56,6 +56,8 @@ class Lab:
                 raise LabError(f"cannot enter a network namespace: {os.strerror(ctypes.get_errno())}")
         self._ip(self._hub, "link add name br0 address 02:00:00:00:00:01 mtu 9000 gso_max_segs 1 type bridge")
         self._assign(self._hub, "br0", HUB)
+        # Otherwise the bridge of a rack would also answer for the hub's address, and traffic would bypass its uplink.
+        Path("/proc/sys/net/ipv4/conf/all/arp_ignore").write_text("1")
         for host in range(hosts):
             name = self._namespace_of(host)
             self._add_namespace(name)
@@ -84,9 +86,26 @@ class Lab:
         self._ip(namespace, f"addr add {address}/24 dev {device}", f"link set dev {device} up", route)
 
     def shape(self, host: int, mbit: int) -> None:
-        """Limit both directions of a host's link. Bare ACKs go first, or traffic one way would slow the other."""
+        """Limit both directions of a host's link."""
+        self._shape_link([(self._hub, f"v{host}"), (self._namespace_of(host), "eth0")], mbit)
+
+    def add_rack(self, rack: int, hosts: Sequence[int], uplink_mbit: int) -> None:
+        """Move hosts to a bridge of their own, which has a shaped link to the hub's."""
+        self._ip(
+            self._hub,
+            f"link add name rack{rack} up mtu 9000 type bridge",
+            f"link add name uplink{rack} mtu 9000 type veth peer name downlink{rack} mtu 9000",
+            f"link set dev uplink{rack} master rack{rack} up",
+            f"link set dev downlink{rack} master br0 up",
+            *(f"link set dev v{host} master rack{rack}" for host in hosts),
+        )
+        self._shape_link([(self._hub, f"uplink{rack}"), (self._hub, f"downlink{rack}")], uplink_mbit)
+
+    @staticmethod
+    def _shape_link(ends: Sequence[tuple[str, str]], mbit: int) -> None:
+        """Limit the devices, given with their namespaces. Bare ACKs go first, or traffic one way would slow the other."""
         ceiling = f"ceil {mbit}mbit burst 20k cburst 20k quantum 9100"
-        for namespace, device in ((self._hub, f"v{host}"), (self._namespace_of(host), "eth0")):
+        for namespace, device in ends:
             lines = (
                 f"qdisc add dev {device} root handle 1: htb default 20",
                 f"class add dev {device} parent 1: classid 1:1 htb rate {mbit}mbit {ceiling}",

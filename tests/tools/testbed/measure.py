@@ -1,86 +1,88 @@
-"""Runs one experiment on the real system: ``python3 -m tests.tools.testbed.measure EXPERIMENT.json RECORDING.csv``."""
+"""Runs one experiment on the real system: ``python3 -m tests.tools.testbed.measure EXPERIMENT.json RECORDING.csv``.
+
+Ceph first prints its map of groups as a line of JSON, and waits for a line of input: the prediction is made in between.
+"""
 
 from __future__ import annotations
 
+import bisect
 import json
 import os
 import sys
 import time
 from pathlib import Path
-from typing import Protocol
 
 from tests.tools.testbed.ceph import Ceph
 from tests.tools.testbed.experiment import EVENT_S, Experiment
 from tests.tools.testbed.hdfs import Hdfs
 from tests.tools.testbed.lab import Lab, LabError, open_lab
 from tests.tools.testbed.service import ServiceExperiment
+from tests.tools.testbed.system import System
 from tests.tools.testbed.systems import AnyExperiment, list_fields, parse_experiment
 
-_SETUP_LIMIT_S = 600
+_SETUP_LIMIT_S = 900
+#: A system may report its former state for so long after a step.
+_REPORT_DELAY_S = 15
 
 
-class System(Protocol):
-    """A real storage system with its dataset, which is ready when its constructor returns."""
+def _observe(lab: Lab, system: System, experiment: Experiment) -> tuple[float, list[tuple[float, int]], bool]:
+    """Return the start, the time and the copied pieces once a second, and whether the repair has ended.
 
-    version: str
-
-    def start_clients(self) -> None: ...
-
-    def count_requests(self) -> int:
-        """Return the number of requests that have succeeded."""
-
-    def kill_last_server(self) -> None: ...
-
-    def add_last_server(self) -> None:
-        """Start the server, and return when the cluster lists it as up."""
-
-    def poll_repair(self) -> tuple[int, bool]:
-        """Return the progress of the repair in any unit, and whether it is complete."""
-
-    def count_restored_pieces(self) -> int:
-        """Return the number of replicas or pieces that the repair has written."""
-
-
-def _observe(lab: Lab, system: System, experiment: Experiment) -> list[tuple[float, int, int]]:
-    """Return the time, the progress of the repair and the finished requests, once a second.
-
-    A join happens when its server is up, so the times are shifted by the start of that server.
+    Times are those of :func:`time.monotonic`. A join happens when its server is up, so its boot delays the start.
     """
-    samples: list[tuple[float, int, int]] = []
+    samples: list[tuple[float, int]] = []
+    steps = {step.time_s: step for step in experiment.list_steps()}
     started_s = time.monotonic()
+    is_complete = False
     system.start_clients()
     for second in range(experiment.duration_s):
         time.sleep(max(0.0, started_s + second - time.monotonic()))
         lab.check_servers()
-        if second == EVENT_S and experiment.event == "join":
-            system.add_last_server()
-            boot_s = time.monotonic() - started_s - EVENT_S
-            started_s += boot_s
-            samples = [(time_s - boot_s, 0, requests) for time_s, _, requests in samples if time_s >= boot_s]
-        elif second == EVENT_S:
-            if experiment.event == "crash":
-                lab.unplug(experiment.servers - 1)
-            system.kill_last_server()
-        progress, is_complete = system.poll_repair() if second > EVENT_S else (0, False)
-        samples.append((time.monotonic() - started_s, progress, system.count_requests()))
-        if progress and is_complete:
+        if step := steps.get(second):
+            if step.action == "crash":
+                lab.unplug(step.host)
+            system.apply(step)
+            if step.action == "join":
+                started_s = time.monotonic() - second
+        elif time.monotonic() > started_s + second + 0.5:
+            # Samples that catch up after a slow poll would have equal times.
+            continue
+        pieces, is_complete = system.poll_repair() if second > EVENT_S else (0, False)
+        samples.append((time.monotonic(), pieces))
+        if pieces and is_complete and second > max(steps) + _REPORT_DELAY_S:
             break
-    return samples
+    return started_s, [sample for sample in samples if sample[0] >= started_s], is_complete
 
 
-def _measure_storage(experiment: Experiment) -> tuple[str, list[str]]:
-    """Return the version, and the lines of a timeline."""
+def _start_system(lab: Lab, experiment: Experiment) -> System:
+    if experiment.system == "hdfs":
+        return Hdfs(lab, experiment)
+    ceph = Ceph(lab, experiment)
+    print(json.dumps(ceph.dump_groups()), flush=True)
+    if not sys.stdin.readline():
+        raise LabError("stopped before the event")
+    return ceph
+
+
+def _measure_storage(experiment: Experiment, requests_file: Path) -> tuple[str, list[str]]:
+    """Write the latency of each request. Return the version, and the lines of a timeline."""
     with open_lab(experiment.servers, experiment.duration_s + _SETUP_LIMIT_S) as lab:
-        system: System = Ceph(lab, experiment) if experiment.system == "ceph" else Hdfs(lab, experiment)
+        system = _start_system(lab, experiment)
         for host in range(experiment.servers):
             lab.shape(host, experiment.link_mbit)
-        samples = _observe(lab, system, experiment)
-        restored_bytes = system.count_restored_pieces() * experiment.object_bytes / experiment.data_pieces
-    lines = [f"# event_s: {EVENT_S}", "time_s,restored_kib,client_kib"]
-    final_progress = max(1, samples[-1][1])
-    for time_s, progress, requests in samples:
-        restored_kib = restored_bytes * progress / final_progress / 1024
-        lines.append(f"{time_s:.1f},{restored_kib:.0f},{requests * experiment.object_kib}")
+        for rack in range(experiment.racks if experiment.racks > 1 else 0):
+            hosts = [host for host in range(experiment.servers) if experiment.find_rack(host) == rack]
+            lab.add_rack(rack, hosts, experiment.uplink_mbit)
+        started_s, samples, is_complete = _observe(lab, system, experiment)
+        requests = sorted(system.list_requests(), key=lambda request: request.end_s)
+    if requests:
+        rows = [f"{request.end_s - started_s:.1f},{request.end_s - request.start_s:.4f}\n" for request in requests]
+        requests_file.write_text("time_s,latency_s\n" + "".join(rows))
+    lines = [f"# event_s: {EVENT_S}", f"# complete: {json.dumps(is_complete)}", "time_s,restored_kib,client_kib"]
+    for time_s, pieces in samples:
+        restored_kib = pieces * experiment.object_kib / experiment.data_pieces
+        finished = bisect.bisect(requests, time_s, key=lambda request: request.end_s)
+        lines.append(f"{time_s - started_s:.4f},{restored_kib:.0f},{finished * experiment.object_kib}")
     return system.version, lines
 
 
@@ -92,7 +94,10 @@ def _measure_service(experiment: ServiceExperiment) -> tuple[str, list[str]]:
 
 def measure(experiment: AnyExperiment, recording: Path) -> None:
     """Write the recording in a format of :mod:`feitian_sim.scenario.recordings`. Raises LabError."""
-    version, lines = _measure_storage(experiment) if isinstance(experiment, Experiment) else _measure_service(experiment)
+    if isinstance(experiment, Experiment):
+        version, lines = _measure_storage(experiment, recording.with_name("requests.csv"))
+    else:
+        version, lines = _measure_service(experiment)
     header = [
         f"# version: {version}",
         f"# experiment: {json.dumps(list_fields(experiment))}",

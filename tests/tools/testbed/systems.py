@@ -8,6 +8,7 @@ from dataclasses import asdict
 from typing import Any
 
 from tests.tools.testbed import experiment as storage
+from tests.tools.testbed.generator import draw_pair
 from tests.tools.testbed.postgresql import PostgresqlExperiment
 from tests.tools.testbed.prometheus import PrometheusExperiment
 from tests.tools.testbed.quorum import EtcdExperiment, ZooKeeperExperiment
@@ -28,11 +29,13 @@ SERVICES = {service.system: service for service in _SERVICE_CLASSES}
 SYSTEMS = ("ceph", "hdfs", *SERVICES)
 
 
-def draw(system: str, seed: int, number: int) -> AnyExperiment:
-    """Draw experiment ``number`` of a round."""
+def draw(system: str, seed: int, number: int) -> dict[str, AnyExperiment]:
+    """Draw experiment ``number`` of a round, which for storage is a pair. The keys are the names of their folders."""
+    name = f"{system}-{seed}-{number}"
     if system in SERVICES:
-        return SERVICES[system].draw(random.Random(f"{system} {seed} {number}"), number)
-    return storage.draw(system, seed, number)
+        return {name: SERVICES[system].draw(random.Random(f"{system} {seed} {number}"), number)}
+    first, second = draw_pair(system, seed, number)
+    return {f"{name}-a": first, f"{name}-b": second}
 
 
 def parse_experiment(fields: Mapping[str, Any]) -> AnyExperiment:

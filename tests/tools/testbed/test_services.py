@@ -74,7 +74,7 @@ def test_malformed_samples_are_an_error_that_says_where(tmp_path: Path, text: st
 
 @pytest.mark.parametrize("system", systems.SYSTEMS)
 def test_drawn_experiments_survive_json_and_name_known_metrics(system: str):
-    experiments = [systems.draw(system, 1, number) for number in range(4)]
+    experiments = [each for number in range(4) for each in systems.draw(system, 1, number).values()]
     assert len(set(experiments)) > 1
     for experiment in experiments:
         assert systems.parse_experiment(json.loads(json.dumps(systems.list_fields(experiment)))) == experiment
