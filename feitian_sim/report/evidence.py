@@ -37,7 +37,7 @@ def _format_evidence(evidence: Evidence, setup: Setup) -> str:
         if preset in setup.presets
     ]
     if sentences and setup.is_batched:
-        sentences.append("That tested the explicit model. The batched model, used here, was only compared with it.")
+        sentences.append("That tested the explicit model. The batched model, used here, has fewer measurements.")
     if not sentences:
         sentences.append("Not compared with a real system in this configuration.")
         if evidence.by_preset:

@@ -38,8 +38,8 @@ COPY_FACTS = ("pangu.repair", "pangu.move", "pangu.move_batch")
 _COLUMNS = ("time_s", "restored_kib", "client_kib")
 #: Clients start together, and their first requests are left out.
 WARMUP_S = 5.0
-#: The share of the bytes that ``repair-time`` covers. The rest is the tail, which a single late copy can decide.
-_REPAIRED_RATIO = 0.99
+#: The share of the bytes that ``repair-time`` leaves out at each end, where a single early or late copy would decide it.
+_TAIL_RATIO = 0.01
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,8 +54,8 @@ class Timeline:
     def measure(self, quantity: str) -> float | None:
         """Return a quantity in its unit of :data:`UNITS`; None without a repair or without clients.
 
-        The repair lasts from the last sample without a finished copy to the first sample with all of them. The first
-        sample with 99 % of the bytes divides it into ``repair-time`` and ``repair-tail``.
+        The repair lasts from the last sample without a finished copy to the first sample with all of them.
+        ``repair-time`` is that of :meth:`find_bulk_s`, and ``repair-tail`` follows it.
         """
         if quantity == "clients-before":
             return self._measure_clients(WARMUP_S, self.event_s)
@@ -66,14 +66,21 @@ class Timeline:
         end_s = float(self.times_s[np.argmax(self.restored_bytes == total_bytes)])
         if quantity == "repair-start":
             return start_s - self.event_s
-        tail_start_s = float(self.times_s[np.argmax(self.restored_bytes >= _REPAIRED_RATIO * total_bytes)])
+        bulk_start_s, bulk_end_s = self.find_bulk_s()
         if quantity == "repair-time":
-            return tail_start_s - start_s
+            return bulk_end_s - bulk_start_s
         if quantity == "repair-tail":
-            return end_s - tail_start_s
+            return end_s - bulk_end_s
         if quantity == "repair-rate":
             return total_bytes / (end_s - start_s)
         return self._measure_clients(start_s, end_s)
+
+    def find_bulk_s(self) -> tuple[float, float]:
+        """Return the times of the last sample with at most 1 % of the restored bytes, and of the first with 99 %."""
+        total_bytes = self.restored_bytes[-1]
+        first = max(0, int(np.argmax(self.restored_bytes > _TAIL_RATIO * total_bytes)) - 1)
+        last = np.argmax(self.restored_bytes >= (1 - _TAIL_RATIO) * total_bytes)
+        return float(self.times_s[first]), float(self.times_s[last])
 
     def _measure_clients(self, start_s: float, end_s: float) -> float | None:
         if not self.client_bytes[-1]:

@@ -102,8 +102,8 @@ class Recording(StrictModel):
     quantity: str = Field(
         description="With a metric: the name of the samples whose mean is compared with it. Otherwise one that is "
         "computed in the same way from a timeline of storage and from each run: repair-start, the time from the fault or "
-        "join to the first copy; repair-rate, from there to the last copy; repair-time and repair-tail, that time up to "
-        "99 % of the bytes and after it; or clients-before or clients-during, the "
+        "join to the first copy; repair-rate, from there to the last copy; repair-time, from 1 % to 99 % of the bytes; "
+        "repair-tail, the time after that; or clients-before or clients-during, the "
         "throughput of clients before the event or during the copies.",
         examples=["repair-rate"],
     )

@@ -1,11 +1,13 @@
-"""Computes the table of ``docs/explanation/evidence.md`` from the validations. Nothing is simulated.
+"""Computes the tables of ``docs/explanation/evidence.md`` from the validations and the pairs. Nothing is simulated.
 
 A recording counts only with the prediction that was stored before it was made, never with a later simulation.
 """
 
 from __future__ import annotations
 
+import itertools
 import json
+import math
 import re
 import statistics
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -18,8 +20,9 @@ from ruamel.yaml import YAML
 from feitian_sim.experiments.validation.evidence import Evidence, QuestionKind, classify, locate_evidence
 from feitian_sim.scenario.validation_config import OF_LAYOUT
 from tests.support.paths import REPOSITORY
+from tests.tools.testbed.pairs import Pair, read_pairs
 from tests.tools.testbed.results import BLIND_PREDICTIONS
-from tests.tools.testbed.storage_results import read_prediction
+from tests.tools.testbed.storage_results import MODELS, StorageResults, read_prediction
 
 PAGE = REPOSITORY / "docs" / "explanation" / "evidence.md"
 VALIDATIONS = REPOSITORY / "scenarios" / "validation"
@@ -27,6 +30,8 @@ _THROUGHPUT = "pangu.read_bytes_per_s pangu.write_bytes_per_s pangu.goodput_per_
 _JOB_TIME = "fuxi.job_completion_s.* fuxi.makespan_s"
 #: Rates that stand for a time. Their ratios are inverted, so that all ratios of a row have one direction.
 _COPY_RATES = ("pangu.repair_bytes_per_s", "pangu.balance_bytes_per_s")
+#: The metric of the copies after each planned event of the testbed.
+_PLANNED_TIMES = {"join": "pangu.balancing_s", "drain": "pangu.drain_s"}
 #: A metric belongs to the first kind that matches it.
 KINDS = (
     QuestionKind("Time until repair starts", "pangu.detection_s*"),
@@ -96,6 +101,8 @@ class Observation(NamedTuple):
     ratio: float | None
     #: The preset that the validation extends.
     preset: str = ""
+    #: Whether its scenario has a load.
+    is_loaded: bool = False
 
 
 def list_observations(rows: Iterable[Mapping[str, str]]) -> Iterator[Observation]:
@@ -112,7 +119,8 @@ def list_observations(rows: Iterable[Mapping[str, str]]) -> Iterator[Observation
                 simulated = _read_blind_value(BLIND_PREDICTIONS / name, recorded)
             else:
                 simulated = float(row["simulated"]) if row["simulated"] else None
-            metric = _find_metric(quantity, is_join=bool(variant.get("operations")))
+            operations = variant.get("operations")
+            metric = _find_metric(quantity, operations[0]["kind"] if operations else None)
             if simulated is None or metric is None:
                 continue
             has_incident = bool(variant.get("faults") or variant.get("operations")) and recorded != "clients-before"
@@ -124,6 +132,42 @@ def list_observations(rows: Iterable[Mapping[str, str]]) -> Iterator[Observation
                 class_=row["class"],
                 ratio=1 / ratio if ratio and metric in _COPY_RATES else ratio,
                 preset=scenario.get("extends", ""),
+                is_loaded=bool(variant.get("load")),
+            )
+
+
+def read_published_pairs() -> list[Pair]:
+    return read_pairs(BLIND_PREDICTIONS.iterdir())
+
+
+def list_pair_observations(pairs: Iterable[Pair]) -> Iterator[Observation]:
+    """Yield the blind predictions of the explicit model for each experiment of ``pairs``."""
+    for pair in pairs:
+        yield from _observe_experiment(pair.name, pair.first)
+        yield from _observe_experiment(pair.name, pair.second)
+
+
+def _observe_experiment(name: str, files: StorageResults) -> Iterator[Observation]:
+    experiment = files.experiment
+    metrics = {
+        "repair-time": _PLANNED_TIMES.get(experiment.event, "pangu.restore_after_detection_s"),
+        "clients-before": "pangu.goodput_per_s",
+        "clients-during": "pangu.goodput_per_s",
+        "p50-before": f"pangu.{experiment.load}_latency_s.p50",
+        "p50-during": f"pangu.{experiment.load}_latency_s.p50",
+        "p99-during": f"pangu.{experiment.load}_latency_s.p99",
+    }
+    if experiment.event not in _PLANNED_TIMES:
+        metrics["repair-start"] = "pangu.detection_s"
+    for quantity, comparison in files.compare_model("explicit").items():
+        if quantity in metrics:
+            yield Observation(
+                validation=f"pairs-{name}",
+                kind=classify(KINDS, metrics[quantity], has_incident=not quantity.endswith("-before")),
+                class_="recorded",
+                ratio=(comparison.predicted or 0.0) / comparison.measured if comparison.measured else None,
+                preset=experiment.system,
+                is_loaded=experiment.load != "none",
             )
 
 
@@ -136,7 +180,7 @@ def _read_blind_value(stem: Path, quantity: str) -> float | None:
     return None
 
 
-def _find_metric(quantity: Mapping[str, Any], *, is_join: bool) -> str | None:
+def _find_metric(quantity: Mapping[str, Any], operation: str | None) -> str | None:
     """Return the metric that a quantity measures or stands for; None if a run reports nothing like it."""
     if "metric" in quantity:
         return str(quantity["metric"])
@@ -149,9 +193,13 @@ def _find_metric(quantity: Mapping[str, Any], *, is_join: bool) -> str | None:
         return "pangu.layout_sd_ratio" if estimated in OF_LAYOUT else "pangu.chunks_lost"
     match quantity.get("recording", {}).get("quantity"):
         case "repair-start":
-            return None if is_join else "pangu.detection_s"
+            return None if operation else "pangu.detection_s"
+        case "repair-time" if operation:
+            return _PLANNED_TIMES["join" if operation == "machine-add" else "drain"]
+        case "repair-time":
+            return "pangu.restore_after_detection_s"
         case "repair-rate":
-            return "pangu.balance_bytes_per_s" if is_join else "pangu.repair_bytes_per_s"
+            return "pangu.balance_bytes_per_s" if operation else "pangu.repair_bytes_per_s"
         case "clients-before" | "clients-during":
             return "pangu.goodput_per_s"
     return None
@@ -167,18 +215,28 @@ def summarize(observations: Sequence[Observation]) -> dict[QuestionKind, Evidenc
         presets = sorted({each.preset for each in own if each.class_ == "recorded" and each.ratio is not None})
         table[kind] = Evidence(
             best=best or "",
-            testbed=_format_range(own, "recorded"),
-            by_preset={
-                preset: _format_range([each for each in own if each.preset == preset], "recorded") for preset in presets
-            },
+            testbed=_format_recorded(own),
+            by_preset={preset: _format_recorded([each for each in own if each.preset == preset]) for preset in presets},
             published=_format_range(own, "prediction"),
             validations=", ".join(dict.fromkeys(re.sub(r"-\d+-\d+$", "", name) for name in sources)),
         )
     return table
 
 
+def _format_recorded(observations: Sequence[Observation]) -> str:
+    """Format the range of the blind predictions: for idle and loaded clusters apart, if there are both."""
+    idle = _format_range([each for each in observations if not each.is_loaded], "recorded")
+    loaded = _format_range([each for each in observations if each.is_loaded], "recorded")
+    return f"{idle} when idle, and {loaded} under load" if idle and loaded else idle or loaded
+
+
 def _format_range(observations: Sequence[Observation], class_: str) -> str:
-    ratios = [each.ratio for each in observations if each.class_ == class_ and each.ratio is not None]
+    return _format_ratios([each.ratio for each in observations if each.class_ == class_ and each.ratio is not None])
+
+
+def _format_ratios(ratios: Sequence[float]) -> str:
+    if unknown := sum(map(math.isnan, ratios)):
+        return f"{_format_ratios([ratio for ratio in ratios if not math.isnan(ratio)])} and {unknown} without an end"
     if not ratios:
         return ""
     if len(ratios) == 1:
@@ -199,9 +257,28 @@ def format_table(table: Mapping[QuestionKind, Evidence]) -> str:
     return "\n".join(lines) + "\n"
 
 
-def publish(table: Mapping[QuestionKind, Evidence]) -> None:
-    """Write the table into its page, and into the file from which reports read it."""
+def format_comparisons(pairs: Sequence[Pair]) -> str:
+    """Return a table in Markdown with the errors of single repair times, and of their ratios within a pair."""
+    lines = [
+        "| Cluster | Model | Repair time | Ratio within a pair | Ratios within 25 % | Wrong orders |",
+        "|---|---|---|---|---|---|",
+    ]
+    idle = [pair for pair in pairs if pair.first.experiment.load == "none"]
+    loaded = [pair for pair in pairs if pair not in idle]
+    for (title, own), model in itertools.product((("Idle", idle), ("Under load", loaded)), MODELS):
+        compared = [pair.compare(model) for pair in own]
+        times = _format_ratios([time.predicted_s / time.measured_s for pair in compared for time in pair])
+        ratios = _format_ratios([pair.predicted_ratio / pair.measured_ratio for pair in compared])
+        held = sum(pair.holds for pair in compared)
+        wrong = sum(pair.has_wrong_order for pair in compared)
+        lines.append(f"| {title} | {model} | {times} | {ratios} | {held} of {len(own)} | {wrong} |")
+    return "\n".join(lines) + "\n"
+
+
+def publish(table: Mapping[QuestionKind, Evidence], pairs: Sequence[Pair]) -> None:
+    """Write both tables into their page, and the first into the file from which reports read it."""
     rows = [{"kind": asdict(kind), "evidence": asdict(evidence)} for kind, evidence in table.items()]
     locate_evidence().write_text(json.dumps(rows, indent=2) + "\n", encoding="utf-8")
     text = re.sub(r"(?m)^\| Question \|.*\n(\|.*\n)*", format_table(table), PAGE.read_text(encoding="utf-8"))
+    text = re.sub(r"(?m)^\| Cluster \|.*\n(\|.*\n)*", format_comparisons(pairs), text)
     PAGE.write_text(text, encoding="utf-8")

@@ -129,7 +129,8 @@ def read_predictions() -> list[tuple[str, float, float | None]]:
 def _refresh_agreement() -> None:
     """Redraw the figures, and rewrite the evidence and the README's line of shares, from the table."""
     observations = list(evidence.list_observations(read_table(VALIDATION_TABLE)))
-    evidence.publish(evidence.summarize(observations))
+    pairs = evidence.read_published_pairs()
+    evidence.publish(evidence.summarize([*observations, *evidence.list_pair_observations(pairs)]), pairs)
     (REFERENCE / "testbed.svg").write_bytes(image(testbed_figure.draw(observations), "svg"))
     predictions = read_predictions()
     VALIDATION_TABLE.with_suffix(".svg").write_bytes(image(validation_figure.draw(predictions), "svg"))

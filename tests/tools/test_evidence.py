@@ -7,7 +7,17 @@ import pytest
 from feitian_sim.experiments.validation.evidence import classify, read_evidence
 from feitian_sim.runtime.limitations import select_names
 from feitian_sim.scenario.metrics import library
-from tests.tools.evidence import KINDS, PAGE, Observation, format_table, list_observations, summarize
+from tests.tools.evidence import (
+    KINDS,
+    PAGE,
+    Observation,
+    format_comparisons,
+    format_table,
+    list_observations,
+    list_pair_observations,
+    read_published_pairs,
+    summarize,
+)
 from tests.tools.reference import VALIDATION_TABLE, read_table
 from tests.tools.testbed_figure import choose_typical
 
@@ -23,11 +33,13 @@ def observe(validation: str) -> list[Observation]:
 
 @pytest.mark.slow
 def test_the_page_and_the_shipped_rows_are_current():
-    observations = list(list_observations(read_table(VALIDATION_TABLE)))
+    pairs = read_published_pairs()
+    observations = [*list_observations(read_table(VALIDATION_TABLE)), *list_pair_observations(pairs)]
     table = summarize(observations)
     advice = "run `python -m tests.tools.reference validation/mm1`"
     assert list(read_evidence().items()) == list(table.items()), advice
     assert format_table(table) in PAGE.read_text(encoding="utf-8"), advice
+    assert format_comparisons(pairs) in PAGE.read_text(encoding="utf-8"), advice
     unlisted = [each for each in observations if each.kind == KINDS[-1] and each.class_ not in ("analytic", "program")]
     assert unlisted == [], "a measured metric needs a kind of question"
 
@@ -66,3 +78,9 @@ def test_every_pattern_matches_a_metric():
 def test_the_evidence_of_a_healthy_system_does_not_cover_an_incident():
     titles = [classify(KINDS, "pangu.read_latency_s.p99", has_incident=flag).title for flag in (False, True)]
     assert titles == ["Tail latency of storage reads", "Storage latency in an incident"]
+
+
+def test_idle_and_loaded_clusters_have_separate_ranges():
+    idle = Observation("a", REPAIR, "recorded", 1.0, "ceph")
+    row = summarize([idle, idle._replace(ratio=0.5, is_loaded=True)])[REPAIR]
+    assert row.testbed == row.by_preset["ceph"] == "1.00 (one value) when idle, and 0.50 (one value) under load"

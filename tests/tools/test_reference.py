@@ -32,7 +32,7 @@ def test_the_showcase_has_exactly_its_files():
         for file in ("VERSION", "summary.csv", "scenario.resolved.yaml", f"figures/{figure}.svg")
     }
     files = [path for path in REFERENCE.rglob("*") if path.is_file()]
-    assert {path.relative_to(REFERENCE).as_posix() for path in files if path.parent != BLIND_PREDICTIONS} == expected
+    assert {path.relative_to(REFERENCE).as_posix() for path in files if BLIND_PREDICTIONS not in path.parents} == expected
     assert sum(path.stat().st_size for path in files) < 8_000_000
 
 

@@ -306,7 +306,11 @@ class Ceph:
             # A group's count can fall while it peers. It has an object once, however many OSDs have received it.
             objects = max(0, group["stat_sum"]["num_objects_recovered"] - self._recovered_objects[name])
             self._recovered_objects[name] += objects
-            self._copied_pieces += objects * max(1, self._count_new_osds(self._holders[name], group["up"]))
+            new_osds = self._count_new_osds(self._holders[name], group["up"])
+            # While a group only lacks an OSD, it recovers nothing but the writes that the failure has interrupted.
+            is_waiting = not new_osds and len(set(group["up"]) - {_NO_OSD}) < self._experiment.width
+            if not is_waiting:
+                self._copied_pieces += objects * max(1, new_osds)
             if group["state"] == "active+clean":
                 self._holders[name] = group["up"]
         return self._copied_pieces, all(group["state"] == "active+clean" for group in groups)

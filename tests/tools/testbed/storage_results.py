@@ -159,8 +159,7 @@ def _simulate_repair(platform: Platform, last_step_ns: int) -> Tables:
 
 def measure_latencies_ms(timeline: Timeline, times_s: Floats, latencies_s: Floats) -> dict[str, float]:
     """Return the quantities of latency that successful requests give, which have ended at ``times_s``."""
-    start_s = timeline.event_s + (timeline.measure("repair-start") or 0.0)
-    end_s = start_s + (timeline.measure("repair-time") or 0.0)
+    start_s, end_s = timeline.find_bulk_s()
     before_s = latencies_s[(times_s > WARMUP_S) & (times_s <= timeline.event_s)]
     during_s = latencies_s[(times_s > start_s) & (times_s <= end_s)]
     samples = (("p50-before", before_s, 50), ("p50-during", during_s, 50), ("p99-during", during_s, 99))

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import math
 import subprocess
 import sys
+from dataclasses import asdict
 from pathlib import Path
 
 import pytest
@@ -15,8 +17,11 @@ from feitian_sim.scenario import load_text
 from feitian_sim.scenario.recordings import read_recording
 from tests.tools.digests import SCENARIOS
 from tests.tools.testbed import campaign
-from tests.tools.testbed.experiment import Experiment, draw
+from tests.tools.testbed.experiment import Experiment
+from tests.tools.testbed.generator import CHOICES, EVENTS, draw_pair
+from tests.tools.testbed.pairs import PairTimes, RepairTime, format_score
 from tests.tools.testbed.results import Comparison
+from tests.tools.testbed.storage_results import StorageResults
 
 #: 30 MiB are restored from 50 to 80 s. Clients get 2 MiB/s before the event, and 1 MiB/s from then on.
 RECORDING = """# version: HDFS 2.7.3
@@ -57,11 +62,12 @@ def test_a_malformed_recording_is_an_error_that_says_where(tmp_path: Path, old: 
 
 
 @pytest.mark.parametrize("system", ["ceph", "hdfs"])
-def test_drawn_experiments_vary_and_give_valid_scenarios(system: str):
-    experiments = [draw(system, 1, number) for number in range(8)]
-    assert {experiment.load for experiment in experiments} == {"none", "read", "write"}
-    assert len({experiment.event for experiment in experiments}) == (3 if system == "ceph" else 2)
-    assert sum(experiment.data_pieces > 1 for experiment in experiments) == (2 if system == "ceph" else 0)
+def test_drawn_pairs_differ_in_one_choice_and_give_valid_scenarios(system: str):
+    pairs = [draw_pair(system, seed, number) for seed in range(40) for number in range(6)]
+    differences = {tuple(dict(asdict(first).items() - asdict(second).items())) for first, second in pairs}
+    assert differences == {(choice,) for choice in CHOICES[system]}
+    experiments = [second for _, second in pairs[:6]]
+    assert {experiment.event for experiment in experiments} == set(EVENTS[system])
     for experiment in experiments:
         scenario = load_text(json.dumps(experiment.build_scenario("drawn"))).scenario
         assert scenario.cluster.disk_count == experiment.servers * experiment.disks
@@ -73,6 +79,10 @@ def test_drawn_experiments_vary_and_give_valid_scenarios(system: str):
         ({"load": "scan"}, "load: expected none, read, write"),
         ({"servers": 3}, "needs 3 and a spare"),
         ({"disks": 0}, "disks"),
+        ({"racks": 4}, "equal racks"),
+        ({"racks": 2, "failure_domain": "rack"}, "across racks needs 3"),
+        ({"rate_per_s": 2}, "needs `load"),
+        ({"event": "second-failure", "redundancy": "replicas-2"}, "survives two losses"),
     ],
 )
 def test_an_impossible_experiment_is_rejected(fields: dict, message: str):
@@ -129,9 +139,59 @@ def test_the_prediction_precedes_the_recording_which_then_becomes_a_validation(t
     monkeypatch.setattr(campaign, "SCENARIOS", tmp_path)
     monkeypatch.setattr("tests.tools.testbed.results.BLIND_PREDICTIONS", tmp_path)
     assert campaign.main([*arguments, "--publish"]) == 0
-    assert "time to the start of repair: 1 of 1 hold" in capsys.readouterr().out
+    output = capsys.readouterr().out
+    assert "explicit, time to the start of repair: 1 of 1 hold" in output
+    assert "batched, time to the start of repair: 1 of 1 hold" in output
     assert (folder / "overlay.png").stat().st_size
-    start, rate = validate(tmp_path / "validation" / "testbed-small.yaml", quick=False, data=(), listener=None)
+    start, repair = validate(tmp_path / "validation" / "testbed-small.yaml", quick=False, data=(), listener=None)
     assert (start.class_, start.published, start.verdict) == ("recorded", 42, "ok")
-    assert rate.published == pytest.approx(30 * 65536 / 7)
-    assert rate.as_expected
+    assert repair.published == 7
+    assert repair.as_expected
+
+
+def test_a_late_copy_is_the_tail_and_not_the_repair_time(tmp_path: Path):
+    path = tmp_path / "recording.csv"
+    path.write_text(RECORDING + "300,30800,133120\n")
+    timeline = read_recording(path)
+    assert (timeline.measure("repair-time"), timeline.measure("repair-tail")) == (30, 220)
+
+
+def test_every_round_has_two_pairs_on_hard_disks_and_four_under_load():
+    for seed in range(40):
+        drawn = [draw_pair("ceph", seed, number)[0] for number in range(4)]
+        drawn += [draw_pair("hdfs", seed, number)[0] for number in range(2)]
+        assert sum(experiment.disk == "hdd" for experiment in drawn) == 2
+        assert sum(experiment.load != "none" for experiment in drawn) >= 4
+
+
+@pytest.mark.parametrize(
+    ("second", "count", "verdict"),
+    [
+        (RepairTime(200, 110), 1, "met"),
+        (RepairTime(200, 110), 2, "MISSED"),
+        (RepairTime(125, 99), 1, "MISSED"),
+        (RepairTime(120, 99), 6, "met"),
+        (RepairTime(math.nan, 100), 2, "MISSED"),
+    ],
+)
+def test_a_round_may_miss_one_ratio_but_no_clear_order(second: RepairTime, count: int, verdict: str):
+    exact = RepairTime(100, 100)
+    assert format_score([PairTimes(exact, second)] * count + [PairTimes(exact, exact)] * (6 - count)).endswith(verdict)
+
+
+def test_ceph_is_predicted_after_its_map_is_known_and_before_its_event(tmp_path: Path, monkeypatch, capsys):
+    folder = tmp_path / "mine"
+    measurement = tmp_path / "measure.sh"
+    measurement.write_text(f"#!/bin/sh\necho '[\"map\"]'\nread line\ncat {folder}/prediction.npy >&2\nexit 1\n")
+    measurement.chmod(0o755)
+
+    def predict(files: StorageResults) -> None:
+        files.prediction.write_text("predicted from the " + (folder / "groups.csv").read_text())
+
+    monkeypatch.setattr(StorageResults, "predict", predict)
+    monkeypatch.setattr(campaign, "_find_system_python", lambda: str(measurement))
+    monkeypatch.setattr(campaign, "list_missing", lambda _: [])
+    (tmp_path / "mine.yaml").write_text("system: ceph")
+    assert campaign.main([str(tmp_path / "mine.yaml"), "-o", str(tmp_path)]) == 1
+    assert "mine: FAILED: predicted from the map" in capsys.readouterr().err
+    assert "map: groups.csv" in (folder / "scenario.yaml").read_text()
