@@ -59,7 +59,7 @@ def _draw_cluster(rng: random.Random, system: str, choice: str, *, has_hard_disk
         uplink_mbit=round(link_mbit * rng.choice([0.6, 1.0])),
         disk="hdd" if has_hard_disks else "memory",
         groups=32 if choice == "groups" else rng.choice([32, 64]),
-        object_kib=rng.choice([96, 128, 256] if has_hard_disks else [256, 512, 1024]),
+        object_kib=rng.choice([128, 256, 512] if has_hard_disks else [512, 768, 1024]),
         link_mbit=link_mbit,
         throttle=1 if choice == "throttle" else rng.choice([1, 1, 2] if system == "ceph" else [1, 2, 4]),
         duration_s=_DURATION_S,

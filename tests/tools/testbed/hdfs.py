@@ -14,6 +14,8 @@ from tests.tools.testbed.system import Request
 #: The variables that name a JDK 8 and the folder with the jars of Hadoop.
 JDK_VARIABLE = "FEITIAN_JDK"
 JARS_VARIABLE = "FEITIAN_HDFS_JARS"
+#: A failed copy is requested again after one to two times this. It is shortened as the time until a DataNode is dead is.
+_PENDING_TIMEOUT_S = 30
 _SERVER_PACKAGE = "org.apache.hadoop.hdfs.server"
 #: Many virtual machines share few cores.
 _JAVA_OPTIONS = ("-Xmx200m", "-Xverify:none", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData")
@@ -63,8 +65,8 @@ class Hdfs:
     def _restart_namenode(self) -> None:
         """Make the NameNode forget the copies that it has requested while the dataset was written.
 
-        It requests one if a DataNode reports a new block late. That copy can fail, and then counts as pending for five to
-        ten minutes, in which its block is not repaired.
+        It requests one if a DataNode reports a new block late. That copy can fail, and then counts as pending until a
+        timeout, before which its block is not repaired.
         """
         self._lab.kill("namenode")
         self._start_java("restarted", "name", f"{_SERVER_PACKAGE}.namenode.NameNode")
@@ -85,6 +87,7 @@ class Hdfs:
             "dfs.namenode.heartbeat.recheck-interval": HDFS_RECHECK_S * 1000,
             "dfs.namenode.replication.max-streams": experiment.throttle,
             "dfs.namenode.replication.max-streams-hard-limit": 2 * experiment.throttle,
+            "dfs.namenode.replication.pending.timeout-sec": _PENDING_TIMEOUT_S,
             "dfs.hosts.exclude": folder / "excluded",
         }
         (folder / "excluded").touch()

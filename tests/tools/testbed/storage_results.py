@@ -22,12 +22,12 @@ from feitian_sim.scenario import build, load
 from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.recordings import COPY_FACTS, UNITS, WARMUP_S, Timeline, build_timeline, read_recording
 from tests.tools.testbed import results
-from tests.tools.testbed.experiment import EVENT_S, GROUP_MAP, Experiment
+from tests.tools.testbed.experiment import CEPH_DOWN_OUT_S, EVENT_S, GROUP_MAP, Experiment
 from tests.tools.testbed.results import Comparison
 
 MODELS = ("explicit", "batched")
 #: A prediction is the mean of so many runs.
-RUNS = 3
+RUNS = 2
 #: A time holds within so many seconds.
 TOLERANCE_S = 3.0
 #: A published scenario runs so many times as long as its repair has taken.
@@ -48,7 +48,7 @@ _LATENCY_LABELS = {
 _BATCHED_COLOR = "tab:blue"
 _RATE_WINDOW_S = 10
 #: A repair is over after so long without a copy. That exceeds the deadlines of the presets.
-_IDLE_NS = 80 * SECOND
+_IDLE_NS = {"ceph": 45 * SECOND, "hdfs": 80 * SECOND}
 
 
 class StorageResults:
@@ -138,17 +138,18 @@ class StorageResults:
 def simulate(scenario: Path, experiment: Experiment, model: str) -> list[Tables]:
     """Return the facts of the runs that ``feitian validate`` would make."""
     loaded = load(scenario, [f"runs={RUNS}", f"pangu.model={model}"])
-    last_step_s = experiment.list_steps()[-1].time_s
-    return [_simulate_repair(build(loaded, run), last_step_s * SECOND) for run in range(RUNS)]
+    return [_simulate_repair(build(loaded, run), experiment) for run in range(RUNS)]
 
 
-def _simulate_repair(platform: Platform, last_step_ns: int) -> Tables:
+def _simulate_repair(platform: Platform, experiment: Experiment) -> Tables:
     """Run until the copies have ceased. The clients' requests after that cost CPU time, and are in no quantity."""
     sim = platform.sim
+    # The copies of a step may start only when its server is out.
+    last_change_ns = (experiment.list_steps()[-1].time_s + CEPH_DOWN_OUT_S) * SECOND
     copy_times_ns: list[int] = []
 
     def end_if_idle() -> None:
-        if copy_times_ns and sim.now - max(copy_times_ns[-1], last_step_ns) > _IDLE_NS:
+        if copy_times_ns and sim.now - max(copy_times_ns[-1], last_change_ns) > _IDLE_NS[experiment.system]:
             sim.end("the repair is over")
 
     for kind in COPY_FACTS:
