@@ -146,9 +146,9 @@ class RepairConfig(ThrottleConfig):
     object_size: Annotated[Size | None, IfDefault("1MiB", "4MiB"), Acts.THROTTLE] = Field(
         default=None,
         gt=0,
-        description="A repair or move pays a stated dispatch_cost for each object of at most this size, in size units; a "
-        "piece of a code holds 1/k of each object; default: once for a chunk or piece. Source: Ceph recovers object by "
-        "object, and RBD, CephFS and RGW cut their data into objects of 4MiB.",
+        description="A repair or move pays dispatch_cost and pangu.commit_seeks for each object of at most this size, "
+        "in size units; a piece of a code holds 1/k of each object; default: once for a chunk or piece. Source: Ceph "
+        "recovers object by object, and RBD, CephFS and RGW cut their data into objects of 4MiB.",
         examples=["4MiB"],
     )
     dispatch_spread: Ratio = Field(
@@ -206,10 +206,14 @@ class RepairConfig(ThrottleConfig):
         """Return the bytes of an object in one of ``data_count`` data pieces; 0 if a chunk or piece is one object."""
         return -(-(self.object_size or 0) // data_count)
 
+    def count_objects(self, size_bytes: int, data_count: int) -> int:
+        """Return the objects in a replica, or in a piece of a code with ``data_count`` data pieces."""
+        object_bytes = self.compute_object_bytes(data_count)
+        return max(1, -(-size_bytes // object_bytes)) if object_bytes else 1
+
     def compute_dispatch_ns(self, size_bytes: int, data_count: int = 1) -> int:
         """Return the mean dispatch cost of copying a replica, or a piece of a code with ``data_count`` data pieces."""
-        object_bytes = self.compute_object_bytes(data_count)
-        return self.dispatch_cost * (max(1, -(-size_bytes // object_bytes)) if object_bytes else 1)
+        return self.dispatch_cost * self.count_objects(size_bytes, data_count)
 
     def draw_dispatch_ns(self, stream: Stream, size_bytes: int, data_count: int = 1) -> int:
         """Draw the dispatch cost of one repair or move; see :meth:`compute_dispatch_ns`."""
@@ -683,6 +687,15 @@ class PanguConfig(StrictModel):
         description="The space of each replica or piece is rounded up to a multiple of this, in size units; default 1B. "
         "Source: state yours; BlueStore has 4KiB, and had 64KiB on hard disks before Ceph 16.",
     )
+    commit_seeks: Annotated[int, OneOf(1, 2), Acts.COST] = Field(
+        default=0,
+        ge=0,
+        le=100,
+        description="Seeks with which a server commits a write of a file to a log on the same hard disk; concurrent "
+        "writes share a commit, and a repair or move commits twice for each repair.object_size. Free on solid-state "
+        "disks and with a nonvolatile_cache (count); default 0. Source: state yours; the preset ceph has 2, fitted to "
+        "BlueStore on a disk without a write cache.",
+    )
     chunk_size: Annotated[Size, Times(0.25, 0.5)] = Field(
         default=written("64MiB"),
         gt=0,
@@ -863,6 +876,11 @@ class PanguConfig(StrictModel):
     def compute_rebalance_limits(self, rebalancer: ThrottleConfig) -> ThrottleConfig:
         """Return the limits of a rebalancer: its own, or else those of ``rebalance_defaults``, or else of repair."""
         return rebalancer.inherit(self.rebalance_defaults).inherit(self.repair)
+
+    @property
+    def copy_commit_seeks(self) -> int:
+        """The seeks with which the target of a repair or move commits one object, and then its progress."""
+        return 2 * self.commit_seeks
 
     @property
     def typical_dispatch_ns(self) -> int:

@@ -239,6 +239,11 @@ def _reads_a_single_file(load: ReadLoad, scenario: LintContext) -> bool:
     return dataset is not None and dataset.file_size.quantile(0.001) >= dataset.bytes
 
 
+def _commits_without_seeks(pangu: PanguConfig, scenario: LintContext) -> bool:
+    disks = (disk for kind in scenario.cluster.kinds for disk in kind.machine.disk_configs)
+    return pangu.commit_seeks > 0 and not any(disk.commit_seek_ns for disk in disks)
+
+
 def _codes_nothing_later(pangu: PanguConfig, scenario: LintContext) -> bool:
     return pangu.codes_on_write and all(isinstance(load, ReadLoad | WriteLoad) for _, load in scenario.items("load"))
 
@@ -323,8 +328,9 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
          "with pangu.coding.on_write: each request is a stripe, whose size pangu.chunk_size limits"),
     Rule(RepairConfig, "disk_share", lambda repair, _: repair.per_cluster is not None,
          "when per_cluster is set: set only one of them"),
-    Rule(RepairConfig, "object_size", lambda repair, _: not repair.dispatch_cost,
+    Rule(PanguConfig, "repair.object_size", lambda pangu, _: not (pangu.repair.dispatch_cost or pangu.commit_seeks),
          "without dispatch_cost: state the cost of an object"),
+    Rule(PanguConfig, "commit_seeks", _commits_without_seeks, "on solid-state disks, or with a nonvolatile_cache"),
     Rule(PanguConfig, "survey", lambda pangu, _: pangu.dataset is None, "without pangu.dataset: add one"),
     Rule(PanguConfig, "share_layout request_budget max_pieces", lambda pangu, _: pangu.model != "batched",
          "in the explicit model: set pangu.model: batched"),

@@ -53,6 +53,7 @@ class _Disk:
     down: bool
     #: Whether ``used`` is its own, not a share of a total.
     is_measured: bool = True
+    has_log_on_ssd: bool = False
 
 
 @dataclass(frozen=True)
@@ -106,9 +107,21 @@ def import_ceph(paths: Sequence[Path], pool: str | None = None, device_class: st
     result.comments["pangu.placement"] = "Chunks are hashed to placement groups, and those to disks."
     result.ignored.append("Ceph's upmap entries, reweights and full ratios.")
     preset_name = "ceph-nvme" if all(host.solid_state for host in hosts) else "ceph"
-    return storage_scenario(
-        result, "ceph", hosts, scheme, placement, spread, min_pieces, preset_name=preset_name, usage=usage
-    )
+    storage_scenario(result, "ceph", hosts, scheme, placement, spread, min_pieces, preset_name=preset_name, usage=usage)
+    _account_for_logs([disk for disk in kept if not disk.solid_state], result)
+    return result
+
+
+def _account_for_logs(hard_disks: Sequence[_Disk], result: Imported) -> None:
+    """Turn off the preset's seeks to the log if most hard disks have theirs on an SSD."""
+    hybrids = sum(disk.has_log_on_ssd for disk in hard_disks)
+    if 2 * hybrids > len(hard_disks):
+        result.scenario["pangu"]["commit_seeks"] = 0
+        result.read.append(
+            f"{hybrids:,} of {len(hard_disks):,} hard disks have their log on an SSD, so commits do not seek."
+        )
+    elif hard_disks:
+        result.assumed.append("Each hard disk holds its own log. If that is on an SSD, set pangu.commit_seeks to 0.")
 
 
 def _is_balanced(report: Field, disks: Sequence[_Disk], groups: int | None, width: int, result: Imported) -> bool:
@@ -198,6 +211,7 @@ def _from_report(report: Field, tree: Field, result: Imported) -> tuple[dict[int
             _is_solid_state(device_class) or (device_class != "hdd" and about["rotational"].value in ("0", 0)),
             "out" if not osd["in"].whole() else "" if weights.get(number) else "of weight 0",
             not osd["up"].whole(),
+            has_log_on_ssd=about["journal_rotational"].value in ("0", 0),
         )
     # Before Luminous, a report has the statistics of each OSD.
     stats = report["pgmap"]["osd_stats"].items(optional=True)

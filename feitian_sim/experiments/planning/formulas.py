@@ -54,6 +54,7 @@ class Size:
     nic_rate: float
     disk_rate: float
     seek_s: float
+    commit_seek_s: float
 
 
 class Repair(NamedTuple):
@@ -129,6 +130,7 @@ class Formulas:
             sum(bytes_per_s(machine.nic) * count for machine, count in kinds),
             math.fsum(bytes_per_s(disk.read_bandwidth) * count for disk, count in disks) / total,
             math.fsum(disk.seek / SECOND * count for disk, count in disks) / total,
+            math.fsum(disk.commit_seek_ns / SECOND * count for disk, count in disks) / total,
         )
 
     def resolve_throttle(self, units: int, config: RepairConfig) -> Throttle:
@@ -168,7 +170,9 @@ class Formulas:
         # A piece of a code is written after its sources are read.
         read_rate = min(bytes_per_s(throttle.mean_rate_bps), size.nic_rate / len(size.disks) / sources)
         transfer_s = max(size.seek_s + piece / read_rate, disk_s) + disk_s * (sources > 1)
-        copy_s = config.compute_dispatch_ns(round(piece), self._scheme.data_count) / SECOND + transfer_s
+        objects = config.count_objects(round(piece), self._scheme.data_count)
+        commit_s = objects * self._pangu.copy_commit_seeks * size.commit_seek_s
+        copy_s = objects * config.dispatch_cost / SECOND + transfer_s + commit_s
         slots = min(config.count_cluster_slots(live), servers * throttle.mean_slots / sources)
         group_s = 0.0
         if self._backfilling and (groups := self._backfilling.count_groups(int(size.disks.sum()), self._scheme.width)):
@@ -177,7 +181,8 @@ class Formulas:
             group_s = copy_s * self.data_bytes(years) / (groups * self._scheme.data_count * piece)
             lost_groups = groups * self._scheme.width * size.largest_bytes / size.raw_bytes
             slots = min(config.count_cluster_slots(live), _estimate_backfills(config, live, lost_groups))
-        disks_rate = share * int(size.disks.sum()) * piece / disk_s / (sources + (not self._peers))
+        accesses = sources + (not self._peers)
+        disks_rate = share * int(size.disks.sum()) * piece / (disk_s + commit_s / accesses) / accesses
         network_rate = min(self._list_link_rates(size).values())
         rate = min(slots * piece / copy_s, disks_rate * free, share * network_rate / sources)
         if config.starts_per_server is not None and not group_s:

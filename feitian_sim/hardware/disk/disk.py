@@ -46,6 +46,7 @@ if TYPE_CHECKING:
     from feitian_sim.hardware.flows.engine import Flow
     from feitian_sim.hardware.machine import Machine
     from feitian_sim.hardware.network.network import Network
+    from feitian_sim.hardware.sharing import TrafficClass
 
 #: The two moments at which a watch is called: right before written data is durable, and right after.
 SyncPoint = Literal["before-sync", "after-sync"]
@@ -101,6 +102,8 @@ class Disk:
     _fault_factor = _variation = 1.0
     #: The share of its time that scrubbing takes from all other work.
     scrub_share = 0.0
+    # When the last commit to a log started.
+    _committed_ns = -1
 
     def __init__(self, sim: Simulation, network: Network, machine: Machine, index: int, config: DiskConfig) -> None:
         self._sim = sim
@@ -407,8 +410,11 @@ class Disk:
         owner: Owner,
         on_done: Callable[[], object],
         on_fail: Callable[[str], object],
+        *,
+        weight: float = 1.0,
+        traffic_class: TrafficClass = "normal",
     ) -> None:
-        """Perform ``times`` extra seeks for a transfer that reads several parts; the first seek is not included.
+        """Perform ``times`` extra seeks for a transfer of several parts; the first seek is not included.
 
         The seeks share the head with bulk transfers, so the total time equals the head's busy time. A solid-state disk
         has no head and serves many parts at once, so the seeks take no time there. ``on_fail(reason)`` is called as for
@@ -429,16 +435,19 @@ class Disk:
             size_bytes,
             disks_read=self.read_links[1:],
             contiguous_bytes=1,
+            weight=weight,
+            traffic_class=traffic_class,
             owner=owner,
             on_done=moved,
             on_fail=lambda _flow, reason: on_fail(reason),
         )
 
-    def sync(self, owner: Owner, callback: Callable[..., object], *args: Any) -> Job | None:
+    def sync(self, owner: Owner, callback: Callable[..., object], *args: Any, commit_seeks: int = 0) -> Job | None:
         """Make everything written before durable, then call ``callback(*args)``.
 
         If that fails, the data that it would have made durable is lost, and the process of ``owner`` stops. Writes made
-        after the returned job has started need another sync.
+        after the returned job has started need another sync. ``commit_seeks``: the seeks of a commit to a log on this
+        disk. A commit does not overtake the queued writes, and serves all syncs that are waiting when it starts.
         """
         if self.failed or not self.machine.up:
             return None
@@ -448,7 +457,9 @@ class Disk:
         if self._cache_syncs is not None and (overflow is None or not self._queue.has(overflow)):
             job = self._cache_syncs.submit(partial(self._cache_sync_ns, covered), owner, *ended)
         else:
-            job = self._queue.request(self.write_links[-1], "online", 0, partial(self._sync, covered), owner, *ended)
+            commit_ns = commit_seeks * self.config.commit_seek_ns
+            access = partial(self._sync, covered, commit_ns, self._sim.now)
+            job = self._queue.request(self.write_links[-1], "normal" if commit_ns else "online", 0, access, owner, *ended)
         if job is not None:
             # A paused process is notified later; the data is on the disk already.
             job.at_once = True
@@ -496,9 +507,12 @@ class Disk:
             self._journals[name] = Journal(self, name)
         return self._journals[name]
 
-    def _sync(self, covered: Covered) -> Access | None:
+    def _sync(self, covered: Covered, commit_ns: int, queued_ns: int) -> Access | None:
         self._cover(covered)
         extra_ns = self.config.sync_latency + (self._late_ns() if self._sim.delays else 0)
+        if commit_ns and queued_ns > self._committed_ns:
+            self._committed_ns = self._sim.now
+            return self._write_back(0, extra_ns)._replace(commit_ns=commit_ns)
         return self._write_back(0, extra_ns) if self.unsynced_bytes or extra_ns else None
 
     def _cache_sync_ns(self, covered: Covered) -> int:

@@ -184,6 +184,11 @@ class DiskConfig(StrictModel):
         return self.seek if self.half_duplex and not self.constant_time else 0
 
     @property
+    def commit_seek_ns(self) -> int:
+        """The time of a seek to a log on this disk. Each waits for the one before, so a deep queue gains nothing."""
+        return self.seek if self.half_duplex and not self.nonvolatile_cache else 0
+
+    @property
     def head_bandwidth(self) -> int:
         """Bandwidth of the head that reads and writes share, in bits per second."""
         return max(self.read_bandwidth, self.write_bandwidth)

@@ -61,6 +61,8 @@ class Access(NamedTuple):
     #: Called when its turn has come, with the time in nanoseconds until its first byte.
     on_turn: Callable[[int], object] | None = None
     is_read: bool = False
+    #: The time of the seeks to a log, which a sync adds.
+    commit_ns: int = 0
 
 
 class DiskTicket:
@@ -259,13 +261,14 @@ class DiskQueue(ServiceQueue):
         access = work()
         if access is None:
             return 0
-        size_bytes, transfer_ns, place, lead_ns, overlap_ns, is_bulk, on_turn, is_read = access
+        size_bytes, transfer_ns, place, lead_ns, overlap_ns, is_bulk, on_turn, is_read, commit_ns = access
         config, now_ns, slowdown = self._config, self._sim.now, self.slowdown
         shared = self._network.shared.get(link)
         if shared is not None and not shared.flows:
             shared = None
         if lead_ns:
             self.sync_ns += int(lead_ns * slowdown)
+        lead_ns += commit_ns
         if (size_bytes or not lead_ns) and (place is None or place != self._head or shared is not None):
             # Bulk transfers that have left the queue are still outstanding, and deepen it for the next one.
             flows = len(shared.flows) if is_bulk and shared is not None else 0

@@ -15,6 +15,7 @@ from feitian_sim.hardware import Disk
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.block_replicas import BlockReplicas
+from feitian_sim.pangu.chunkserver.copy_commits import commit_copy
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import checksum
@@ -87,7 +88,7 @@ class Cloning:
         self._owner = endpoint.owner
         self._replicas = replicas
         self._blocks = blocks
-        self._repair = config.repair
+        self._config = config
         self._call_ns = config.client.data_deadline
         self._address_of = address_of
         self._fence = fence
@@ -117,7 +118,7 @@ class Cloning:
             length_bytes=-1,
             into_disk=disk.name,
             cap_bps=rate_bps,
-            weight=self._repair.weight,
+            weight=self._config.repair.weight,
             traffic_class="background",
             purposes=order.purposes,
         )
@@ -143,7 +144,14 @@ class Cloning:
             room = self._rooms[order.chunk]
             room.syncing = True
             room.took_ns = self._endpoint.sim.now - room.started_ns
-            room.disk.sync(self._owner, self._synced, call, reply)
+            commit_copy(
+                room.disk,
+                self._config,
+                self._owner,
+                partial(self._synced, call, reply),
+                size_bytes=reply.moved_bytes,
+                data_count=order.data_count,
+            )
 
     def _emit(self, order: CloneChunk, pulled: ChunkPulled, took_ns: int) -> None:
         sim = self._endpoint.sim

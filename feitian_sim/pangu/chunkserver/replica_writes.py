@@ -39,9 +39,15 @@ class ReplicaWrites:
     """
 
     def __init__(
-        self, endpoint: Endpoint, replicas: LocalReplicas, session_ns: int, on_created: Callable[[int], object] = noop
+        self,
+        endpoint: Endpoint,
+        replicas: LocalReplicas,
+        session_ns: int,
+        on_created: Callable[[int], object] = noop,
+        commit_seeks: int = 0,
     ) -> None:
         self._on_created = on_created
+        self._commit_seeks = commit_seeks
         self._endpoint = endpoint
         self._owner = endpoint.owner
         self._replicas = replicas
@@ -110,7 +116,7 @@ class ReplicaWrites:
             return
         room.timer.cancel()
         self._syncing[request.chunk] = (room, done)
-        room.disk.sync(self._owner, self._synced, request, room)
+        room.disk.sync(self._owner, self._synced, request, room, commit_seeks=self._commit_seeks)
 
     def _synced(self, request: Apply, room: _Reservation) -> None:
         syncing = self._syncing.pop(request.chunk, None)

@@ -141,7 +141,7 @@ class ChunkServer:
     def _wire_services(self) -> None:
         config = with_parameters(self._config, self.process.daemon.running)
         endpoint, replicas, owner = self.process.endpoint, self.replicas, self.process.owner
-        self._writes = ReplicaWrites(endpoint, replicas, config.lease, self._report_created)
+        self._writes = ReplicaWrites(endpoint, replicas, config.lease, self._report_created, config.commit_seeks)
         commits = self._commits = GroupCommit(owner)
         timeout_ns = config.log_file.slow_after
         self._logs = LogAppends(endpoint, replicas, commits, config.chunk_size, timeout_ns)

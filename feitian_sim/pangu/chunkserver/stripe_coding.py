@@ -15,6 +15,7 @@ from feitian_sim.hardware import DataCenter, Disk, Flow, Machine
 from feitian_sim.kernel import SimulatedError
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunkserver.cloning import DEPOSED, reserve_space
+from feitian_sim.pangu.chunkserver.copy_commits import commit_copy
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.repair_transfers import RepairTransfers
 from feitian_sim.pangu.config import PanguConfig
@@ -171,7 +172,7 @@ class StripeCoding:
                 piece = order.stripe.chunks.index(order.chunk)
                 extents = decoded(self._code, order.stripe, piece, reads.got)
                 version = order.stripe.versions[piece]
-                room.disk.sync(self._endpoint.owner, self._synced, call, version, extents, checksum(extents))
+                self._commit(call, room.disk, version, extents, checksum(extents))
             elif room.unwritten and call in self._rooms:
                 self._write_slices(call, reads)
 
@@ -287,15 +288,25 @@ class StripeCoding:
         self, call: IncomingCall, source: Machine, cap_bps: int | None, version: int, extents: Extents, crc: int
     ) -> None:
         """Transfer an erasure-coded fragment from the memory of ``source`` to its reserved disk, and sync."""
-        room, owner = self._rooms.get(call), self._endpoint.owner
+        room = self._rooms.get(call)
         if room is not None:
             self._transfer(
                 call,
                 source,
                 call.message.length_bytes,
                 cap_bps,
-                lambda _: room.disk.sync(owner, self._synced, call, version, extents, crc),
+                lambda _: self._commit(call, room.disk, version, extents, crc),
             )
+
+    def _commit(self, call: IncomingCall, disk: Disk, version: int, extents: Extents, crc: int) -> None:
+        """Make a written piece durable, as a client's write or as a copy."""
+        owner = self._endpoint.owner
+        synced = partial(self._synced, call, version, extents, crc)
+        if isinstance(call.message, WritePiece):
+            disk.sync(owner, synced, commit_seeks=self._config.commit_seeks)
+        else:
+            size_bytes = call.message.length_bytes
+            commit_copy(disk, self._config, owner, synced, size_bytes=size_bytes, data_count=self._code.data_count)
 
     def _transfer(
         self, call: IncomingCall, source: Machine, size_bytes: int, cap_bps: int | None, then: Callable[[Flow], object]

@@ -281,7 +281,16 @@ class Migration:
         epoch, members = self._context.incarnation, self._context.members(move.chunk)
         apart = tuple(members) if self._context.per_machine > 1 and len(members) > 1 else ()
         command = CloneChunk(
-            move.chunk, version, move.size_bytes, reader, rate_bps, moving=True, epoch=epoch, members=apart, disk=disk
+            chunk=move.chunk,
+            version=version,
+            length_bytes=move.size_bytes,
+            source=reader,
+            rate_bps=rate_bps,
+            moving=True,
+            epoch=epoch,
+            members=apart,
+            disk=disk,
+            data_count=data_count,
         )
         moving_ns = move.size_bytes * 8 * 1_000_000_000 // rate_bps
         deadline_ns = config.client.data_deadline + _TIMEOUT * moving_ns

@@ -533,6 +533,8 @@ class CloneChunk:
     members: tuple[int, ...] = ()
     #: The server's disk on which its placement group belongs; -1 if the server chooses.
     disk: int = -1
+    #: The data pieces of its code; 1 for a replica.
+    data_count: int = 1
 
     @property
     def purposes(self) -> tuple[str, ...]:

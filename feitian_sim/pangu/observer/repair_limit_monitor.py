@@ -11,7 +11,7 @@ import math
 from collections import defaultdict
 from typing import NamedTuple
 
-from feitian_sim.hardware.disk.disk import READ_LINK, WRITE_LINK
+from feitian_sim.hardware.disk.disk import HEAD_LINK, READ_LINK, WRITE_LINK
 from feitian_sim.hardware.flows.engine import Flow
 from feitian_sim.hardware.network import topology
 from feitian_sim.hardware.network.network import Network
@@ -164,6 +164,16 @@ class RepairLimitMonitor:
         links = self._network.links
         cap = flow.cap_bytes_per_s
         transfer_s = (self._sim.now - flow.start_ns) / SECOND * flow.size_bytes / flow.carried_bytes
+        if [links.classes[link] for link in flow.path] == [HEAD_LINK]:
+            # The commits of a copy only move the head.
+            return _Transfer(
+                limit=limits.DISK_SEEKS,
+                is_saturated=self._add_work(flow, start) != limits.NONE,
+                transfer_ns=transfer_s * SECOND,
+                dispatch_ns=0,
+                decode_ns=0,
+                parallel=1,
+            )
         core = self._masters.core
         rebuild = None if core is None or start.reason is not None else core.context.repair.last_rebuild
         disk = next((self._network.disks[link] for link in flow.path if link in self._network.disks), None)

@@ -206,6 +206,8 @@ def _storage(random: Random, coded_share: float) -> tuple[Node, int]:
         pangu["placement"] = {"kind": "crush", "balancer": True, "groups": _fork(random).choice((None, 32, 256))}
     if "coding" in pangu and write_path.random() < 0.5:
         pangu["coding"]["stripe_unit"] = write_path.choice(tuple(_UNITS))
+    if write_path.random() < 0.15:
+        pangu["commit_seeks"] = 2
     return pangu, redundancy_from(scheme).width
 
 

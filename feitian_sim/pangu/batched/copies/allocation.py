@@ -164,6 +164,9 @@ def allocate_copies(
         room_bytes=np.array([disk.capacity_bytes for disk in disks], dtype=np.int64),
         reserved_bytes=np.zeros(len(disks), dtype=np.int64),
         seek_ns=np.array([disk.config.seek for disk in disks], dtype=np.int64),
+        commit_seeks=np.array(
+            [config.copy_commit_seeks if disk.config.commit_seek_ns else 0 for disk in disks], dtype=np.int64
+        ),
         disk_links=disk_links,
         nic_links=nic_links,
         rack_links=uplinks.reshape(len(uplinks), -1, 2),

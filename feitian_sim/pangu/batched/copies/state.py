@@ -220,6 +220,9 @@ class Copy(Record):
     #: The time in which all rounds decode and forward their pieces, and write them on an idle disk; 0 without decoding.
     decode_ns: int
     write_ns: int
+    #: The seeks with which one real copy is committed after its write, and their time in all rounds on an idle disk.
+    commit_seeks: int
+    commit_ns: int
     #: The mean dispatch cost of one real copy.
     dispatch_ns: int
     #: The dispatch costs between the rounds, and what one exceeds ``CopySettings.lead_ns`` by, which may be negative.
@@ -297,6 +300,8 @@ class Leg(Record):
     #: The bytes of each of its streams, and the link's ``virtual_bytes`` when they have been served.
     work_bytes: float
     virtual_end_bytes: float
+    #: ``Copy.commit_seeks`` on the head of the target disk, where they are part of the bytes; else 0.
+    commit_seeks: int
     streams: float
     seek_streams: float
     #: It holds its share this many times as long as its bytes need (``Copy.stretch``).
@@ -484,6 +489,8 @@ class Copies(NamedTuple):
     room_bytes: Ints
     reserved_bytes: Ints
     seek_ns: Ints
+    #: By disk: the seeks with which it commits one copied object.
+    commit_seeks: Ints
     # Numbers of links: [disks, 3], [servers, 2], [racks, uplinks, 2] and [zones, 2].
     disk_links: Numbers
     nic_links: Numbers

@@ -106,7 +106,8 @@ def _name_contention(link: Link, limit: int) -> int:
 def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit: int) -> int:
     """Start a copy's leg on a link, and return its row. ``size_bytes``: of one real copy.
 
-    A disk's head also seeks once for each piece, as for a bulk transfer in the explicit model.
+    A disk's head also seeks once for each piece, as for a bulk transfer in the explicit model. That of the target also
+    makes the seeks of the commits.
     """
     number = get_first_leg(copies, copy) + copy.leg_count
     copy.leg_count += 1
@@ -125,7 +126,8 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
         else:
             leg.streams = 1.0
     leg.seek_streams = leg.streams * weigh_stream(size_bytes)
-    leg.work_bytes = copy.rounds * max(1, size_bytes + link.positioning_bytes)
+    leg.commit_seeks = copy.commit_seeks if own_link == copies.disk_links[copy.target_disk, HEAD] else 0
+    leg.work_bytes = copy.rounds * max(1, size_bytes + link.positioning_bytes * (1 + leg.commit_seeks))
     leg.limit = limit
     add_leg(link, copies.legs, number, copy.transfer_start_ns)
     leg.alone_ns = compute_duration_ns(leg.work_bytes * link.members, link.rate)
@@ -337,10 +339,15 @@ def _draw_deviation(key: int, group: int, piece: int) -> float:
 
 
 @inlined
+def _count_objects(copies: Copies, size_bytes: int) -> int:
+    object_bytes = copies.settings.object_bytes
+    return max(1, -(-size_bytes // object_bytes)) if object_bytes else 1
+
+
+@inlined
 def compute_dispatch_ns(copies: Copies, size_bytes: int) -> int:
     """Return the mean dispatch cost of one real copy, as ``RepairConfig.compute_dispatch_ns`` does."""
-    settings = copies.settings
-    return settings.object_ns * (max(1, -(-size_bytes // settings.object_bytes)) if settings.object_bytes else 1)
+    return copies.settings.object_ns * _count_objects(copies, size_bytes)
 
 
 def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
@@ -373,7 +380,8 @@ def _find_saturated_limit(copies: Copies, copy: Copy, total_ns: float) -> int:
 
 def _name_bottleneck(copies: Copies, copy: Copy) -> None:
     """Set the limits that bind a copy. The longest of reading, decoding and writing stands for all three."""
-    serial_ns = copy.decode_ns + copy.write_ns
+    # While it streams, the commits are part of a leg.
+    serial_ns = copy.decode_ns + copy.write_ns + (0 if copy.phase == STREAMING else copy.commit_ns)
     slowest_limit = limits.DISK_WRITES if copy.write_ns > copy.alone_ns else copy.slowest_limit
     stage_ns = max(copy.alone_ns, copy.write_ns)
     if copy.needs_decoding and copy.rounds * copy.read_bytes * 8e9 / copies.settings.coding_bps / copy.weight > stage_ns:
@@ -386,7 +394,7 @@ def _name_bottleneck(copies: Copies, copy: Copy) -> None:
     )
     head = copies.disk_links[copy.target_disk, HEAD]
     stream_seek_ns = 0 if head == NO_LINK else copies.links[head].stream_seek_ns
-    seek_ratio = copy.rounds * copies.seek_ns[copy.target_disk] / stage_ns
+    seek_ratio = (copy.rounds * copies.seek_ns[copy.target_disk] + copy.commit_ns) / stage_ns
     copy.limit = limits.separate_seeks(limit, seek_ratio, copy.shared_ns / copy.alone_ns, stream_seek_ns)
     copy.is_saturated = is_saturated
     copy.dispatch_parts = 0 if is_saturated else int(TIME_PARTS * dispatch_ns / (dispatch_ns + transfer_ns))
@@ -437,8 +445,10 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     copy.busiest_limit = limits.RATE
     copy.decode_ns = 0
     copy.write_ns = 0
+    unwritten_rounds = 1.0 if copy.phase == READING else copy.rounds
+    copy.commit_seeks = copies.commit_seeks[copy.target_disk] * _count_objects(copies, copy.written_bytes // copy.weight)
+    copy.commit_ns = int(unwritten_rounds * copy.commit_seeks * copies.seek_ns[copy.target_disk])
     if copy.needs_decoding:
-        unwritten_rounds = 1.0 if copy.phase == READING else copy.rounds
         copy.decode_ns = int(unwritten_rounds * read_bytes * 8e9 / copies.settings.coding_bps)
         copy.write_ns = _compute_write_ns(copies, copy, unwritten_rounds)
     _set_dispatch_costs(copies, copy)
@@ -489,13 +499,19 @@ def start_write(table: Table, copies: Copies, copy: Copy) -> None:
 
 
 def _estimate_leg_ns(copies: Copies, copy: Copy, number: int) -> int:
-    """Return the time from the start of a copy's present transfer until its rounds are through one of its links."""
+    """Return the time from the start of a copy's present transfer until its rounds are through one of its links.
+
+    It leaves out ``commit_ns``, which follows the slowest link.
+    """
     leg = copies.legs[number]
     end_ns = estimate_end_ns(copies.links[leg.link], copies.legs, number, get_link_time_ns(copies))
-    if copy.rounds <= 1:
-        return end_ns - copy.transfer_start_ns
-    pause_ns = copy.between_ns + (copy.decode_ns + copy.write_ns) * (1 - 1 / copy.rounds)
-    return _interleave(end_ns - copy.transfer_start_ns, min(leg.alone_ns, end_ns - copy.transfer_start_ns), pause_ns)
+    leg_ns = end_ns - copy.transfer_start_ns
+    own_commit_ns = copy.commit_ns if leg.commit_seeks else 0
+    if copy.rounds > 1:
+        serial_ns = copy.decode_ns + copy.write_ns + copy.commit_ns - own_commit_ns
+        pause_ns = copy.between_ns + serial_ns * (1 - 1 / copy.rounds)
+        leg_ns = _interleave(leg_ns, min(leg.alone_ns, leg_ns), pause_ns)
+    return leg_ns - own_commit_ns
 
 
 def estimate_path_ns(copies: Copies, copy: Copy, source: int) -> int:
@@ -529,6 +545,7 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     copy.transfer_end_ns = copy.transfer_start_ns + transfer_ns
     if copy.phase == READING:
         return copy.transfer_end_ns + copy.decode_ns - copies.settings.lead_ns
+    copy.transfer_end_ns += copy.commit_ns
     if copy.phase == STREAMING:
         copy.transfer_end_ns += copy.between_ns + copy.decode_ns + copy.write_ns
     return copy.transfer_end_ns + copy.idle_ns

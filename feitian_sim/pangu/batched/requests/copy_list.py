@@ -78,7 +78,8 @@ def _compute_allowed_ns(copies: Copies, copy: Copy, leg: Leg) -> float:
 
     Its own positioning and small requests only pause a transfer, and do not change its rate.
     """
-    moving_ratio = 1 - copy.rounds * copies.links[leg.link].positioning_bytes / max(1.0, leg.work_bytes)
+    seek_bytes = copies.links[leg.link].positioning_bytes * (1 + leg.commit_seeks)
+    moving_ratio = 1 - copy.rounds * seek_bytes / max(1.0, leg.work_bytes)
     return moving_ratio * compute_fair_ns(copies, leg) / (1 - compute_flow_ratio(copies, leg))
 
 
@@ -123,7 +124,7 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
     span_ns = copy.transfer_end_ns - copy.transfer_start_ns
     cycle_ns = span_ns + copy.dispatch_ns
     if copy.phase != STREAMING:
-        cycle_ns += copy.decode_ns + (copy.write_ns if copy.phase == READING else copy.shared_ns)
+        cycle_ns += copy.decode_ns + (copy.write_ns + copy.commit_ns if copy.phase == READING else copy.shared_ns)
     flow.period_ns = max(1, int(cycle_ns / rounds))
     start_ns = copy.transfer_start_ns - int(stream * _GOLDEN_RATIO % 1 * flow.period_ns)
     turn = 0
@@ -137,13 +138,17 @@ def _list_stream(table: Table, copies: Copies, traffic: Traffic, copy: Copy, str
             flow.to_ns = flow.from_ns + max(1, min(flow.period_ns, int(estimate_path_ns(copies, copy, source) / rounds)))
             read_end_ns = max(read_end_ns, flow.to_ns)
             _list_path(table, copies, traffic, copy, flow, source, stream, turn)
-    if not copy.needs_decoding:
-        return
     link = copies.links[traffic.disks[copy.target_disk].write_link]
+    if not copy.needs_decoding:
+        if copy.commit_ns:
+            flow.from_ns = read_end_ns
+            flow.to_ns = read_end_ns + max(1, int(copy.commit_ns / rounds))
+            _add_transfer(traffic, traffic.links[traffic.disks[copy.target_disk].write_link], flow, link.capacity)
+        return
     write_ns = span_ns
     if copy.phase != WRITING:
         flow.from_ns = read_end_ns + int(copy.decode_ns / rounds)
-        write_ns = int(min(float(flow.period_ns), copy.write_ns / rounds / link.available_ratio))
+        write_ns = int(min(float(flow.period_ns), (copy.write_ns + copy.commit_ns) / rounds / link.available_ratio))
     flow.to_ns = flow.from_ns + max(1, write_ns)
     if copy.phase == READING:
         _add_transfer(traffic, traffic.links[traffic.disks[copy.target_disk].write_link], flow, link.capacity)

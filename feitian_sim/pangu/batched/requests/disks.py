@@ -12,7 +12,7 @@ from feitian_sim.hardware.turns import read_bulk_clock_ns
 from feitian_sim.kernel.compiled import inlined
 from feitian_sim.pangu.batched.requests.links import add_hop
 from feitian_sim.pangu.batched.requests.sharing import has_bulk, serve_small_request
-from feitian_sim.pangu.batched.requests.state import BACKGROUND, NEVER, ONLINE, Access, Disk, Leg, Traffic
+from feitian_sim.pangu.batched.requests.state import BACKGROUND, NEVER, NORMAL, ONLINE, Access, Disk, Leg, Traffic
 from feitian_sim.pangu.batched.requests.timers import derive_draw, schedule
 from feitian_sim.pangu.batched.table.state import READABLE, Table
 
@@ -49,6 +49,7 @@ def _enqueue(
     access.needs_positioning = True
     access.is_bulk = False
     access.sync_ns = 0
+    access.commit_ns = 0
     access.since_ns = progress.now_ns
     access.depth = disk.waiting + 1 + int(disk.free_ns > progress.now_ns)
     access.bulk_ns = read_bulk_clock_ns(traffic.turns[link], progress.now_ns) if has_bulk(traffic, link) else NEVER
@@ -119,7 +120,8 @@ def queue_sync(traffic: Traffic, leg: Leg, disk: Disk, has_records: bool) -> Non
     """Make a leg wait for a sync. If it ``has_records`` in the cache, the disk must also position for those."""
     model = traffic.models[disk.model]
     owner = leg.number
-    traffic_class = ONLINE
+    commit_ns = 0 if has_records else model.commit_ns
+    traffic_class = NORMAL if commit_ns else ONLINE
     if model.safe_cache_bytes:
         leg.ready_ns = max(leg.ready_ns, traffic.progress.now_ns + int(CACHE_SYNC_NS * disk.slowdown))
         owner = -1
@@ -130,6 +132,7 @@ def queue_sync(traffic: Traffic, leg: Leg, disk: Disk, has_records: bool) -> Non
     access = _enqueue(traffic, disk, owner, disk.write_link, traffic_class, transfer_ns=0, may_reorder=False)
     access.needs_positioning = has_records
     access.sync_ns = 0 if model.safe_cache_bytes else model.sync_ns
+    access.commit_ns = commit_ns
 
 
 @inlined
@@ -146,6 +149,9 @@ def _start_access(traffic: Traffic, disk: Disk, access: Access) -> int:
     now_ns = traffic.progress.now_ns
     link = traffic.links[access.link]
     lead_ns = access.sync_ns
+    if access.commit_ns and access.since_ns > disk.committed_ns:
+        disk.committed_ns = now_ns
+        lead_ns += access.commit_ns
     is_shared = has_bulk(traffic, access.link)
     if access.needs_positioning:
         depth = max(access.depth, disk.waiting + 1 + (link.flows if access.is_bulk and is_shared else 0))

@@ -300,6 +300,8 @@ class Access(Record):
     #: Time between positioning and the moment at which the leg continues, and time after that moment.
     sync_ns: int
     transfer_ns: int
+    #: The seeks of a commit, unless one has started since its arrival.
+    commit_ns: int
     rank: int
     #: At its arrival: the time, the queue depth, and the clock of the link's bulk transfers.
     since_ns: int
@@ -315,6 +317,8 @@ class DiskModel(Record):
     read_rate: float
     write_rate: float
     sync_ns: int
+    #: The time of ``pangu.commit_seeks``.
+    commit_ns: int
     has_head: bool
     #: 0 if the cache is volatile.
     safe_cache_bytes: int
@@ -340,6 +344,8 @@ class Disk(Record):
     #: Its last draw is derived from these two.
     seed: int
     draws: int
+    #: When its last commit started.
+    committed_ns: int
     #: The virtual time of fair queueing.
     virtual_ns: int
     #: In this window: the time that the queue has worked, its small accesses, and those that start a bulk transfer.

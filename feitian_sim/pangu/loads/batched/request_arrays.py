@@ -48,7 +48,7 @@ def allocate_traffic(
     settings.max_hops = pipeline * _HOPS_PER_SERVER
     if any(isinstance(load, ReadLoad) and load.traffic_class == "online" for load in loads):
         settings.inline_bytes = min(INLINE_BYTES, network.disk_piece_bytes)
-    disks, models, positioning_ns, seek_factors = _allocate_disks(cell)
+    disks, models, positioning_ns, seek_factors = _allocate_disks(cell, config.commit_seeks)
     disks["seed"] = datacenter.sim.stream("hardware.disk").uniforms(len(disks)) * (1 << 31)
     # In a fat tree the clients have more uplinks than a rack.
     uplinks = [np.reshape(pairs[f"{rack.name}/uplink"], (-1, 2)) for rack in (*datacenter.racks, datacenter.client_rack)]
@@ -198,7 +198,7 @@ def _allocate_load(load: ReadLoad | WriteLoad, config: PanguConfig) -> Rows[stat
     )
 
 
-def _allocate_disks(cell: BatchedCell) -> tuple[Rows[state.Disk], Rows[state.DiskModel], Ints, Floats]:
+def _allocate_disks(cell: BatchedCell, commit_seeks: int) -> tuple[Rows[state.Disk], Rows[state.DiskModel], Ints, Floats]:
     configs = list({id(disk.config): disk.config for disk in cell.disks}.values())
     numbers = {id(config): number for number, config in enumerate(configs)}
     read, write, head = cell.scheduler.copies.disk_links.T
@@ -217,6 +217,7 @@ def _allocate_disks(cell: BatchedCell) -> tuple[Rows[state.Disk], Rows[state.Dis
         read_rate=[config.read_bandwidth / 8e9 for config in configs],
         write_rate=[config.write_bandwidth / 8e9 for config in configs],
         sync_ns=[config.sync_latency for config in configs],
+        commit_ns=[commit_seeks * config.commit_seek_ns for config in configs],
         has_head=[config.half_duplex for config in configs],
         safe_cache_bytes=[config.cache * config.nonvolatile_cache for config in configs],
         reordering=[config.max_reordering for config in configs],

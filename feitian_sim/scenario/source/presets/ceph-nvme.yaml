@@ -10,6 +10,8 @@
 # (loads of kind online and block-trace).
 extends: ceph
 pangu:
+  # These drives do not seek.
+  commit_seeks: 0
   # osd_recovery_sleep_ssd.
   repair: {dispatch_cost: 0s}
   # Fitted to writes of 4 KiB: 360 us on the three replicas together. Of these, five

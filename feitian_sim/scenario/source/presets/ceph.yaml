@@ -1,5 +1,6 @@
 # Pangu with the defaults of Ceph on hard disks. Select it with `extends: ceph`. It was
-# compared with Ceph 16.2 and its WPQ scheduler on the testbed, with disks in memory.
+# compared with Ceph 16.2 and its WPQ scheduler on the testbed, with disks in memory and
+# with emulated hard disks.
 # From version 17 on, mClock replaces the pause after each object.
 #
 # Not reproduced: Ceph's protocols and CPU costs, a seek for each 4 MiB, mClock, scrubbing
@@ -12,7 +13,8 @@
 # server by itself before it asks for the others, and also gives up on one that is only
 # slow; in Ceph the monitors tell all.
 # BlueStore acknowledges small writes to hard disks from its log, so below saturation
-# they are faster than here if the log is on an SSD. Metadata costs no disk access.
+# they are faster than here if the log is on an SSD. Writes of blocks and appends pay
+# no commit_seeks, and a write of a file pays them once, however large it is.
 pangu:
   # The mgr balancer, on by default since Ceph 15. Repairs, added machines and drains
   # backfill whole groups, under the limits of `repair`.
@@ -26,6 +28,11 @@ pangu:
   min_pieces: k+1
   # bluestore_min_alloc_size_hdd, since Ceph 16.
   allocation_unit: 4KiB
+  # Fitted to BlueStore on an emulated hard disk that has no write cache and also holds
+  # the log: 3 seeks for a replica's write, and 5 to 6 for a backfilled object. Set it to 0
+  # if the log (block.db or block.wal) is on an SSD. Solid-state disks, and those with a
+  # nonvolatile_cache, do not pay it.
+  commit_seeks: 2
   # An OSD pings after 0.5 s and a random part of osd_heartbeat_interval, 3.2 s on
   # average. osd_heartbeat_grace of 20 s counts from the first ping without an answer.
   # osd_fast_fail_on_connection_refused.
@@ -55,3 +62,6 @@ pangu:
 kuafu: {keepalive: 25s}
 # With another kind of network, repeat stall_timeout.
 cluster: {network: {kind: tree, stall_timeout: 25s}}
+# For `feitian sensitivity`: the values that are not just taken from a configuration.
+x-basis:
+  pangu.commit_seeks: fitted
