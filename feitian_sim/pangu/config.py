@@ -27,6 +27,7 @@ from feitian_sim.kernel.config_types import keep_defaults
 from feitian_sim.kernel.knobs import Cost, IfDefault, Interval, OneOf, Threshold, Times
 from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 from feitian_sim.kuafu.client_policy import ClientPolicyConfig, client_key
+from feitian_sim.pangu.dispatch import compute_periodic_wait_ns
 from feitian_sim.pangu.listed_groups import ListedGroups
 from feitian_sim.pangu.redundancy import Redundancy, Replication, redundancy_from
 from feitian_sim.pangu.redundancy.custom import custom_code_from
@@ -76,6 +77,12 @@ class HeartbeatConfig(StrictModel):
         description="Whether a server is dead at once if its process ends while its machine runs, and so closes its "
         "connections (no unit); default false. Source: GFS and HDFS wait for the timeout; osd_fast_fail_on_connection_"
         "refused of Ceph is true.",
+    )
+    avoids_stale: Annotated[bool, OneOf(False)] = Field(
+        default=True,
+        description="Whether the master places no new data on a server that has missed three heartbeats, if "
+        "pangu.min_pieces or pangu.coding.on_write is set (no unit); default true. Source: "
+        "dfs.namenode.avoid.write.stale.datanode of HDFS, where it is false.",
     )
     elide: bool = Field(
         default=True,
@@ -137,6 +144,12 @@ class RepairConfig(ThrottleConfig):
         description="Repairs and drain moves that the master starts in each pangu.heartbeat.every, for each live server "
         "(count); default: no limit. Source: dfs.namenode.replication.work.multiplier.per.iteration of HDFS is 2.",
     )
+    senders_only: Annotated[bool, OneOf(True)] = Field(
+        default=False,
+        description="Whether per_server of repairs and drains limits only what a server sends, so that it may receive "
+        "any number of copies (no unit). Not for the repairs of a code, or a rebalancer; default false. Source: HDFS "
+        "counts dfs.namenode.replication.max-streams on the sender of a replica, and on the target of a rebuild.",
+    )
     dispatch_cost: Annotated[Duration, Times(0, 2), Acts.PAUSE] = Field(
         default=written("0s"),
         description="Mean time for which a repair or move occupies its slots without moving bytes, beyond its messages "
@@ -158,6 +171,12 @@ class RepairConfig(ThrottleConfig):
         description="Share of dispatch_cost by which that of a single repair or move varies, uniformly in both "
         "directions (ratio); with 0, copies that start together stay in lockstep; default 0.5. Source: own assumption.",
     )
+    periodic_dispatch: Annotated[bool, OneOf(True)] = Field(
+        default=False,
+        description="Whether each server starts copies only at regular times, twice dispatch_cost apart. A copy then "
+        "waits for the next of these, in place of a random time, and a slot serves at most one copy in a period (no "
+        "unit); default false. Source: a DataNode of HDFS gets its copies in the reply to its heartbeat.",
+    )
     delay: Annotated[Duration, OneOf("20ms", "200ms"), Acts.PAUSE] = Field(
         default=written("0s"),
         description="From finding that a replica is missing to restoring it, see also delays_last_copy; in time "
@@ -168,6 +187,12 @@ class RepairConfig(ThrottleConfig):
         default=False,
         description="Whether delay also applies to a chunk with one copy, and to a stripe that can lose no further piece "
         "(no unit); default false. Source: own assumption; Ceph's mon_osd_down_out_interval applies to all.",
+    )
+    rack_needs_operator: Annotated[bool, OneOf(True)] = Field(
+        default=False,
+        description="Whether the real system repairs a whole rack only once an operator marks it out. The simulation "
+        "assumes one who does so after delay, and a run in which that happens warns (no unit); default false. Source: "
+        "mon_osd_down_out_subtree_limit of Ceph is rack.",
     )
     lazy_below: int | None = Field(
         default=None,
@@ -215,9 +240,11 @@ class RepairConfig(ThrottleConfig):
         """Return the mean dispatch cost of copying a replica, or a piece of a code with ``data_count`` data pieces."""
         return self.dispatch_cost * self.count_objects(size_bytes, data_count)
 
-    def draw_dispatch_ns(self, stream: Stream, size_bytes: int, data_count: int = 1) -> int:
-        """Draw the dispatch cost of one repair or move; see :meth:`compute_dispatch_ns`."""
+    def draw_dispatch_ns(self, stream: Stream, size_bytes: int, data_count: int = 1, *, server: int, now_ns: int) -> int:
+        """Draw the dispatch cost of one repair or move that ``server`` runs; see :meth:`compute_dispatch_ns`."""
         mean_ns = self.compute_dispatch_ns(size_bytes, data_count)
+        if self.periodic_dispatch:
+            return compute_periodic_wait_ns(mean_ns, server, now_ns)
         return int(mean_ns * (1 + self.dispatch_spread * (2 * stream.uniform() - 1)))
 
     def count_cluster_slots(self, live_disks: npt.NDArray[np.int64]) -> int:
@@ -889,6 +916,11 @@ class PanguConfig(StrictModel):
         if self.dataset is not None:
             size_bytes = int(min(size_bytes, self.dataset.file_size.expected() / self.stripe_chunks))
         return self.repair.compute_dispatch_ns(size_bytes, self.scheme.data_count)
+
+    @property
+    def writes_avoid_stale(self) -> bool:
+        """Whether the master places no new data on servers that have missed heartbeats."""
+        return self.heartbeat.avoids_stale and (self.min_pieces is not None or self.codes_on_write)
 
     @property
     def min_replicas(self) -> int:

@@ -183,7 +183,7 @@ def backfills_obey_their_options(scenario: LintContext) -> Iterator[Problem]:
     if pangu is None or policy is None or not policy.backfills:
         return
     for section, keys in (
-        ("repair", ("source", "target", "starts_per_server")),
+        ("repair", ("source", "target", "starts_per_server", "senders_only")),
         ("drain", ("rate", "bandwidth", "per_server", "per_cluster")),
     ):
         config = getattr(pangu, section)
@@ -328,6 +328,10 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
          "with pangu.coding.on_write: each request is a stripe, whose size pangu.chunk_size limits"),
     Rule(RepairConfig, "disk_share", lambda repair, _: repair.per_cluster is not None,
          "when per_cluster is set: set only one of them"),
+    Rule(RepairConfig, "periodic_dispatch", lambda repair, _: not repair.dispatch_cost,
+         "without dispatch_cost: state half of the period"),
+    Rule(RepairConfig, "dispatch_spread", lambda repair, _: repair.periodic_dispatch,
+         "with periodic_dispatch: remove one of them"),
     Rule(PanguConfig, "repair.object_size", lambda pangu, _: not (pangu.repair.dispatch_cost or pangu.commit_seeks),
          "without dispatch_cost: state the cost of an object"),
     Rule(PanguConfig, "commit_seeks", _commits_without_seeks, "on solid-state disks, or with a nonvolatile_cache"),

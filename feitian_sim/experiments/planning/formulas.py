@@ -173,6 +173,8 @@ class Formulas:
         objects = config.count_objects(round(piece), self._scheme.data_count)
         commit_s = objects * self._pangu.copy_commit_seeks * size.commit_seek_s
         copy_s = objects * config.dispatch_cost / SECOND + transfer_s + commit_s
+        if config.periodic_dispatch and sources == 1:
+            copy_s = max(copy_s, 2 * objects * config.dispatch_cost / SECOND)
         slots = min(config.count_cluster_slots(live), servers * throttle.mean_slots / sources)
         group_s = 0.0
         if self._backfilling and (groups := self._backfilling.count_groups(int(size.disks.sum()), self._scheme.width)):

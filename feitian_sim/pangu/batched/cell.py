@@ -414,16 +414,20 @@ class BatchedCell:
                 callback()
         self._plan_review(changed_ns)
 
-    def compute_blocked_share(self) -> float:
-        """Return the share of the placement groups that block their writes now, from 0 to 1."""
-        if self.inactive_groups is None:
-            return 0.0
+    def list_stale(self) -> list[int]:
+        """Return the servers that have missed several heartbeats, and are not dead yet."""
         heard_until_ns = self._sim.now - STALE_BEATS * self._config.heartbeat.every
-        stale = [
+        return [
             server
             for server, (since_ns, _) in self.silent.items()
             if self.beats.last_arrival_ns(self.view.names[server], since_ns) <= heard_until_ns
         ]
+
+    def compute_blocked_share(self) -> float:
+        """Return the share of the placement groups that block their writes now, from 0 to 1."""
+        if self.inactive_groups is None:
+            return 0.0
+        stale = self.list_stale()
         if len(stale) == len(self.silent):
             # Otherwise the counts include pieces that the master does not miss yet.
             counts = self.table.counts

@@ -624,11 +624,11 @@ class ChunkRequests:
     def list_silent(self, now_ns: int) -> tuple[int, ...]:
         """Return the servers that writes avoid before they are declared dead.
 
-        Where writes are wide or may be degraded, that includes the servers that have missed heartbeats, as in HDFS
-        (``dfs.namenode.avoid.write.stale.datanode``). Otherwise each client would wait for them again and again.
+        Where writes are wide or may be degraded, that includes the servers that have missed heartbeats
+        (``pangu.heartbeat.avoids_stale``). Otherwise each client would wait for them again and again.
         """
         config, suspects = self._context.config, self._suspects.avoided(now_ns)
-        if config.min_pieces is None and not config.codes_on_write:
+        if not config.writes_avoid_stale:
             return suspects
         return (*suspects, *self._context.detector.list_stale(now_ns - STALE_BEATS * config.heartbeat.every))
 

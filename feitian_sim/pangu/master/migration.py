@@ -71,6 +71,7 @@ class Migration:
         self.moves = Moves(
             context.view,
             {"balance": balancing, "drain": draining, "misplaced": draining},
+            senders_only=context.config.repair.senders_only,
             prefers_rack=prefers_rack_source(context.config.repair, context.policy),
         )
         self._drains = Drains(context, self.moves, stream, is_being_written, drain.retry_after)
@@ -275,7 +276,9 @@ class Migration:
         rate_bps = throttle.get_rate_bps((reader, move.target))
         version = int(self._context.state.chunks.versions[move.chunk])
         data_count = config.scheme.data_count if self._context.state.chunks.is_coded(move.chunk) else 1
-        dispatch_ns = config.repair.draw_dispatch_ns(self._dispatch_stream, move.size_bytes, data_count)
+        dispatch_ns = config.repair.draw_dispatch_ns(
+            self._dispatch_stream, move.size_bytes, data_count, server=reader, now_ns=now_ns
+        )
         self._context.book_copy(move.target, move.size_bytes)
         self.moves.start(Running(move, reason, reader, now_ns, dispatch_ns))
         epoch, members = self._context.incarnation, self._context.members(move.chunk)

@@ -36,9 +36,12 @@ class Running:
 class Moves:
     """Tracks all replica moves in progress, and the transfer slots that they occupy on each server."""
 
-    def __init__(self, view: ClusterView, throttles: dict[Reason, Throttle], *, prefers_rack: bool) -> None:
+    def __init__(
+        self, view: ClusterView, throttles: dict[Reason, Throttle], *, prefers_rack: bool, senders_only: bool = False
+    ) -> None:
         self._view = view
         self._prefers_rack = prefers_rack
+        self._senders_only = senders_only
         self.throttles = throttles
         self._running: dict[int, Running] = {}
         self._outgoing = {reason: np.zeros(view.count, dtype=np.int64) for reason in throttles}
@@ -77,7 +80,7 @@ class Moves:
 
     def has_full_server(self, reason: Reason) -> bool:
         """Return whether some server sends or receives as many moves of this kind as it may."""
-        taken = np.maximum(self._outgoing[reason], self._incoming[reason])
+        taken = np.maximum(self._outgoing[reason], self._count_target_slots(reason))
         return bool((taken >= self.throttles[reason].server_slots).any())
 
     def find_busy_sources(self, reason: Reason) -> Mask:
@@ -86,7 +89,12 @@ class Moves:
 
     def find_busy_targets(self, reason: Reason) -> Mask:
         """Return a mask of the servers that are repairing, or that may receive no further move of this kind."""
-        return self._find_busy(reason, self._incoming[reason])
+        return self._find_busy(reason, self._count_target_slots(reason))
+
+    def _count_target_slots(self, reason: Reason) -> npt.NDArray[np.int64]:
+        """Return the slots that each server uses to receive moves of this kind."""
+        incoming = self._incoming[reason]
+        return np.zeros_like(incoming) if self._senders_only and reason != "balance" else incoming
 
     def _find_busy(self, reason: Reason, taken: npt.NDArray[np.int64]) -> Mask:
         is_repairing = (self._view.clones_in + self._view.clones_out) > 0

@@ -86,7 +86,7 @@ class PlacementWitness:
                 away += avoided
                 if failed or len(members) == 1:
                     # Under a policy's own rule, only the first repair of a piece waits for a busy server.
-                    away += (context.view.clones_in >= context.repair.slots.max_clones).nonzero()[0].tolist()
+                    away += (context.view.clones_in >= context.repair.slots.max_incoming).nonzero()[0].tolist()
             legal = self._legal(context, rule, believed, away)
         self._emit(cause, chunk, target, broken, legal)
 

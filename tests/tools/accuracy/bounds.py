@@ -185,6 +185,8 @@ def _limits_s(run: Run, kind: str) -> tuple[dict[str, float], float, float]:
     per_cluster = limits.count_cluster_slots(live)
     if kind == "repair":
         reads = max(1.0, tables.total("pangu.piece_rebuilt", "reads") / count)
+    if pangu.repair.senders_only and reads == 1 and kind != "balance" and not policy.backfills:
+        by_server.clear()
     sources = copies["source" if kind == "repair" else "read_from"].tolist()
     by_server |= Counter(sources if reads == 1 or policy.backfills else {"mean source": count * reads / len(live)})
     rate_bps = min(throttle.mean_rate_bps, machines[0].config.nic / reads, disk.write_bandwidth)

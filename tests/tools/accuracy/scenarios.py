@@ -99,9 +99,10 @@ def _vary_hardware(random: Random, scenario: Node) -> None:
         }
     if "dataset" in pangu and (scenario.get("faults") or scenario.get("operations")) and random.random() < 0.25:
         # As in the presets of Ceph and HDFS.
-        repair = random.choice(({"starts_per_server": 1}, {"delay": "20s", "delays_last_copy": True}))
+        of_hdfs = {"starts_per_server": 1, "senders_only": True, "periodic_dispatch": True, "dispatch_cost": "500ms"}
+        repair = random.choice((of_hdfs, {"delay": "20s", "delays_last_copy": True, "rack_needs_operator": True}))
         pangu["repair"] = pangu.get("repair", {}) | repair
-        heartbeat = random.choice(({"detects_exit": True}, {"scan": "half-timeout"}))
+        heartbeat = random.choice(({"detects_exit": True}, {"scan": "half-timeout", "avoids_stale": False}))
         pangu["heartbeat"] = pangu.get("heartbeat", {}) | heartbeat
     if pangu and random.random() < 0.25:
         # As in the presets of Ceph.

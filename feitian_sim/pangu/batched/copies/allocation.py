@@ -72,7 +72,7 @@ def allocate_copies(
     disks = [disk for machine in machines for disk in machine.disks]
     repair = config.repair
     server_slots = np.array([throttle.server_slots for throttle in throttles])
-    # Every copy takes a slot of its target.
+    # Every copy takes a slot of its target, or of its source if only senders are limited.
     max_running = int(server_slots.sum())
     max_running += int(server_slots[REPAIR].sum()) if policy.backfills else 0
     has_gatherers = policy.backfills and table.scheme.is_code
@@ -85,7 +85,8 @@ def allocate_copies(
         object_bytes=repair.compute_object_bytes(table.scheme.data_count),
         dispatch_spread=repair.dispatch_spread,
         dispatch_key=datacenter.sim.stream("pangu.placement", "", "dispatch").integer(1 << 31),
-        lead_ns=int(config.typical_dispatch_ns * (1 - repair.dispatch_spread)),
+        is_dispatch_periodic=repair.periodic_dispatch,
+        lead_ns=0 if repair.periodic_dispatch else int(config.typical_dispatch_ns * (1 - repair.dispatch_spread)),
         stall_timeout_ns=datacenter.config.network.stall_timeout,
         start_interval_ns=config.heartbeat.every,
         max_checks=max_checks,
@@ -107,6 +108,8 @@ def allocate_copies(
         asked_place=-1,
         rows_wait_for=repair_limits.NONE,
     )
+    lanes["senders_only"][REPAIR] = repair.senders_only and table.scheme.data_count == 1
+    lanes["senders_only"][[DRAIN, RESPREAD]] = repair.senders_only
     is_scattered = len(table.arrays.weights) > 0 and not policy.has_fixed_groups
     lanes["is_scattered"][REPAIR] = is_scattered
     # The rebalancer names its servers, and the piece of a code can only come from the server that it leaves.
@@ -221,7 +224,7 @@ def is_network_ample(copies: Copies, sources: int) -> bool:
 
     ``sources``: the most pieces that a repair reads.
     """
-    if copies.settings.core_link != NO_LINK or copies.settings.has_gatherers:
+    if copies.settings.core_link != NO_LINK or copies.settings.has_gatherers or copies.lanes["senders_only"].any():
         return False
     capacity = copies.links["capacity"] * SECOND
     rates = copies.rates_bps / 8 * (copies.lanes["max_active"] > 0)[:, np.newaxis]

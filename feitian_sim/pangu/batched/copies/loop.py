@@ -240,6 +240,9 @@ def _launch(table: Table, copies: Copies, copy: Copy, source_mask: int, missing:
     copy.parallel = 1.0
     copy.earlier_rounds = 0.0
     set_sources(table, copies, copy, source_mask)
+    copy.dispatcher = table.server_of[copy.target_disk]
+    if count_bits(source_mask) == 1:
+        copy.dispatcher = table.server_of[table.disks[copy.group, count_bits(source_mask - 1)]]
     sharing_rows = max(1, count_sharing_rows(copies.lanes[copy.lane]))
     take_slots(table, copies, copy)
     copy.is_reset = False

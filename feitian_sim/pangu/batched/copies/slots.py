@@ -70,7 +70,7 @@ def can_send(copies: Copies, lane: int, server: int) -> bool:
 @inlined
 def can_receive(copies: Copies, lane: int, server: int) -> bool:
     """Return whether a server has a free slot as a target. Repairs block all its moves."""
-    has_slot = copies.incoming[lane, server] < copies.server_slots[lane, server]
+    has_slot = copies.incoming[lane, server] < copies.server_slots[lane, server] or copies.lanes[lane].senders_only
     return bool(has_slot and not _yields_to_repair(copies, lane, server))
 
 
@@ -317,6 +317,10 @@ def count_parallel_copies(table: Table, copies: Copies, copy: Copy, sharing_rows
         return 1.0
     target = table.server_of[copy.target_disk]
     own_share: float = copies.server_slots[copy.lane, target] / copies.incoming[copy.lane, target]
+    target_slots = lane.target_slots
+    if lane.senders_only:
+        own_share = parallel
+        target_slots = lane.total_slots
     sources = 0
     for piece in range(group_width(table)):
         if copy.source_mask >> piece & 1 and _is_first_on_server(table, copies, copy, piece):
@@ -325,4 +329,4 @@ def count_parallel_copies(table: Table, copies: Copies, copy: Copy, sharing_rows
             sources += 1
     if not lane.is_scattered:
         return min(parallel, own_share)
-    return max(1.0, min(parallel, min(lane.target_slots, lane.source_slots / sources) / sharing_rows))
+    return max(1.0, min(parallel, min(target_slots, lane.source_slots / sources) / sharing_rows))

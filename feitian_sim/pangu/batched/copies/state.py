@@ -46,6 +46,7 @@ class CopySettings(Record):
     dispatch_key: int
     #: The time from the start of a copy to its transfer: the shortest dispatch cost of a typical piece.
     lead_ns: int
+    is_dispatch_periodic: bool
     stall_timeout_ns: int
     #: The interval in which ``CopyProgress.max_starts`` copies may start.
     start_interval_ns: int
@@ -115,6 +116,8 @@ class Lane(Record):
     max_active: int
     #: Whether the real copies of a weighted row run all over the cluster, and not between the row's own disks.
     is_scattered: bool
+    #: Whether a server may receive any number of its copies.
+    senders_only: bool
     #: The real copies that the slots of the cluster and of its servers allow at once.
     total_slots: int
     #: The slots of the racks that have sent its copies, and of those that have received some.
@@ -225,6 +228,8 @@ class Copy(Record):
     commit_ns: int
     #: The mean dispatch cost of one real copy.
     dispatch_ns: int
+    #: The server for whose periodic dispatch it waits.
+    dispatcher: int
     #: The dispatch costs between the rounds, and what one exceeds ``CopySettings.lead_ns`` by, which may be negative.
     between_ns: int
     idle_ns: int

@@ -154,7 +154,7 @@ class Targets:
         policy = self._policy
         search = copies.search
         holders = copies.holders[: search.holder_count].tolist()
-        has_slot = copies.incoming[lane] < copies.server_slots[lane]
+        has_slot = (copies.incoming[lane] < copies.server_slots[lane]) | copies.lanes["senders_only"][lane]
         if lane != REPAIR:
             has_slot &= view.clones_in + view.clones_out == 0
         with self.considering(silent=search.is_first_repair):

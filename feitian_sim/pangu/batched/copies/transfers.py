@@ -46,6 +46,7 @@ from feitian_sim.pangu.batched.copies.state import (
 from feitian_sim.pangu.batched.table.pieces import count_bits, group_width, piece_size
 from feitian_sim.pangu.batched.table.state import Table
 from feitian_sim.pangu.batched.table.weights import ROWS_PER_GROUP
+from feitian_sim.pangu.dispatch import compute_periodic_wait_ns
 
 #: A link with less than this share of the mean capacity of its pool holds its copies up, and so is not pooled.
 _STRAGGLER_RATIO = 0.5
@@ -356,6 +357,9 @@ def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
     deviation_ns = copy.dispatch_ns * settings.dispatch_spread
     deviation_ns *= _draw_deviation(settings.dispatch_key, copy.group, copy.piece)
     copy.idle_ns = int(copy.dispatch_ns + deviation_ns) - settings.lead_ns
+    if settings.is_dispatch_periodic:
+        # The wait of a single round follows from its end.
+        copy.idle_ns = copy.dispatch_ns if copy.rounds > 1 else 0
     # The deviations of many rounds cancel.
     copy.between_ns = int(max(0.0, copy.rounds - 1) * copy.dispatch_ns)
 
@@ -548,7 +552,16 @@ def estimate_next_event_ns(copies: Copies, copy: Copy) -> int:
     copy.transfer_end_ns += copy.commit_ns
     if copy.phase == STREAMING:
         copy.transfer_end_ns += copy.between_ns + copy.decode_ns + copy.write_ns
-    return copy.transfer_end_ns + copy.idle_ns
+    end_ns = copy.transfer_end_ns + copy.idle_ns
+    if not copies.settings.is_dispatch_periodic:
+        return end_ns
+    if copy.rounds <= 1:
+        return end_ns + compute_periodic_wait_ns(copy.dispatch_ns, copy.dispatcher, end_ns)
+    if not copy.needs_decoding:
+        # The slot of a sender serves at most one round in a period.
+        end_ns = max(end_ns, copy.transfer_start_ns + int(copy.rounds * 2 * copy.dispatch_ns))
+        copy.transfer_end_ns = end_ns - copy.idle_ns
+    return end_ns
 
 
 def measure_progress_ratio(copies: Copies, copy: Copy, at_ns: int) -> float:

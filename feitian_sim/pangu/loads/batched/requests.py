@@ -236,6 +236,8 @@ class Requests:
         traffic = self.hardware.traffic
         if is_simulated and len(traffic.silent):
             traffic.machines["write_share"][traffic.silent] = self._cell.ingest.estimate_shares(traffic.silent)
+            if self._config.writes_avoid_stale and self._cell.inactive_groups is None:
+                traffic.machines["write_share"][self._cell.list_stale()] = 0
         is_stored = chunks[1:] <= data_count * len(self._cell.ingest.place(sizes))
         if not is_stored.all():
             self._cell.scheduler.refresh_view()

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+import numpy as np
+
 from feitian_sim.kernel import record
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.master.repair.start_limit import StartLimit
@@ -11,7 +13,7 @@ from feitian_sim.pangu.messages.stripes import Ranges, StripePlace
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Mask
 from feitian_sim.pangu.repair_plan import Tree
-from feitian_sim.pangu.throttle import Throttle
+from feitian_sim.pangu.throttle import UNLIMITED, Throttle
 
 
 @record
@@ -65,8 +67,9 @@ class RepairSlots:
         #: The clone in progress, by chunk.
         self.running: dict[int, Clone] = {}
         self.throttle = Throttle.for_view(config, view, sources)
-        #: Clones that each server may take part in at once, each in and out.
+        #: Clones that each server may send at once, and receive at once.
         self.max_clones = self.throttle.server_slots
+        self.max_incoming = np.full(view.count, UNLIMITED) if config.senders_only and sources == 1 else self.max_clones
         #: The servers without a free slot as a source.
         self.busy_sources: set[int] = set()
         #: Shared with the moves of drains.
@@ -93,7 +96,7 @@ class RepairSlots:
 
     def find_busy_targets(self) -> Mask:
         """Return a mask of the servers without a free slot as a target."""
-        return self._view.clones_in >= self.max_clones
+        return self._view.clones_in >= self.max_incoming
 
     def list_incoming(self, server: int) -> list[int]:
         """Return the chunks that are being restored on a server."""

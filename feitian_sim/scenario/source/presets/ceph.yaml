@@ -41,6 +41,8 @@ pangu:
     # mon_osd_down_out_interval.
     delay: 10m
     delays_last_copy: true
+    # mon_osd_down_out_subtree_limit. A run that loses a rack says what it assumes.
+    rack_needs_operator: true
     # osd_max_backfills is one for each disk, the default of per_server.
     # osd_recovery_sleep_hdd, after each object. RBD, CephFS and RGW cut their data
     # into objects of at most 4 MiB. The rate of a copy is not limited.

@@ -18,17 +18,20 @@ pangu:
   allocation_unit: 4KiB
   # dfs.heartbeat.interval; twice dfs.namenode.heartbeat.recheck-interval plus ten
   # heartbeats. The NameNode looks for dead nodes once in a recheck interval: 300 s.
-  heartbeat: {every: 3s, timeout: 630s, scan: half-timeout}
+  # dfs.namenode.avoid.write.stale.datanode.
+  heartbeat: {every: 3s, timeout: 630s, scan: half-timeout, avoids_stale: false}
   repair:
-    # dfs.namenode.replication.max-streams. There is no limit for the cluster, or for
-    # the rate of a copy.
+    # dfs.namenode.replication.max-streams. There is no limit for a receiver, for the
+    # cluster, or for the rate of a copy.
     per_server: 2
+    senders_only: true
     # dfs.namenode.replication.work.multiplier.per.iteration, every 3 s.
     starts_per_server: 2
     rate: 10GB/s
-    # A slot is refilled with the next heartbeat. With a copy of about a second, that
-    # is one block in 3 s.
-    dispatch_cost: 2s
+    # A slot is refilled with its sender's next heartbeat: half of
+    # dfs.heartbeat.interval on average. Change it together with heartbeat.every.
+    dispatch_cost: 1500ms
+    periodic_dispatch: true
   # Decommissioning has the same limits, and shares starts_per_server. The Balancer has
   # its own, and runs only with `rebalance: threshold`: dfs.datanode.balance.bandwidthPerSec,
   # the first default of dfs.datanode.balance.max.concurrent.moves, dfs.balancer.moverThreads.
