@@ -409,8 +409,9 @@ class ClientConfig(ClientPolicyConfig):
     )
     avoid: Annotated[Duration, Times(0.25, 0.5), Recovery.WAITS] = Field(
         default=written("60s"),
-        description="A server that did not answer is excluded from writes and tried last in reads for this long; default "
-        "60s. Source: a lease, within which the master finds it silent; HDFS-13571 for the mechanism.",
+        description="A server that did not answer is excluded from writes and tried last in reads for this long; with "
+        "0s, only from the write that it has failed; default 60s. Source: a lease, within which the master finds it "
+        "silent; HDFS-13571 for the mechanism.",
     )
     location_cache_ttl: Annotated[Duration, Interval(), Recovery.WAITS_IF_RAISED] = Field(
         default=written("60s"),

@@ -107,3 +107,84 @@ def test_readers_of_hdfs_meet_a_dead_node_again_with_each_file(model: str):
         "load=[{kind: read, clients: 8}]",
     )
     assert 0.5 < run(HDFS, model, *settings).metrics["pangu.read_bytes_per_s"] / 2**20 < 0.95
+
+
+@both_models
+@pytest.mark.parametrize(("rate", "periods"), [("1MiB/s", 1), ("16KiB/s", 2)])
+def test_a_sender_refills_its_slot_only_with_a_heartbeat(model: str, rate: str, periods: int):
+    """A copy takes 0.06 or 4 s, so each of five servers sends one in 3 or 6 s."""
+    metrics = run(HDFS, model, "duration=5m", "pangu.repair.per_server=1", f"pangu.repair.rate={rate}").metrics
+    assert metrics["pangu.repair_bytes_per_s"] / 65536 == pytest.approx(5 / (3 * periods), rel=0.08)
+
+
+def test_a_weighted_row_sends_one_copy_in_each_slot_and_heartbeat():
+    settings = ("duration=4h", "pangu.dataset.bytes=2GiB", "pangu.max_pieces=10000", "pangu.repair.per_server=1")
+    metrics = run(HDFS, "batched", *settings).metrics
+    assert metrics["pangu.repair_bytes_per_s"] / 65536 == pytest.approx(5 / 3, rel=0.05)
+
+
+@both_models
+@pytest.mark.parametrize(("senders_only", "slots"), [("true", 4), ("false", 1)])
+def test_a_replacement_receives_from_all_senders_at_once(model: str, senders_only: str, slots: int):
+    """Four servers hold everything, so a fifth is the only target of the drain."""
+    join = "{kind: machine-add, at: 1s, target: {machine: r0/m4}}"
+    drain = "{kind: machine-drain, at: 2m, target: {machine: r0/m3}}"
+    settings = (
+        "duration=6m",
+        "faults=[]",
+        f"operations=[{join}, {drain}]",
+        "cluster.machines_per_rack=5",
+        "pangu.replicas=4",
+        "pangu.dataset.bytes=4MiB",
+        f"pangu.repair={{per_server: 1, senders_only: {senders_only}, periodic_dispatch: false, dispatch_spread: 0}}",
+    )
+    assert run(HDFS, model, *settings).metrics["pangu.drain_s.max"] == pytest.approx(64 * 1.6 / slots, rel=0.12)
+
+
+@both_models
+def test_a_decommission_beside_readers_is_as_fast_as_on_the_testbed(model: str):
+    """HDFS 2.7.3 moved 1,785 kB/s."""
+    settings = (
+        "duration=150s",
+        "faults=[]",
+        "cluster.machine.nic=5Mbit/s",
+        "pangu.dataset={bytes: 350MiB, file_size: 512KiB}",
+        "pangu.repair.per_server=2",
+        "operations=[{kind: machine-drain, at: 5s, target: {machine: r0/m5}}]",
+        "load=[{kind: read, arrival: {kind: poisson, rate: 2.5/s}}]",
+    )
+    assert run(HDFS, model, *settings).metrics["pangu.drain_bytes_per_s"] == pytest.approx(1_785_000, rel=0.25)
+
+
+@both_models
+@pytest.mark.parametrize(("setting", "min_s", "max_s"), [("{}", 22.5, 37.5), ("{avoids_stale: true}", 0, 1)])
+def test_writers_of_hdfs_meet_a_stale_node_until_it_is_dead(model: str, setting: str, min_s: float, max_s: float):
+    """Three replicas on six servers: half of the writes wait for a minute."""
+    settings = (
+        "duration=6m",
+        "pangu.heartbeat.timeout=630s",
+        f"pangu.heartbeat={setting}",
+        "load=[{kind: write, file_size: 16KiB, start: 30s, stop: 150s, arrival: {kind: poisson, rate: 1/s}}]",
+    )
+    assert min_s < run(HDFS, model, *settings).metrics["pangu.write_latency_s.mean"] < max_s
+
+
+@both_models
+@pytest.mark.parametrize(
+    ("machines", "duration", "settings", "is_assumed"),
+    [
+        ("r5/m0, r5/m1", "1d", (), True),
+        ("r5/m0, r5/m1", "1d", ("pangu.repair.rack_needs_operator=false",), False),
+        ("r5/m0, r5/m1", "30s", ("pangu.repair.delay=4m",), False),
+        ("r4/m0, r5/m1", "1d", (), False),
+        ("r5/m0", "1d", ("cluster.machines_per_rack=1",), False),
+    ],
+    ids=["rack", "off", "returns-in-time", "two-racks", "host-without-rack"],
+)
+def test_the_loss_of_a_rack_of_ceph_assumes_an_operator(
+    model: str, machines: str, duration: str, settings: tuple[str, ...], is_assumed: bool
+):
+    target = f"{{machine: [{machines}], mode: all}}"
+    crash = f"faults=[{{kind: machine-crash, at: 10s, duration: {duration}, target: {target}}}]"
+    result = run(CEPH, model, "cluster.machines_per_rack=2", "pangu.repair.delay=30s", crash, *settings)
+    assert ("operator-assumed" in [diagnostic.code for diagnostic in result.diagnostics]) == is_assumed

@@ -157,9 +157,11 @@ class WriteOperations:
     ) -> Generator[Any, Any, int]:
         """Allocate a new chunk with ``request`` and write it; returns the chunk, which is not sealed yet."""
         has_failed, start_bytes = False, retry.progress.done_bytes
+        # A client that keeps no suspects still avoids the servers that have failed this chunk.
+        excluded: tuple[int, ...] = ()
         while True:
             since_ns = retry.now_ns
-            preferred = replace(request, exclude=self._suspects.avoided(since_ns))
+            preferred = replace(request, exclude=self._suspects.avoided(since_ns) or excluded)
             target: Leased = yield from self._master.query(preferred, retry, request)
             if not has_failed:
                 if isinstance(request, CreateFileWithChunk):
@@ -176,7 +178,10 @@ class WriteOperations:
             has_failed = True
             retry.progress.measure()
             retry.progress.done_bytes = start_bytes
-            self._suspects.failed(self._path.servers_at(target, outcome.failed), retry.now_ns)
+            failed = tuple(self._path.servers_at(target, outcome.failed))
+            self._suspects.failed(failed, retry.now_ns)
+            if not self._config.client.avoid:
+                excluded += failed
             yield from retry.wait(since_ns, outcome.reason)
 
     def _push_each(

@@ -221,6 +221,8 @@ def draw_silent_server(table: Table, traffic: Traffic, request: Request) -> tupl
     master = len(traffic.noticed_ns) - 1
     real_ns = traffic.progress.now_ns + traffic.progress.skipped_ns
     for server in traffic.silent:
+        if server == request.excluded_server:
+            continue
         if request.skipped_ns and max(traffic.noticed_ns[client, server], traffic.noticed_ns[master, server]) > real_ns:
             # Its timeout has passed between windows, without the clock.
             continue

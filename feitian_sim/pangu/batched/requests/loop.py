@@ -101,6 +101,7 @@ def _admit(traffic: Traffic, arrival: Arrival) -> int:
     request.replied_ns = 0
     request.setback = 0
     request.failures = 0
+    request.excluded_server = -1
     request.skipped_ns = 0
     request.draw = arrival.draw
     request.first_draw = arrival.draw
@@ -154,6 +155,7 @@ def _call_master(table: Table, traffic: Traffic, request: Request) -> bool:
     elif phase == LEASE:
         server, caller = draw_silent_server(table, traffic, request)
         if server >= 0:
+            request.excluded_server = -1 if traffic.settings.avoid_ns else server
             leg = new_leg(traffic, request.number)
             leg.server = server
             leg.is_write = True

@@ -202,6 +202,8 @@ class Request(Record):
     read_pieces: int
     setback: int
     failures: int
+    #: The server that has last failed this write, if its client keeps no suspects; otherwise -1.
+    excluded_server: int
     outcome: int
     #: Latency that has not passed on the clock: calls, and timers between windows; and the part of the latter.
     extra_ns: int
