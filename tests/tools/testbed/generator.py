@@ -26,8 +26,7 @@ _REPAIR_S = 120
 _DURATION_S = 720
 #: With hard disks, links do not limit.
 _FAST_LINK_MBIT = 1000
-#: About how many small objects an emulated hard disk reads, and writes, in a second.
-_DISK_READS_PER_S = 60
+#: About how many small objects an emulated hard disk writes in a second. It reads three times as many.
 _DISK_WRITES_PER_S = 20
 
 
@@ -59,7 +58,7 @@ def _draw_cluster(rng: random.Random, system: str, choice: str, *, has_hard_disk
         uplink_mbit=round(link_mbit * rng.choice([0.6, 1.0])),
         disk="hdd" if has_hard_disks else "memory",
         groups=32 if choice == "groups" else rng.choice([32, 64]),
-        object_kib=rng.choice([128, 256, 512] if has_hard_disks else [512, 768, 1024]),
+        object_kib=rng.choice([128, 256, 384] if has_hard_disks else [256, 384] if has_racks else [512, 768, 1024]),
         link_mbit=link_mbit,
         throttle=1 if choice == "throttle" else rng.choice([1, 1, 2] if system == "ceph" else [1, 2, 4]),
         duration_s=_DURATION_S,
@@ -72,8 +71,8 @@ def _draw_load(rng: random.Random, experiment: Experiment, kind: str) -> Experim
         return experiment
     load = rng.choice(["read", "write"]) if kind == "closed" else kind.removeprefix("open ")
     if experiment.disk == "hdd":
-        server_per_s: float = _DISK_READS_PER_S if load == "read" else _DISK_WRITES_PER_S
-        utilization = rng.uniform(0.05, 0.15)
+        server_per_s: float = _DISK_WRITES_PER_S
+        utilization = rng.uniform(0.06, 0.12)
     elif kind == "closed":
         return replace(experiment, load=load)
     else:
