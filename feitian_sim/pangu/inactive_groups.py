@@ -3,17 +3,32 @@
 Ceph calls them inactive. A read waits if its own chunk or stripe has too few pieces. New data is hashed to any group with
 equal probability, and cannot go to another. So each write draws a number from 0 to 1 once, and waits while that is below
 the share of inactive groups, which this module computes for both models.
+
+A write to an active group leaves out the servers that are down. It is repaired when they return or are out.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 import numpy as np
 
+from feitian_sim.kernel import Stream
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Mask, PlacementPolicy
+from feitian_sim.pangu.placement.group_map import GroupMap
+from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Servers
+
+
+class GroupWrites(NamedTuple):
+    """The placement groups of new chunks or stripes. The other arrays have the shape [writes, width]."""
+
+    groups: Ints
+    #: Those that are down come last, so parities are left out first.
+    disks: Servers
+    servers: Ints
+    is_down: Mask
 
 
 def find_active_pieces(policy: PlacementPolicy, config: PanguConfig) -> int:
@@ -38,10 +53,48 @@ class InactiveGroups:
         # The chunks or stripes below the minimum, and all that there were when that number last rose.
         self._blocked_count = 0
         self._total_count = 1
+        # The map in which down servers keep their groups, its active groups, and the masks that these were listed for.
+        self._map: GroupMap | None = None
+        self._active = np.zeros(0, dtype=np.int64)
+        self._listed_for = b""
 
     def note_dead(self, server: int, now_ns: int) -> None:
         """Record that a server was declared dead."""
         self._out_ns[server] = now_ns + self._delay_ns
+
+    def get_out_ns(self, server: int) -> int:
+        """Return the time from which a dead server is out."""
+        return int(self._out_ns[server])
+
+    def draw_active(
+        self, count: int, stream: Stream, now_ns: int, working_disks: Mask | None = None
+    ) -> GroupWrites | None:
+        """Draw an active group for each of ``count`` writes.
+
+        Returns None if the policy is to place them: no server is dead, it does not backfill, or no group keeps its rule.
+        """
+        view = self._view
+        if not self._policy.backfills or not self._out_ns[~view.alive].any():
+            return None
+        self._map = group_map = self._map or self._policy.create_group_map()
+        assert group_map is not None, "a policy that backfills has a map"
+        server_of = group_map.server_of
+        is_down = (~view.alive & (self._out_ns > now_ns))[server_of[:-1]]
+        is_up = view.alive[server_of[:-1]] & (True if working_disks is None else working_disks)
+        usable = (is_up | is_down) & view.accepting[server_of[:-1]]
+        if (key := usable.tobytes() + is_down.tobytes()) != self._listed_for:
+            self._listed_for = key
+            group_map.remap(usable)
+            is_active = (group_map.disks >= 0).all(axis=1) & (is_up[group_map.disks].sum(axis=1) >= self._minimum)
+            self._active = np.flatnonzero(is_active)
+            if self._policy.rule is not None and len(self._active):
+                self._active = self._active[self._policy.rule.holds(view, server_of[group_map.disks[self._active]])]
+        if not len(self._active):
+            return None
+        groups = self._active[(stream.uniforms(count) * len(self._active)).astype(np.int64)]
+        disks = group_map.disks[groups]
+        disks = np.take_along_axis(disks, np.argsort(is_down[disks], axis=1, kind="stable"), axis=1)
+        return GroupWrites(groups=groups, disks=disks, servers=server_of[disks].astype(np.int64), is_down=is_down[disks])
 
     def note_data(self, blocked_count: int, total_count: int) -> None:
         """Record how many of all chunks or stripes are below the minimum, lost ones included."""

@@ -14,7 +14,7 @@ import numpy as np
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.facts import DiskReplaced
-from feitian_sim.kernel import LATE, SECOND, Owner, Timer
+from feitian_sim.kernel import LATE, SECOND, Owner, Stream, Timer
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.allocation import allocate_copies
 from feitian_sim.pangu.batched.copies.backfills import Backfills
@@ -28,6 +28,7 @@ from feitian_sim.pangu.batched.job_traffic import JobTraffic
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.risk import RiskSeries
 from feitian_sim.pangu.batched.table import table_loops
+from feitian_sim.pangu.batched.table.absences import Absences
 from feitian_sim.pangu.batched.table.damage import ContentsOfDisk, LatentDamage
 from feitian_sim.pangu.batched.table.full_layout import LossCounter
 from feitian_sim.pangu.batched.table.group_table import GroupTable
@@ -43,7 +44,7 @@ from feitian_sim.pangu.facts import (
     ServerReturned,
     Unserved,
 )
-from feitian_sim.pangu.inactive_groups import InactiveGroups
+from feitian_sim.pangu.inactive_groups import GroupWrites, InactiveGroups
 from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.move_facts import ServerJoined
 from feitian_sim.pangu.reachability import Reachability
@@ -137,6 +138,11 @@ class BatchedCell:
         stream = sim.stream("pangu.placement")
         #: Adds written files to the table.
         self.ingest = Ingest(table, view, layout.policy, self.scheduler, config, stream, self._note_written)
+        self._absences = None if backfills is None else Absences(table, backfills)
+        # A stripe that is coded later gets all its pieces.
+        if self._absences is not None and (config.codes_on_write or not config.scheme.is_code):
+            self.ingest.draw_groups = self._draw_groups
+            self.ingest.on_grouped = self._absences.note_written
         self._latent = LatentDamage(sim, config.scrub, table, self._scrubbed)
         if config.scrub is not None:
             charge_scrubbing(sim, self.disks, config.scrub.every, lambda: table.arrays.used_bytes[:-1])
@@ -285,12 +291,21 @@ class BatchedCell:
         self._is_requeuing = False
         self.scheduler.interrupt()
         self._free_deleted()
-        if self._incomplete:
-            self.scheduler.add(np.concatenate(self._incomplete))
-            self._incomplete = []
+        self._queue_incomplete()
         self._emit_losses()
         self._risk.emit()
         self.scheduler.resume()
+
+    def _queue_incomplete(self) -> None:
+        if self._incomplete:
+            self.scheduler.add(np.concatenate(self._incomplete))
+            self._incomplete = []
+
+    def _draw_groups(self, count: int, stream: Stream) -> GroupWrites | None:
+        if self.inactive_groups is None:
+            return None
+        # Requests are simulated behind the clock, so these writes were made before this instant.
+        return self.inactive_groups.draw_active(count, stream, self._sim.now - 1, self.scheduler.copies.room_bytes > 0)
 
     # Disk usage as reported to the hardware
 
@@ -520,6 +535,10 @@ class BatchedCell:
         self._set_state(server, DEAD)
         if self.inactive_groups is not None:
             self.inactive_groups.note_dead(server, self._sim.now)
+        if self._absences is not None:
+            self._absences.note_dead(server)
+            if self.active_pieces and self._config.repair.delay and (self.scheduler.has_clients or self.jobs is not None):
+                self._sim.call_later(self._config.repair.delay, self._later, self._mark_out, self._absences, server)
         latent = self._latent.take_on(self.table.disks_of(server))
         groups = np.concatenate([self.table.pieces_on(server), latent, *self.unreported.pop(server, ())])
         self._sim.emit(ServerDead(self.view.names[server], self.table.weigh(groups)))
@@ -541,8 +560,33 @@ class BatchedCell:
             del self._out[server]
             self._sim.emit(ServerJoined(name, int(self.view.capacity_bytes[server])))
             return
+        lacking = [] if self._absences is None else self._take_back(self._absences, server)
         self._sim.emit(ServerReturned(name, self.table.held_by(server), 0, 0))
         self._register(server)
+        self._end_delays(lacking)
+
+    def _take_back(self, absences: Absences, server: int) -> list[Numbers]:
+        """Let a returned server keep its intact pieces, and return the rows that its working disks lack."""
+        lacking = []
+        for disk in self.table.disks_of(server):
+            rows = absences.take_lacking(disk)
+            if self.scheduler.accepting[server] and not self.disks[disk].failed:
+                lacking.append(rows)
+                restored, missing_count = absences.restore(disk)
+                self.scheduler.on_change(restored)
+                self._reported_missing -= missing_count
+            absences.forget(disk)
+        return lacking
+
+    def _mark_out(self, absences: Absences, server: int) -> None:
+        """Repair the writes that have left a server out, unless it has died again since this was scheduled."""
+        if self.inactive_groups is not None and self.inactive_groups.get_out_ns(server) == self._sim.now:
+            self._end_delays([absences.take_lacking(disk) for disk in self.table.disks_of(server)])
+
+    def _end_delays(self, parts: list[Numbers]) -> None:
+        for rows in filter(len, parts):
+            self._queue_incomplete()
+            self.scheduler.end_delay(rows)
 
     def _report(self, server: int, cause: str, groups: Numbers) -> None:
         """Report that ``server`` lost its share of the chunks or stripes ``groups``, and queue their repair."""
@@ -568,6 +612,9 @@ class BatchedCell:
         self.losses.note_lost_disk(disk, has_copied=bool(self.scheduler.copies.lanes["pieces"].any()))
         self.scheduler.identify(groups)
         self.table.destroy(disk, groups)
+        if self._absences is not None and not self.view.alive[server]:
+            self._absences.forget(disk)
+            self._absences.note_lacking(disk, groups)
         self._empty[disk] = True
         self._note_room(disk)
         if len(self._latent):
@@ -586,6 +633,8 @@ class BatchedCell:
             self.table.destroy(disk, np.array([group], dtype=np.int32))
             if table.disk_states[disk] != DEAD:
                 self._latent.add(disk, group, self.disks[disk].machine.name)
+            elif self._absences is not None:
+                self._absences.note_lacking(disk, np.array([group], dtype=np.int32))
 
     def _split(self, group: int) -> int:
         """Give one real chunk or stripe a row of its own, which misses the same pieces, and return that row."""

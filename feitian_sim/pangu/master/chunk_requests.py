@@ -49,7 +49,7 @@ from feitian_sim.pangu.master.leases import Lease
 from feitian_sim.pangu.master.log_records import ChunkAbandoned, ChunkAdded, ChunkSealed, VersionRaised
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
-from feitian_sim.pangu.master.write_placement import place_at_least
+from feitian_sim.pangu.master.write_placement import Placement, WriteGroup, place_at_least
 from feitian_sim.pangu.messages.master import (
     NO_REPLICA,
     NOT_STORED,
@@ -567,7 +567,7 @@ class ChunkRequests:
         context = self._context
         minimum = context.replicas if isinstance(request, ExtendLog) else context.config.min_replicas
         try:
-            servers, avoided = self.choose(
+            servers, avoided, group = self.choose(
                 context.policy, context.replicas, minimum, request, context.config.chunk_size, now_ns
             )
         except PlacementImpossible as error:
@@ -581,6 +581,8 @@ class ChunkRequests:
             self._to_complete[chunk] = now_ns + context.config.lease
         for server in servers:
             context.locations.add(chunk, server)
+        if group is not None:
+            context.repair.note_written(chunk, group)
         context.locations.touch(chunk, now_ns)
         query = servers if chunk in context.state.chunks.direct else servers[:1]
         return effects + self._start(
@@ -602,8 +604,8 @@ class ChunkRequests:
         request: AddChunk | LeaseLast | ExtendLog | AddStripe,
         size_bytes: int,
         now_ns: int,
-    ) -> tuple[tuple[int, ...], tuple[int, ...]]:
-        """Return ``minimum`` to ``width`` servers for a write, and those that it avoids. Raises PlacementImpossible."""
+    ) -> Placement:
+        """Return ``minimum`` to ``width`` servers for a write. Raises PlacementImpossible."""
         all_silent = self.list_silent(now_ns)
         self._blocked.check(request.path, all_silent, now_ns, is_stripe=isinstance(request, AddStripe))
         # A new master first waits for the servers that are up.
@@ -614,12 +616,29 @@ class ChunkRequests:
         )  # fmt: skip
         silent = [server for server in all_silent if server not in request.exclude]
         avoided = (*request.exclude, *silent)
+        if policy is self._context.stripe_policy:
+            placement = self._place_in_group(avoided, size_bytes, now_ns)
+            if placement is not None and len(placement.servers) >= minimum:
+                return placement
         try:
-            return place(exclude=avoided), avoided
+            return Placement(place(exclude=avoided), avoided)
         except PlacementImpossible:
             if not silent:
                 raise
-            return place(exclude=request.exclude), avoided
+            return Placement(place(exclude=request.exclude), avoided)
+
+    def _place_in_group(self, avoided: tuple[int, ...], size_bytes: int, now_ns: int) -> Placement | None:
+        """While servers are dead, return the live ones of a placement group; None if one of these cannot be used."""
+        context = self._context
+        groups = context.inactive_groups.get(context.stripes is not None)
+        if groups is None or not context.settled or (drawn := groups.draw_active(1, self._stream, now_ns)) is None:
+            return None
+        servers = tuple(drawn.servers[~drawn.is_down].tolist())
+        usable = context.view.usable(avoided, size_bytes * context.per_machine)
+        if not all(usable[server] and servers.count(server) <= context.view.disks[server] for server in servers):
+            return None
+        out_ns = min(map(groups.get_out_ns, drawn.servers[drawn.is_down].tolist()), default=None)
+        return Placement(servers, avoided, WriteGroup(int(drawn.groups[0]), tuple(drawn.disks[0].tolist()), out_ns))
 
     def list_silent(self, now_ns: int) -> tuple[int, ...]:
         """Return the servers that writes avoid before they are declared dead.

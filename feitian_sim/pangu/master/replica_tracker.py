@@ -97,6 +97,8 @@ class ReplicaTracker:
         absent = self._absent_on.pop(server, None)
         if absent is not None:
             context.locations.set_absent(absent, -1)
+        stand_ins = self._take_back(surplus, server) if report.first else {}
+        surplus = surplus[~np.isin(surplus, list(stand_ins))]
         effects: list[Effect] = []
         if server in context.joining:
             del context.joining[server]
@@ -109,7 +111,10 @@ class ReplicaTracker:
         if absent is not None:
             still = absent[context.locations.live(context.state.chunks.count)[absent] == 0]
             effects += self._evaluate(self._replicated(still), now_ns) + self._evaluate_stripes(still, now_ns)
+        if report.first and context.settled:
+            context.repair.note_returned(server, stale.tolist(), now_ns)
         exchanged = self._exchange(surplus, server)
+        exchanged |= stand_ins
         effects += [context.drop(other, (chunk,)) for chunk, other in exchanged.items()]
         not_needed = np.array([chunk for chunk in surplus.tolist() if chunk not in exchanged], dtype=np.int64)
         drop = np.sort(np.concatenate([stale, not_needed]))
@@ -339,6 +344,17 @@ class ReplicaTracker:
             # Until then the other replicas may just not be reported yet. ``take_stock`` queues what is missing.
             context.repair.add(chunks[context.missing(chunks) > 0].tolist(), now_ns)
         return self._available(chunks.tolist() if self._unavailable else ()) + self._evaluate_stripes(chunks, now_ns)
+
+    def _take_back(self, surplus: Ints, server: int) -> dict[int, int]:
+        """Swap in the surplus replicas whose placement groups return to ``server``; the result is as below."""
+        context = self._context
+        stand_ins = {}
+        for chunk in surplus.tolist() if context.view.accepting[server] else ():
+            if (holder := context.repair.find_stand_in(chunk, server, is_settled=context.settled)) is not None:
+                context.locations.remove(chunk, holder)
+                context.locations.add(chunk, server)
+                stand_ins[chunk] = holder
+        return stand_ins
 
     def _exchange(self, surplus: Ints, server: int) -> dict[int, int]:
         """Swap in surplus replicas on ``server`` where that improves placement; return the replicas to drop.

@@ -23,7 +23,7 @@ from feitian_sim.pangu.master.file_requests import FileRequests
 from feitian_sim.pangu.master.log_records import ChunkAdded, ChunkSealed, ChunksReserved, StripeAdded
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
-from feitian_sim.pangu.master.write_placement import find_replacement
+from feitian_sim.pangu.master.write_placement import WriteGroup, find_replacement
 from feitian_sim.pangu.messages.master import Done
 from feitian_sim.pangu.messages.stripes import NONE, AddStripe, CommitStripe, StripeAborted, StripeAllocated
 from feitian_sim.pangu.placement.policy import PlacementImpossible
@@ -36,6 +36,9 @@ class _OpenStripe:
     chunks: tuple[int, ...]
     servers: list[int]
     until_ns: int
+    group: WriteGroup | None
+    #: The first so many pieces are to be stored. The others belong on servers that are down.
+    wanted_count: int
     #: Each (chunk, server) that the client was given, including those that it failed to write.
     targets: list[tuple[int, int]] = field(default_factory=list)
     #: Servers that get no further piece, and servers that may have lost one.
@@ -90,14 +93,21 @@ class StripeWrites:
         if request.token in self._open:
             effects += self._abort(self._open[request.token])
         try:
-            servers, avoided = self._chunks.choose(
+            servers, avoided, group = self._chunks.choose(
                 context.stripe_policy, width, self._minimum, request, request.lengths[0], now_ns
             )
         except PlacementImpossible as error:
             return effects + self._chunks.reject_unplaced(ticket, error, now_ns, is_log=False)
         first = context.state.chunks.count
         chunks, until_ns = tuple(range(first, first + width)), now_ns + context.config.client.deadline
-        stripe = self._open[request.token] = _OpenStripe(request, chunks, [NONE] * width, until_ns)
+        stripe = self._open[request.token] = _OpenStripe(
+            request=request,
+            chunks=chunks,
+            servers=[NONE] * width,
+            until_ns=until_ns,
+            group=group,
+            wanted_count=width if group is None else len(servers),
+        )
         # Parities are left out first, so that readers need not decode.
         for piece, server in enumerate(servers):
             self._assign(stripe, piece, server)
@@ -147,7 +157,7 @@ class StripeWrites:
     def _replace_missing(self, stripe: _OpenStripe, exclude: tuple[int, ...], now_ns: int) -> bool:
         """Assign legal servers to missing pieces, and return whether there was one."""
         context, has_replaced = self._context, False
-        for piece, server in enumerate(stripe.servers):
+        for piece, server in enumerate(stripe.servers[: stripe.wanted_count]):
             if server != NONE:
                 continue
             existing = [holder for holder in stripe.servers if holder != NONE]
@@ -193,4 +203,6 @@ class StripeWrites:
                 context.locations.add(chunk, server)
             else:
                 context.orphans.add(server, (chunk,), now_ns)
+        if stripe.group is not None:
+            context.repair.note_written(stripe.chunks[0], stripe.group)
         return effects + [effect for chunk in stripe.chunks for effect in self._replicas.sealed(chunk, now_ns)]

@@ -3,12 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen, distinct
+
+
+class WriteGroup(NamedTuple):
+    """The placement group of a write, and its disks, of which those of servers that are down come last."""
+
+    number: int
+    disks: tuple[int, ...]
+    #: When the first of those servers is out; None if none is down.
+    out_ns: int | None
+
+
+class Placement(NamedTuple):
+    """The servers of a write, those that it avoids, and its placement group if the master has drawn that."""
+
+    servers: tuple[int, ...]
+    avoided: tuple[int, ...]
+    group: WriteGroup | None = None
 
 
 def place_at_least(

@@ -84,6 +84,11 @@ class GroupMap:
         """The disks of each group at the start of the run."""
         return self._start.disks
 
+    @property
+    def home_disks(self) -> Servers:
+        """The disks of each group if all disks of the servers that have joined were usable."""
+        return self._whole.disks
+
     def has_new_servers(self, usable: Mask) -> bool:
         """Return whether some of the ``usable`` disks are on servers that have never been members."""
         return not self._members[self.server_of[:-1][usable]].all()
@@ -236,6 +241,13 @@ class GroupMap:
             parts.append(np.stack([rows, pieces, target, np.full(len(rows), len(parts) - 1)])[:, is_legal])
             rows = rows[is_legal]
         return Route(*np.concatenate(parts, axis=1))
+
+    def can_return(self, groups: Ints, disks: Servers, disk: int) -> Mask:
+        """Return whether ``disk`` is a home disk of each group, and keeps the rule as well in its row of ``disks``."""
+        home = self.home_disks[groups]
+        targets = np.full(len(groups), disk)
+        is_home: Mask = (home == disk).any(axis=1)
+        return is_home & (self._measure_excess(disks, targets) <= self._measure_excess(home, targets))
 
     def _measure_excess(self, disks: Servers, targets: Ints) -> Ints:
         """Return how far the piece on each of ``targets`` breaks the rule beside the others of its row."""

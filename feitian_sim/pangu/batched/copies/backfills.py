@@ -53,16 +53,34 @@ class Backfills:
 
     def identify(self, rows: Numbers) -> Numbers:
         """Return the placement group of each row, or ``NO_GROUP``. Call this before a disk of the row changes."""
-        if len(self._groups) < len(self._table):
-            self._groups = np.pad(
-                self._groups, (0, len(self._table) * 9 // 8 - len(self._groups)), constant_values=_UNKNOWN
-            )
+        self._cover_table()
         unknown = rows[self._groups[rows] == _UNKNOWN]
         if len(unknown):
             disks = self._table.arrays.disks[unknown].astype(np.int32)
             self._groups[unknown] = self._map.find_groups(disks, unknown.astype(np.int64))
         groups: Numbers = self._groups[rows]
         return groups
+
+    def assign(self, rows: Numbers, groups: Ints) -> None:
+        """Set the placement groups of new rows."""
+        self._cover_table()
+        self._groups[rows] = groups
+
+    def _cover_table(self) -> None:
+        if len(self._groups) < len(self._table):
+            self._groups = np.pad(
+                self._groups, (0, len(self._table) * 9 // 8 - len(self._groups)), constant_values=_UNKNOWN
+            )
+
+    def can_return(self, rows: Numbers, pieces: Ints, disk: int) -> Mask:
+        """Return whether the given piece of each row belongs on ``disk``, and may be there beside the others."""
+        table = self._table.arrays
+        groups = self.identify(rows).astype(np.int64)
+        disks = table.disks[rows].astype(np.int32)
+        disks[table.disk_states[disks] >= DEAD] = -1
+        disks[np.arange(len(rows)), pieces] = disk
+        has_group: Mask = groups != NO_GROUP
+        return has_group & self._map.can_return(groups, disks, disk)
 
     def remap(self, copies: Copies, accepting: Mask, *, is_needed: bool) -> None:
         """Remap the groups to the disks that the master can use.

@@ -38,6 +38,7 @@ from feitian_sim.pangu.batched.table.state import (
     QUEUES,
     RETRIED,
     RIPE,
+    STARTED,
 )
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -225,6 +226,13 @@ class Scheduler:
         """Queue chunks or stripes for repair, unless they are being copied. Call :meth:`interrupt` first."""
         self.on_change(groups)
         self._queue(groups, self.ticket())
+
+    def end_delay(self, groups: Numbers) -> None:
+        """Queue those of ``groups`` that wait for the repair delay. Call :meth:`interrupt` first."""
+        states = self._table.arrays.states
+        delayed = groups[states[groups] & PLACE_BITS == DELAYED]
+        states[delayed] |= STARTED
+        self._queue(delayed, BACK)
 
     def ticket(self) -> int:
         """Record the current time in ``ticket_ns`` and return its index, the ticket."""

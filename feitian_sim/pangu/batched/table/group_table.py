@@ -315,6 +315,19 @@ class GroupTable:
         table_loops.destroy(self.arrays, disk, groups)
         self._note_hit(groups)
 
+    def put_pieces(self, groups: Numbers, pieces: Ints, disks: Ints) -> None:
+        """Put a piece of each of ``groups`` on a disk. The counts of degraded groups do not change."""
+        done = table_loops.put_pieces(self.arrays, groups, pieces, disks)
+        while done < len(groups):
+            self.tidy()
+            done += table_loops.put_pieces(self.arrays, groups[done:], pieces[done:], disks[done:])
+
+    def move_pieces(self, groups: Numbers, pieces: Ints, disk: int) -> None:
+        """Move an existing piece of each of these distinct ``groups`` to ``disk``, without a copy."""
+        table_loops.tally_risks(self.arrays, groups, -1)
+        self.put_pieces(groups, pieces, np.full(len(groups), disk))
+        table_loops.tally_risks(self.arrays, groups, 1)
+
     def note_unwritten(self, groups: Numbers) -> None:
         """Count new chunks or stripes that were placed without some of their pieces as degraded."""
         table_loops.count_unwritten(self.arrays, groups)

@@ -24,7 +24,7 @@ PARKED, DELAYED, PLANNED, RUNNING = range(12, 16)
 PLACE_BITS = 15
 #: Its data cannot be read now, and is not lost.
 UNAVAILABLE = 16
-#: Lazy repair has started on it, and continues until it is complete.
+#: Lazy repair has started on it, and continues until it is complete. Without lazy repair: its delay was cut short.
 STARTED = 32
 #: Its file is deleted. It has no pieces, and is in no count but that of idle groups.
 DELETED = 64

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from feitian_sim.kernel.compiled import compiled, prefetch
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers
-from feitian_sim.pangu.batched.table.index_loops import take_piece
+from feitian_sim.pangu.batched.table.index_loops import put_piece, take_piece
 from feitian_sim.pangu.batched.table.pieces import (
     count_bits,
     data_count,
@@ -57,6 +57,20 @@ def destroy(table: Table, disk: int, groups: Numbers) -> None:
                 tally_loss(table, group, gone, -1)
                 tally_loss(table, group, gone | 1 << piece, 1)
     review(table, groups)
+
+
+@compiled(lambda _table, groups, *_: 10 * len(groups))
+def put_pieces(table: Table, groups: Numbers, pieces: Ints, disks: Ints) -> int:
+    """Put a piece of each group on a disk, and free its former place. Return how many fit into the index."""
+    for row, group in enumerate(groups):
+        if not table.counts.free_pages:
+            return row
+        size_bytes = piece_size(table, group, pieces[row])
+        old_disk = int(table.disks[group, pieces[row]])
+        if table.disk_states[old_disk] != GONE:
+            take_piece(table, group, old_disk, size_bytes)
+        put_piece(table, group, pieces[row], disks[row], size_bytes)
+    return len(groups)
 
 
 @compiled(lambda table, groups, _: len(groups) * group_width(table))
@@ -228,7 +242,8 @@ def assign(
         place = min(max(left, 0) + 1, QUEUES) if by_priority else 1
         if was == IDLE:
             table.tickets[group] = ticket
-        if (left > 0 or delays_last_copy) and ticket_ns[table.tickets[group]] > due_ns:
+        may_wait = lazy_below > 0 or not table.states[group] & STARTED
+        if may_wait and (left > 0 or delays_last_copy) and ticket_ns[table.tickets[group]] > due_ns:
             place = DELAYED
         elif lazy_below:
             table.states[group] |= STARTED

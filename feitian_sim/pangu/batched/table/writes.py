@@ -16,7 +16,8 @@ from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.pieces import data_count, holds_piece, piece_size, round_to_units
 from feitian_sim.pangu.batched.table.state import Table
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.dataset import cut
+from feitian_sim.pangu.dataset import cut, round_up
+from feitian_sim.pangu.inactive_groups import GroupWrites
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.disks import BALANCED_RATIO, boundaries
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, chosen, chosen_many
@@ -88,6 +89,10 @@ class Ingest:
         #: Data chunks that have been added and not deleted, and chunks or stripes that have been added.
         self.chunks = 0
         self.groups = 0
+        #: Returns the placement groups of so many writes, or None if the policy is to place them.
+        self.draw_groups: Callable[[int, Stream], GroupWrites | None] = lambda *_: None
+        #: Called with the rows that were stored in such groups.
+        self.on_grouped: Callable[[Numbers, GroupWrites], object] = lambda *_: None
 
     def place(self, sizes: Ints, writer: int | None = None) -> Numbers:
         """Store files of ``sizes`` bytes, int64[n], and return the new chunks or stripes: int32[m], consecutive.
@@ -154,6 +159,22 @@ class Ingest:
         drawn = PlacementPolicy.place_many(self._policy, view, len(sample), width, self._stream, sample)
         return np.resize(drawn, (len(sizes), width))
 
+    def _store_in_groups(self, lengths: Column, room_bytes: Ints) -> bool:
+        """Store rows on the live disks of groups from ``draw_groups``. Return False if there are none, or no room."""
+        table = self._table
+        if (writes := self.draw_groups(len(lengths), self._stream)) is None:
+            return False
+        positions, pieces = np.nonzero(~writes.is_down)
+        disks = writes.disks[positions, pieces].astype(np.int64)
+        sizes = round_up(lengths.max(axis=1), self._config.allocation_unit)[positions]
+        if (np.bincount(disks, sizes)[disks] > room_bytes[disks] - table.arrays.used_bytes[disks]).any():
+            return False
+        rows = np.arange(len(table), len(table) + len(lengths), dtype=np.int32)
+        table.append(lengths)
+        table.put_pieces(rows[positions], np.ascontiguousarray(pieces), disks)
+        self.on_grouped(rows, writes)
+        return True
+
     def _store(self, lengths: Column, writer: int | None) -> None:
         table = self._table
         copies = self._scheduler.copies
@@ -169,6 +190,8 @@ class Ingest:
         free_bytes = np.r_[room_bytes - table.arrays.used_bytes[:-1], 0]
         view.accepting &= np.maximum.reduceat(free_bytes, table.first_disk[:-1]) >= lengths.max(axis=1).min()
         self._last_used_bytes[view.alive] = view.used_bytes[view.alive]
+        if self._store_in_groups(lengths, room_bytes):
+            return
         max_width = table.scheme.width
         while len(lengths):
             if not step:

@@ -2,6 +2,7 @@
 
 The master knows only the servers of a replica. It takes the replica to be on the disk of its group there. The group of a
 preloaded chunk is given; that of a written one is chosen among the groups on its servers, when the cluster next changes.
+A write during the absence of a server names its group.
 
 A chunk that has no group, whose clone has failed, that is being written, or whose group has no legal disk with room, is
 repaired as under any other policy. A move that cannot start is tried again later, and a drain may make it meanwhile.
@@ -14,7 +15,7 @@ A *row* is a replicated chunk, or a stripe. In a cell with a code, only stripes 
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -29,6 +30,7 @@ from feitian_sim.pangu.master.moves import Reason
 from feitian_sim.pangu.master.repair.scheduler import RepairScheduler
 from feitian_sim.pangu.master.repair.slots import Clone
 from feitian_sim.pangu.master.replicated_state import MasterState
+from feitian_sim.pangu.master.write_placement import WriteGroup
 from feitian_sim.pangu.messages.stripes import NONE
 from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
 from feitian_sim.pangu.placement.mixing import mixed
@@ -125,6 +127,59 @@ class BackfillScheduler(RepairScheduler):
             self._failed_disks[server] = disks
             self._mapped_for = None
 
+    def note_written(self, chunk: int, group: WriteGroup) -> None:
+        """Log the group of a new row. What it lacks is due when its server is out, or now if that has returned."""
+        if (row := self._get_row(chunk)) is None:
+            return
+        self._apply(GroupsAssigned(((row, group.number, group.disks),)))
+        if group.out_ns is not None:
+            has_returned = all(self._view.alive[self._server_of[disk]] for disk in group.disks)
+            for member in filter(self.chunks.is_repairable, self.chunks.list_members(chunk)):
+                self.queue.due_by_ns[member] = 0 if has_returned else group.out_ns
+
+    def note_returned(self, server: int, stale: Iterable[int], now_ns: int) -> None:
+        """End the delay of the chunks that belong on a working disk of the server, and are stale or missing there."""
+        queue = self.queue
+        chunks = [chunk for chunk in queue.waiting | queue.due_by_ns if self._is_lacking(chunk, server)]
+        chunks += [chunk for chunk in stale if chunk in queue.waiting]
+        queue.due_by_ns.update(dict.fromkeys(chunks, now_ns))
+        self.add([chunk for chunk in chunks if chunk in queue.waiting], now_ns)
+
+    def _is_lacking(self, chunk: int, server: int) -> bool:
+        row = self._get_row(chunk)
+        if row is None or self._get_group(row) == NO_GROUP:
+            return False
+        disks = [
+            disk - self._first_disk[server] for disk in self._get_first_disks(row) if self._server_of[disk] == server
+        ]
+        working_count = sum(disk not in self._failed_disks.get(server, ()) for disk in disks)
+        return working_count > self.chunks.list_holders(chunk).count(server)
+
+    def find_stand_in(self, chunk: int, server: int, *, is_settled: bool) -> int | None:
+        """Return the holder from which a backfill would move the chunk to ``server``, if there is one.
+
+        Until the master ``is_settled``, it does not know which servers are absent, and takes none to be.
+        """
+        if is_settled and self._remap():
+            self._plan_by(0)
+        table = self.chunks.table
+        row = self._get_row(chunk)
+        if row is None or (group := self._get_group(row)) == NO_GROUP:
+            return None
+        if not table.sealed[chunk] or chunk in table.blocks or self._is_copied(chunk):
+            return None
+        wanted = self._map.server_of[(self._map.disks if is_settled else self._map.home_disks)[group]].tolist()
+        holders = self.chunks.list_holders(chunk)
+        if holders.count(server) >= wanted.count(server):
+            return None
+        for holder in self.chunks.locations.servers(chunk):
+            may_leave = self._stripes is not None or holder not in wanted
+            if may_leave and keeps_rule(
+                self.chunks.stripe_policy, self._view, holders, (*without(holders, holder), server)
+            ):
+                return holder
+        return None
+
     def will_move(self, chunk: int) -> bool:
         """Return whether a backfill is yet to move a replica of the chunk."""
         return self._move_steps[chunk] > 0
@@ -150,6 +205,8 @@ class BackfillScheduler(RepairScheduler):
     def done(self, chunk: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
         """See :meth:`.RepairScheduler.done`."""
         clone = super().done(chunk, failed=failed, at_fault=at_fault)
+        if not failed:
+            self.queue.due_by_ns.pop(chunk, None)
         if clone is not None and clone.disk >= 0:
             self._end_step(self._running_steps.pop(chunk), has_copied=not failed)
         return clone
@@ -428,9 +485,12 @@ class BackfillScheduler(RepairScheduler):
     def _can_store(self, chunk: int, target: int) -> bool:
         """Return whether the target has room, and no piece of the chunk's row is being copied."""
         view = self._view
-        members = [chunk] if self._stripes is None else self._stripes.members(chunk)
-        is_copied = any(member in self.slots.running or self.targets.move_of(member) is not None for member in members)
-        return not is_copied and view.capacity_bytes[target] - view.used_bytes[target] >= self.chunks.table.lengths[chunk]
+        free_bytes = int(view.capacity_bytes[target] - view.used_bytes[target])
+        return not self._is_copied(chunk) and free_bytes >= self.chunks.get_length_bytes(chunk)
+
+    def _is_copied(self, chunk: int) -> bool:
+        members = self.chunks.list_members(chunk)
+        return any(member in self.slots.running or self.targets.move_of(member) is not None for member in members)
 
     def _start_repair(self, chunk: int, step: Step, now_ns: int) -> Clone | None:
         policy = self.chunks.stripe_policy

@@ -87,6 +87,8 @@ class RepairQueue:
         self.blocked = BlockedChunks(planner.view)
         #: Is offered each chunk that becomes due, and returns whether it takes the chunk in place of the queues.
         self.divert: Callable[[int], bool] = lambda _: False
+        #: By chunk: when its delay ends at the latest, since the server that lacks it is out or has returned.
+        self.due_by_ns: dict[int, int] = {}
         self._by_rank: list[deque[int]] = [deque() for _ in range(chunks.max_losses_left + 1)]
         # The chunks in the single FIFO queue. A second entry would let a chunk's next repair overtake others.
         self._in_fifo: set[int] = set()
@@ -127,7 +129,7 @@ class RepairQueue:
             due_ns = self._compute_due_ns(chunk)
             if due_ns <= now_ns:
                 self._make_due(chunk)
-            elif queued_ns is not None or self._has_custom_delay:
+            elif queued_ns is not None or self._has_custom_delay or chunk in self.due_by_ns:
                 self._delay(chunk, due_ns)
             elif since_ns == now_ns:
                 self._delayed.append((due_ns, chunk))
@@ -202,12 +204,14 @@ class RepairQueue:
     def note_restored(self, chunk: int) -> None:
         """Record that a chunk misses no copy, so that its next loss is subject to lazy repair again."""
         self._started.discard(chunk)
+        self.due_by_ns.pop(chunk, None)
 
     def _compute_due_ns(self, chunk: int) -> int:
         delay_ns = self._planner.compute_delay_ns(chunk)
         if delay_ns is None:
             delay_ns = _FOREVER_NS
-        return self.waiting[chunk] + require_integer(self._planner, "compute_delay_ns", delay_ns)
+        due_ns = self.waiting[chunk] + require_integer(self._planner, "compute_delay_ns", delay_ns)
+        return min(due_ns, self.due_by_ns.get(chunk, due_ns))
 
     def _compute_rank(self, chunk: int) -> int:
         rank = require_integer(self._planner, "compute_rank", self._planner.compute_rank(chunk), maximum=_MAX_RANK)

@@ -23,6 +23,7 @@ from feitian_sim.pangu.master.repair.slots import Clone, RepairSlots
 from feitian_sim.pangu.master.repair.sources import SourceChooser
 from feitian_sim.pangu.master.repair.targets import TargetChooser
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
+from feitian_sim.pangu.master.write_placement import WriteGroup
 from feitian_sim.pangu.messages.stripes import NONE, Ranges, StripePlace
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible
@@ -140,6 +141,16 @@ class RepairScheduler:
 
     def note_failed_disks(self, server: int, disks: tuple[int, ...]) -> None:
         """Record which disks a server reports as failed. They matter only to a scheduler that chooses disks."""
+
+    def note_written(self, chunk: int, group: WriteGroup) -> None:
+        """Record the placement group of a new chunk, or of its stripe. It matters only to a scheduler that backfills."""
+
+    def note_returned(self, server: int, stale: Iterable[int], now_ns: int) -> None:
+        """Record that a server has registered again, with these stale replicas. Only backfills then skip the delay."""
+
+    def find_stand_in(self, chunk: int, server: int, *, is_settled: bool) -> int | None:
+        """Return the holder whose copy gives way to the surplus one of a returned server; None unless groups decide."""
+        return None
 
     def add(self, chunks: Iterable[int], now_ns: int, queued_ns: int | None = None) -> None:
         """Queue chunks that may be under-replicated, unless they are being cloned.

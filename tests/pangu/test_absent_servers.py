@@ -1,0 +1,64 @@
+"""Under ``crush`` a server that is down keeps its groups, and one that returns keeps its replicas, in both models."""
+
+from __future__ import annotations
+
+import pytest
+
+from feitian_sim.scenario import build, load
+from tests.support.paths import TEST_DATA
+
+pytestmark = pytest.mark.parametrize("model", ["explicit", "batched"])
+SCHEMES = pytest.mark.parametrize(("scheme", "piece_bytes"), [("replicas-3", 1e6), ("rs-2-2", 0.5e6)])
+WRITES = "ceph-writes-while-an-osd-is-down"
+
+
+def run(case: str, model: str, *settings: str):
+    return (
+        build(load(TEST_DATA / "storage" / f"{case}.yaml", [f"pangu.model={model}", "sample_every=1m", *settings]))
+        .run()
+        .metrics
+    )
+
+
+def run_absence(model: str, scheme: str, *, delay: str, fault: str = "process-kill"):
+    """Run 10 old files and 12 new ones in a single group, whose server is away from 10 s to 50 s."""
+    role = ", role: pangu.chunkserver" if fault == "process-kill" else ""
+    key = "restart_after" if fault == "process-kill" else "duration"
+    return run(
+        WRITES,
+        model,
+        "duration=70s",
+        f"pangu.redundancy={scheme}",
+        f"pangu.repair.delay={delay}",
+        "pangu.placement.groups=1",
+        "load=[{kind: write, file_size: 1MB, start: 36s, limit: 12, arrival: {kind: poisson, rate: 3/s}}]",
+        f"faults=[{{kind: {fault}, at: 10s, {key}: 40s, target: {{machine: r4/m0{role}}}}}]",
+    )
+
+
+def test_a_returned_server_is_not_filled_again(model: str):
+    metrics = run("ceph-returned-osd-is-copied-again", model, "pangu.dataset.bytes=30MiB")
+    assert metrics["pangu.repaired_bytes"] > 0
+    assert metrics["pangu.moved_bytes"] == 0
+
+
+def test_writes_are_degraded_until_the_server_is_out(model: str):
+    metrics = run(WRITES, model)
+    assert metrics["pangu.repaired_bytes"] == pytest.approx(3 / 5 * 210e6, rel=0.15)
+    assert 600 < metrics["pangu.time_at_risk_s"] < 620
+
+
+@SCHEMES
+@pytest.mark.parametrize("fault", ["process-kill", "machine-crash"])
+def test_a_server_that_was_down_gets_the_missed_writes_at_once(model: str, scheme: str, piece_bytes: float, fault: str):
+    metrics = run_absence(model, scheme, delay="10m", fault=fault)
+    assert metrics["pangu.repaired_bytes"] == pytest.approx(12 * piece_bytes, rel=0.02)
+    assert metrics["pangu.moved_bytes"] == 0
+    assert metrics["pangu.time_at_risk_s"] < 50
+
+
+@SCHEMES
+def test_a_server_that_was_out_gets_only_the_missed_writes(model: str, scheme: str, piece_bytes: float):
+    metrics = run_absence(model, scheme, delay="5s")
+    assert metrics["pangu.repaired_bytes"] == pytest.approx(10 * piece_bytes, rel=0.02)
+    assert metrics["pangu.moved_bytes"] == pytest.approx(12 * piece_bytes, rel=0.02)
