@@ -194,6 +194,13 @@ def plan_backfills(
     return BackfillPlan(steps, backfills, queues, running)
 
 
+def find_waiting_repairs(steps: Rows[Step], backfills: Rows[Backfill]) -> Ints:
+    """Return the next step of each backfill that restores missing pieces and waits for its slots."""
+    numbers = backfills["next"][(backfills["held"] < _SLOTS) & (backfills["next"] < backfills["end"])]
+    repairs: Ints = numbers[steps["old_disk"][numbers] < 0]
+    return repairs
+
+
 @inlined
 def _get_queue(queues: Rows[SlotQueue], backfill: Backfill, slot: int) -> SlotQueue:
     if slot < 2:

@@ -4,12 +4,13 @@ Ceph calls them inactive. A read waits if its own chunk or stripe has too few pi
 equal probability, and cannot go to another. So each write draws a number from 0 to 1 once, and waits while that is below
 the share of inactive groups, which this module computes for both models.
 
-A write to an active group leaves out the servers that are down. It is repaired when they return or are out.
+A write to an active group leaves out the servers that are down. It is repaired when they return or are out. It also
+leaves out a new disk whose backfill has yet to start, and so lengthens that backfill (Ceph, ``last_backfill``).
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 import numpy as np
@@ -25,10 +26,10 @@ class GroupWrites(NamedTuple):
     """The placement groups of new chunks or stripes. The other arrays have the shape [writes, width]."""
 
     groups: Ints
-    #: Those that are down come last, so parities are left out first.
+    #: Those that are left out come last, so these are parities.
     disks: Servers
     servers: Ints
-    is_down: Mask
+    is_left_out: Mask
 
 
 def find_active_pieces(policy: PlacementPolicy, config: PanguConfig) -> int:
@@ -67,10 +68,16 @@ class InactiveGroups:
         return int(self._out_ns[server])
 
     def draw_active(
-        self, count: int, stream: Stream, now_ns: int, working_disks: Mask | None = None
+        self,
+        count: int,
+        stream: Stream,
+        now_ns: int,
+        list_unfilled: Callable[[], tuple[Ints, Ints]],
+        working_disks: Mask | None = None,
     ) -> GroupWrites | None:
         """Draw an active group for each of ``count`` writes.
 
+        ``list_unfilled()`` returns the groups that wait for a backfill of missing pieces, and the new disk of each.
         Returns None if the policy is to place them: no server is dead, it does not backfill, or no group keeps its rule.
         """
         view = self._view
@@ -93,8 +100,13 @@ class InactiveGroups:
             return None
         groups = self._active[(stream.uniforms(count) * len(self._active)).astype(np.int64)]
         disks = group_map.disks[groups]
-        disks = np.take_along_axis(disks, np.argsort(is_down[disks], axis=1, kind="stable"), axis=1)
-        return GroupWrites(groups=groups, disks=disks, servers=server_of[disks].astype(np.int64), is_down=is_down[disks])
+        waiting_groups, new_disks = list_unfilled()
+        is_unfilled = np.isin(groups[:, np.newaxis] * len(usable) + disks, waiting_groups * len(usable) + new_disks)
+        has_enough = (is_up[disks] & ~is_unfilled).sum(axis=1, keepdims=True) >= self._minimum
+        is_left_out = is_down[disks] | (is_unfilled & has_enough)
+        disks = np.take_along_axis(disks, np.argsort(is_left_out, axis=1, kind="stable"), axis=1)
+        servers = server_of[disks].astype(np.int64)
+        return GroupWrites(groups=groups, disks=disks, servers=servers, is_left_out=np.sort(is_left_out, axis=1))
 
     def note_data(self, blocked_count: int, total_count: int) -> None:
         """Record how many of all chunks or stripes are below the minimum, lost ones included."""

@@ -62,3 +62,18 @@ def test_a_server_that_was_out_gets_only_the_missed_writes(model: str, scheme: s
     metrics = run_absence(model, scheme, delay="5s")
     assert metrics["pangu.repaired_bytes"] == pytest.approx(10 * piece_bytes, rel=0.02)
     assert metrics["pangu.moved_bytes"] == pytest.approx(12 * piece_bytes, rel=0.02)
+
+
+def test_writes_to_a_group_that_waits_for_its_backfill_are_copied_too(model: str):
+    """The writes come after the server is out. One group is copied at a time, and 3/5 of the groups wait."""
+    settings = (
+        "duration=200s",
+        "pangu.dataset.bytes=40MB",
+        "pangu.placement.groups=10",
+        "pangu.repair={delay: 1s, per_cluster: 1, dispatch_cost: 3s}",
+    )
+    writes = "load=[{kind: write, file_size: 1MB, start: 12s, limit: 30, arrival: {kind: poisson, rate: 10/s}}]"
+    held_bytes = run(WRITES, model, *settings, "load=[]")["pangu.repaired_bytes"]
+    metrics = run(WRITES, model, *settings, writes)
+    assert metrics["pangu.repaired_bytes"] - held_bytes == pytest.approx(5 / 10 * 30e6, abs=6e6)
+    assert metrics["pangu.time_at_risk_s"] == pytest.approx(3 * metrics["pangu.repaired_bytes"] / 1e6, rel=0.15)

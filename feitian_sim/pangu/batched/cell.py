@@ -138,11 +138,13 @@ class BatchedCell:
         stream = sim.stream("pangu.placement")
         #: Adds written files to the table.
         self.ingest = Ingest(table, view, layout.policy, self.scheduler, config, stream, self._note_written)
-        self._absences = None if backfills is None else Absences(table, backfills)
-        # A stripe that is coded later gets all its pieces.
-        if self._absences is not None and (config.codes_on_write or not config.scheme.is_code):
-            self.ingest.draw_groups = self._draw_groups
-            self.ingest.on_grouped = self._absences.note_written
+        self._absences: Absences | None = None
+        if backfills is not None:
+            self._absences = Absences(table, backfills)
+            # A stripe that is coded later gets all its pieces.
+            if config.codes_on_write or not config.scheme.is_code:
+                self.ingest.draw_groups = partial(self._draw_groups, backfills)
+                self.ingest.on_grouped = self._absences.note_written
         self._latent = LatentDamage(sim, config.scrub, table, self._scrubbed)
         if config.scrub is not None:
             charge_scrubbing(sim, self.disks, config.scrub.every, lambda: table.arrays.used_bytes[:-1])
@@ -301,11 +303,13 @@ class BatchedCell:
             self.scheduler.add(np.concatenate(self._incomplete))
             self._incomplete = []
 
-    def _draw_groups(self, count: int, stream: Stream) -> GroupWrites | None:
+    def _draw_groups(self, backfills: Backfills, count: int, stream: Stream) -> GroupWrites | None:
         if self.inactive_groups is None:
             return None
+        copies = self.scheduler.copies
+        list_unfilled = partial(backfills.list_unfilled, copies)
         # Requests are simulated behind the clock, so these writes were made before this instant.
-        return self.inactive_groups.draw_active(count, stream, self._sim.now - 1, self.scheduler.copies.room_bytes > 0)
+        return self.inactive_groups.draw_active(count, stream, self._sim.now - 1, list_unfilled, copies.room_bytes > 0)
 
     # Disk usage as reported to the hardware
 
@@ -346,7 +350,12 @@ class BatchedCell:
             self._incomplete.append(groups[is_gone.any(axis=1)])
             self.table.note_unwritten(self._incomplete[-1])
             self._reported_missing += int(is_gone.sum())
-            self._requeue_soon()
+            if not self.scheduler.lanes[REPAIR].open_steps:
+                self._requeue_soon()
+            elif len(self._incomplete) == 1:
+                # Queueing plans all backfills again, so writes are collected for a share of the time that these have run.
+                delay_ns = max(SECOND, int(_REVIEW_RATIO * self.scheduler.copies.progress.active_ns))
+                self._sim.call_later(delay_ns, self._requeue_soon)
         self._update_filled()
         self.balancing.wake()
         if self.respreading:

@@ -631,13 +631,15 @@ class ChunkRequests:
         """While servers are dead, return the live ones of a placement group; None if one of these cannot be used."""
         context = self._context
         groups = context.inactive_groups.get(context.stripes is not None)
-        if groups is None or not context.settled or (drawn := groups.draw_active(1, self._stream, now_ns)) is None:
+        if groups is None or not context.settled:
             return None
-        servers = tuple(drawn.servers[~drawn.is_down].tolist())
+        if (drawn := groups.draw_active(1, self._stream, now_ns, context.repair.list_unfilled)) is None:
+            return None
+        servers = tuple(drawn.servers[~drawn.is_left_out].tolist())
         usable = context.view.usable(avoided, size_bytes * context.per_machine)
         if not all(usable[server] and servers.count(server) <= context.view.disks[server] for server in servers):
             return None
-        out_ns = min(map(groups.get_out_ns, drawn.servers[drawn.is_down].tolist()), default=None)
+        out_ns = min(map(groups.get_out_ns, drawn.servers[drawn.is_left_out].tolist()), default=None)
         return Placement(servers, avoided, WriteGroup(int(drawn.groups[0]), tuple(drawn.disks[0].tolist()), out_ns))
 
     def list_silent(self, now_ns: int) -> tuple[int, ...]:

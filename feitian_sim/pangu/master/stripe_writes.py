@@ -37,7 +37,7 @@ class _OpenStripe:
     servers: list[int]
     until_ns: int
     group: WriteGroup | None
-    #: The first so many pieces are to be stored. The others belong on servers that are down.
+    #: The first so many pieces are to be stored. The group leaves the others to repair.
     wanted_count: int
     #: Each (chunk, server) that the client was given, including those that it failed to write.
     targets: list[tuple[int, int]] = field(default_factory=list)

@@ -12,11 +12,11 @@ from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen, dist
 
 
 class WriteGroup(NamedTuple):
-    """The placement group of a write, and its disks, of which those of servers that are down come last."""
+    """The placement group of a write, and its disks, of which those that it leaves out come last."""
 
     number: int
     disks: tuple[int, ...]
-    #: When the first of those servers is out; None if none is down.
+    #: When the first of their servers is out; None if it leaves none out.
     out_ns: int | None
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.backfill import NONE, BackfillPlan, Wanted, count_disk_slots, plan_backfills
+from feitian_sim.pangu.backfill import NONE, BackfillPlan, Wanted, count_disk_slots, find_waiting_repairs, plan_backfills
 from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, LANES, REPAIR, Copies
 from feitian_sim.pangu.batched.table import table_loops
@@ -71,6 +71,11 @@ class Backfills:
             self._groups = np.pad(
                 self._groups, (0, len(self._table) * 9 // 8 - len(self._groups)), constant_values=_UNKNOWN
             )
+
+    def list_unfilled(self, copies: Copies) -> tuple[Ints, Ints]:
+        """Return the groups whose repair waits for its slots, and the target disk of each."""
+        steps = copies.steps[find_waiting_repairs(copies.steps, copies.backfills)]
+        return self._groups[steps["row"]].astype(np.int64), steps["target_disk"]
 
     def can_return(self, rows: Numbers, pieces: Ints, disk: int) -> Mask:
         """Return whether the given piece of each row belongs on ``disk``, and may be there beside the others."""

@@ -10,7 +10,7 @@ import numpy as np
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.copies.backfills import Backfills
 from feitian_sim.pangu.batched.table.group_table import GroupTable
-from feitian_sim.pangu.batched.table.state import DEAD, GONE, PLACE_BITS, RUNNING
+from feitian_sim.pangu.batched.table.state import DEAD, GONE, PLACE_BITS, RUNNING, STARTED
 from feitian_sim.pangu.inactive_groups import GroupWrites
 
 
@@ -33,8 +33,13 @@ class Absences:
     def note_written(self, rows: Numbers, writes: GroupWrites) -> None:
         """Record the groups of new rows, and the disks that they have left out."""
         self._backfills.assign(rows, writes.groups)
-        for disk in np.unique(writes.disks[writes.is_down]).tolist():
-            self.note_lacking(disk, rows[(writes.disks == disk).any(axis=1)])
+        for disk in np.unique(writes.disks[writes.is_left_out]).tolist():
+            lacking = rows[((writes.disks == disk) & writes.is_left_out).any(axis=1)]
+            if self._table.arrays.disk_states[disk] == DEAD:
+                self.note_lacking(disk, lacking)
+            else:
+                # They join a backfill whose delay is over.
+                self._table.arrays.states[lacking] |= STARTED
 
     def note_lacking(self, disk: int, rows: Numbers) -> None:
         """Record that the pieces of these rows belong on the disk, and were left out or destroyed."""

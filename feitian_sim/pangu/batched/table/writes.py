@@ -164,7 +164,7 @@ class Ingest:
         table = self._table
         if (writes := self.draw_groups(len(lengths), self._stream)) is None:
             return False
-        positions, pieces = np.nonzero(~writes.is_down)
+        positions, pieces = np.nonzero(~writes.is_left_out)
         disks = writes.disks[positions, pieces].astype(np.int64)
         sizes = round_up(lengths.max(axis=1), self._config.allocation_unit)[positions]
         if (np.bincount(disks, sizes)[disks] > room_bytes[disks] - table.arrays.used_bytes[disks]).any():

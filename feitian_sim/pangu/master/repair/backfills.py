@@ -83,6 +83,9 @@ class BackfillScheduler(RepairScheduler):
         # Waiting chunks whose delay is over.
         self._due: dict[int, None] = {}
         self._backfills = BackfillPlan.create_empty()
+        # The group of each step, and the waiting groups with new rows, which are planned when their turn comes.
+        self._step_groups: Ints = np.zeros(0, dtype=np.int64)
+        self._grown_groups: set[int] = set()
         # The steps that have not ended, counted by chunk; those that run; and those that wait for a slot that a clone
         # without a group has taken.
         self._repair_steps: Counter[int] = Counter()
@@ -127,15 +130,20 @@ class BackfillScheduler(RepairScheduler):
             self._failed_disks[server] = disks
             self._mapped_for = None
 
+    def list_unfilled(self) -> tuple[Ints, Ints]:
+        """See :meth:`.RepairScheduler.list_unfilled`."""
+        numbers = backfill.find_waiting_repairs(self._backfills.steps, self._backfills.backfills)
+        return self._step_groups[numbers], self._backfills.steps["target_disk"][numbers]
+
     def note_written(self, chunk: int, group: WriteGroup) -> None:
-        """Log the group of a new row. What it lacks is due when its server is out, or now if that has returned."""
+        """Log the group of a new row. What it lacks is due when its server is out, or now if that is alive."""
         if (row := self._get_row(chunk)) is None:
             return
         self._apply(GroupsAssigned(((row, group.number, group.disks),)))
         if group.out_ns is not None:
-            has_returned = all(self._view.alive[self._server_of[disk]] for disk in group.disks)
+            are_alive = all(self._view.alive[self._server_of[disk]] for disk in group.disks)
             for member in filter(self.chunks.is_repairable, self.chunks.list_members(chunk)):
-                self.queue.due_by_ns[member] = 0 if has_returned else group.out_ns
+                self.queue.due_by_ns[member] = 0 if are_alive else group.out_ns
 
     def note_returned(self, server: int, stale: Iterable[int], now_ns: int) -> None:
         """End the delay of the chunks that belong on a working disk of the server, and are stale or missing there."""
@@ -235,10 +243,12 @@ class BackfillScheduler(RepairScheduler):
 
     def _take_chunk(self, chunk: int) -> bool:
         """Take a chunk that has become due for the next plan, and return whether its group can repair it."""
-        if chunk in self.failures or self._get_row(chunk) is None:
+        if chunk in self.failures or (row := self._get_row(chunk)) is None:
             return False
         self._due[chunk] = None
-        if not self._repair_steps[chunk]:
+        if chunk in self.queue.due_by_ns and self._get_group(row) in self.list_unfilled()[0]:
+            self._grown_groups.add(self._get_group(row))
+        elif not self._repair_steps[chunk]:
             self._plan_by(self._planned_ns + _PLAN_EVERY_NS if self._running_steps else 0)
         return True
 
@@ -364,6 +374,8 @@ class BackfillScheduler(RepairScheduler):
         )
         self._running_steps = dict(zip(self._running_steps, plan.running.tolist(), strict=False))
         steps = plan.steps
+        self._step_groups = np.array(list(map(self._get_group, steps["row"].tolist())), dtype=np.int64)
+        self._grown_groups.clear()
         is_leaving = ~self._view.accepting[self._map.server_of[steps["old_disk"]]]
         steps["lane"] = np.where(steps["old_disk"] < 0, _REPAIR, np.where(is_leaving, _DRAIN, _BALANCE))
         chunks = np.array(list(map(self._get_chunk, steps["row"].tolist(), steps["piece"].tolist())), dtype=np.int64)
@@ -441,6 +453,8 @@ class BackfillScheduler(RepairScheduler):
         """Start a step if its chunk still needs it and allows it, and return its clone if it is a repair."""
         step = self._backfills.steps[number]
         chunk = self._get_chunk(step.row, step.piece)
+        if self._step_groups.item(number) in self._grown_groups:
+            self._plan_by(max(now_ns, self._planned_ns + _PLAN_EVERY_NS))
         clone = None
         move = None
         if step.lane != _REPAIR:
