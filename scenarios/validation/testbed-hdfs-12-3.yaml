@@ -36,5 +36,5 @@ validation:
     tolerance: 25%
     source: HDFS 2.7.3
     known_gap:
-      simulated: 441kB/s
+      simulated: 435kB/s
       reason: "one block of 490 came 222 s after the others, probably because its copy had failed during the set-up"
