@@ -120,6 +120,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ),
     ("pangu.repair.disk_share", "pangu.repair={per_cluster: 5, disk_share: 10%}"),
     ("pangu.repair.object_size", "pangu.repair.object_size=4MiB"),
+    ("pangu.commit_seeks", "pangu.commit_seeks=2", "cluster.machine.disk=ssd-1tb"),
     ("pangu.survey", "pangu={_replace: true, survey: {}}"),
     ("pangu.share_layout", "pangu.share_layout=true"),
     ("pangu.rebalance.bandwidth", "pangu.rebalance={kind: lazy, bandwidth: 1MB/s}"),

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from feitian_sim.kernel import MIB
-from feitian_sim.scenario import build, load_text
+from feitian_sim.scenario import build, load, load_text
 
 pytestmark = pytest.mark.parametrize("model", ["explicit", "batched"])
 SEEK_S = 0.01
@@ -42,8 +44,8 @@ def measure(model: str, *settings: str) -> dict[str, float]:
 
 
 def measure_writes(model: str, clients: int, *settings: str) -> dict[str, float]:
-    load = f"load=[{{kind: write, start: 1s, clients: {clients}, file_size: 128KiB}}]"
-    return measure(model, "duration=2s", "cluster.racks=3", "pangu.dataset={bytes: 1MiB}", load, *settings)
+    writers = f"load=[{{kind: write, start: 1s, clients: {clients}, file_size: 128KiB}}]"
+    return measure(model, "duration=2s", "cluster.racks=3", "pangu.dataset={bytes: 1MiB}", writers, *settings)
 
 
 @pytest.mark.parametrize(("settings", "seeks"), [((), 3), (CODED, 3), ((SOLID_STATE,), 1)])
@@ -79,3 +81,12 @@ def test_a_repair_commits_each_object_after_its_transfer(model: str, settings: t
 def test_a_move_commits_each_object(model: str, settings: tuple[str, ...], piece_mib: int):
     metrics = measure(model, DATASET, "operations=[{kind: machine-drain, at: 5s, target: {machine: r3/m0}}]", *settings)
     assert metrics["pangu.drain_bytes_per_s"] == pytest.approx(piece_mib * MIB / (17 * SEEK_S), rel=0.1)
+
+
+@pytest.mark.slow
+def test_the_preset_predicts_a_real_backfill_on_hard_disks(model: str):
+    path = Path(__file__).parents[1] / "data" / "testbed" / "ceph-backfill-on-hard-disks.yaml"
+    metrics = build(load(path, overrides=[f"pangu.model={model}"])).run().metrics
+    assert metrics["pangu.restore_after_detection_s"] - 30 == pytest.approx(146, rel=0.25)
+    assert metrics["pangu.write_latency_s.p50"] == pytest.approx(0.047, rel=0.25)
+    assert metrics["pangu.read_latency_s.p50"] == pytest.approx(0.016, rel=0.25)

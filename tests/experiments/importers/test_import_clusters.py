@@ -421,3 +421,9 @@ def test_a_coded_pool_keeps_its_stripe_unit(imported: Import):
     assert "The dump has no stripe width" in read_account()
     dump["osdmap"]["pools"][1]["stripe_width"] = 4 * 65536
     assert imported("ceph", dump).pangu.coding.stripe_unit == 65536
+
+
+@pytest.mark.parametrize(("rotational", "seeks"), [("0", 0), ("1", 2)])
+def test_only_a_log_on_the_hard_disk_costs_seeks(imported: Import, rotational: str, seeks: int):
+    metadata = [{"id": number, "journal_rotational": rotational} for number in range(36)]
+    assert imported("ceph", report() | {"osd_metadata": metadata}).pangu.commit_seeks == seeks

@@ -1,7 +1,6 @@
 # Pangu with the defaults of Ceph on hard disks. Select it with `extends: ceph`. It was
 # compared with Ceph 16.2 and its WPQ scheduler on the testbed, with disks in memory and
-# with emulated hard disks.
-# From version 17 on, mClock replaces the pause after each object.
+# emulated hard disks. From version 17 on, mClock replaces the pause after each object.
 #
 # Not reproduced: Ceph's protocols and CPU costs, a seek for each 4 MiB, mClock, scrubbing
 # and the full ratios. The CPU time of coding is the client's, and a read takes only the
