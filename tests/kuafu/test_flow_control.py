@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from feitian_sim.kernel import MILLISECOND, SECOND
+from feitian_sim.kernel import MILLISECOND, SECOND, record
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.kuafu.credits import Credits
 from feitian_sim.kuafu.fair_queue import FairQueue
@@ -81,6 +81,32 @@ def test_k7_what_expires_while_it_waits_for_room_ends_however_much_it_is() -> No
     assert len(held) == 1
     assert len(harness.ends) == 3001
     assert not server.held_bytes
+
+
+@record
+class Upload:
+    """A request whose timeout bounds the silence."""
+
+    wire_bytes: int = KIB
+    has_idle_timeout: bool = True
+
+
+@pytest.mark.parametrize("limit", ["window", "inbox"])
+def test_k7_a_request_that_is_held_back_times_out_only_when_the_answers_stop(limit: str) -> None:
+    """The server answers 20 of 30 requests, one every 0.3 s, and then hangs."""
+    harness = Harness(**{limit: "1KiB"})
+    server = harness.process("r0/m0", 7000)
+
+    def serve(call: IncomingCall) -> None:
+        if harness.sim.now < 6 * SECOND:
+            harness.sim.call_later(300 * MILLISECOND, call.reply, Echo(0))
+
+    server.serve(Upload, serve, NEED)
+    caller = harness.process("r1/m0", 9000)
+    for _ in range(30):
+        harness.call(caller, server.address, Upload(), deadline_ns=SECOND)
+    harness.run(7.1)
+    assert harness.results == [Echo(0)] * 20 + ["deadline"] * 10
 
 
 def test_k7_callers_of_another_server_do_not_notice_a_slow_one_behind_the_same_proxies() -> None:
