@@ -41,13 +41,21 @@ class FairQueue:
     def next_size(self) -> int:
         """Size in bytes of the next item. The queue must not be empty."""
         while True:
-            flow = self._active[0]
-            size_bytes = self._flows[flow][0][0]
-            if self._deficits[flow] >= size_bytes:
-                return size_bytes
-            self._deficits[flow] += self._quantum
-            if self._deficits[flow] < size_bytes or len(self._active) > 1:
+            for _ in range(len(self._active)):
+                flow = self._active[0]
+                size_bytes = self._flows[flow][0][0]
+                if self._deficits[flow] >= size_bytes:
+                    return size_bytes
+                self._deficits[flow] += self._quantum
                 self._active.rotate(-1)
+            self._skip_idle_rounds()
+
+    def _skip_idle_rounds(self) -> None:
+        """Add at once the quanta of the rounds in which no flow can send: a large item needs hundreds."""
+        missing_bytes = min(self._flows[flow][0][0] - self._deficits[flow] for flow in self._active)
+        rounds = max(0, missing_bytes // self._quantum)
+        for flow in self._active:
+            self._deficits[flow] += rounds * self._quantum
 
     def pop(self) -> Any:
         """Remove and return the next item."""

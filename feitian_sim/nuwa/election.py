@@ -8,6 +8,7 @@ than that of every leader before. A leader whose session is no longer certain is
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -139,13 +140,13 @@ class Candidate:
             self._check = None
             return
         mine = self._path[len(self._directory) :]
-        names = [name for name in answer.value if name.startswith(_PREFIX)]
-        if mine not in names:
+        names = answer.value
+        position = bisect_left(names, mine)
+        if position == len(names) or names[position] != mine:
             # The server's state is older than the file, or the session is over, which the client will report.
             self._owner.call_later(self._client.ping_ns, self._step(self.check))
             return
-        position = names.index(mine)
-        if position:
+        if position and names[position - 1].startswith(_PREFIX):
             # A predecessor that has left never returns, so a watch on its missing file would stay for ever.
             before, on_answer = self._directory + names[position - 1], self._step(self._watch_set)
             self._client.read("stat", before, on_answer, watch=self._step(self.check), watch_missing=False)

@@ -64,8 +64,16 @@ class Answer:
         if isinstance(value, bytes):
             return 128 + len(value)
         if isinstance(value, tuple):
-            return 128 + sum(len(str(item)) + 8 for item in value)
+            return 128 + _count_characters(value) + 8 * len(value)
         return 192
+
+
+def _count_characters(items: tuple[Any, ...]) -> int:
+    try:
+        # Each of n candidates for a lock reads n names, so strings are measured in one step.
+        return len("".join(items))
+    except TypeError:
+        return sum(len(str(item)) for item in items)
 
 
 def failed(zxid: int, error: str, text: str = "") -> Answer:
