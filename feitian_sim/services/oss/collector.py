@@ -191,6 +191,7 @@ class Collector:
         written = yield from self._files.write(content, key)
 
         def moved(found: ObjectRow) -> ObjectRow:
+            self._files.check_deadline(written)
             # The object may have been deleted meanwhile.
             return found.moved(piece, written.pieces) if piece in found.pieces else found
 

@@ -151,10 +151,8 @@ class DataFiles:
 
         Return the result of ``naming()``: whether the index references the data, or None if that is unknown.
         """
-        if self._sim.now >= written.until_ns:
-            self._settle(written, is_named=False)
-            raise OssError(INTERNAL_ERROR, "the request took too long")
         try:
+            self.check_deadline(written)
             is_named = yield from naming()
         except OssError:
             self._settle(written, is_named=False)
@@ -165,6 +163,11 @@ class DataFiles:
             raise
         self._settle(written, is_named=is_named)
         return is_named
+
+    def check_deadline(self, written: Written) -> None:
+        """Raise :class:`OssError` if the collector may delete the data before a write of the index ends."""
+        if self._sim.now >= written.until_ns:
+            raise OssError(INTERNAL_ERROR, "the request took too long")
 
     def _settle(self, written: Written, *, is_named: bool | None) -> None:
         if written.shared is not None:

@@ -14,10 +14,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Mapping
 from dataclasses import replace
+from functools import partial
 from types import MappingProxyType
 from typing import Any, cast
 
 from feitian_sim.kernel import MINUTE, Simulation, Steps, record
+from feitian_sim.services.oss.conflicts import Conflict, ConflictQueues
 from feitian_sim.services.oss.errors import NO_SUCH_BUCKET, OPERATION_ABORTED, OssError
 from feitian_sim.services.oss.names import RowKey, behind, check_bucket_name, check_object_name, path_of, row_key
 from feitian_sim.services.oss.object_rows import STAMP, ObjectRow, Versioning, change_of, row_of
@@ -87,6 +89,7 @@ class Index:
         self._remember_ns = remember_buckets_ns
         self._buckets: dict[str, Bucket] = {}
         self._stamps = 0
+        self._conflicts = ConflictQueues(sim)
 
     def new_stamp(self) -> str:
         """A unique id for a write, an upload or a bucket."""
@@ -186,33 +189,42 @@ class Index:
         ``request``: the client's request id. Another server may be executing a retry of the same request. The change is
         applied at most once; if this call changes nothing, no other server can apply the request later.
         """
-        while True:
-            before = yield from self.object(key)
-            rejection: OssError | None = None
-            try:
-                after = decide(before)
-            except OssError as error:
-                after, rejection = before, error
-            if after is before:
-                is_done = yield from self.was_done(key, request)
-                if rejection is None:
-                    return None
-                if not is_done:
-                    raise rejection
-                # Another server has done it, when the conditions still held.
-                return Change(before, before, is_own=False)
-            after = replace(after, stamp=self.new_stamp())
-            yield from prepare(before, after)
-            try:
-                is_done = yield from self._write(key, before, after, request)
-            except OtsError as error:
-                if error.code == REJECTED_BEFORE:
-                    raise OssError(OPERATION_ABORTED, "another server has refused this request") from None
-                if error.code != CONDITION_FAILED:
-                    raise
-            else:
-                # If it was done before, that may have been this very write, whose answer was lost.
-                return Change(before, after, is_done or (yield from self.object(key)).stamp == after.stamp)
+        return (yield from self._conflicts.run(key, partial(self._try_change, key, decide, prepare, request)))
+
+    def _try_change(
+        self,
+        key: RowKey,
+        decide: Callable[[ObjectRow], ObjectRow],
+        prepare: Callable[[ObjectRow, ObjectRow], Steps],
+        request: str,
+    ) -> Generator[Any, Any, Change | None]:
+        """Make one attempt of :meth:`change`. Raises :class:`Conflict` if the row changes meanwhile."""
+        before = yield from self.object(key)
+        rejection: OssError | None = None
+        try:
+            after = decide(before)
+        except OssError as error:
+            after, rejection = before, error
+        if after is before:
+            is_done = yield from self.was_done(key, request)
+            if rejection is None:
+                return None
+            if not is_done:
+                raise rejection
+            # Another server has done it, when the conditions still held.
+            return Change(before, before, is_own=False)
+        after = replace(after, stamp=self.new_stamp())
+        yield from prepare(before, after)
+        try:
+            is_done = yield from self._write(key, before, after, request)
+        except OtsError as error:
+            if error.code == REJECTED_BEFORE:
+                raise OssError(OPERATION_ABORTED, "another server has refused this request") from None
+            if error.code == CONDITION_FAILED:
+                raise Conflict from None
+            raise
+        # If it was done before, that may have been this very write, whose answer was lost.
+        return Change(before, after, is_done or (yield from self.object(key)).stamp == after.stamp)
 
     def was_done(self, key: RowKey, request: str) -> Generator[Any, Any, bool]:
         """Return whether a request's change was already applied; if not, prevent any server from applying it."""

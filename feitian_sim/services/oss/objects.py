@@ -89,6 +89,7 @@ class Objects:
                 made = before
                 return found
             check_to_write(conditions, found.current)
+            self._files.check_deadline(written)
             return found.added(new)
 
         yield from self._files.name(written, lambda: self._space.change(key, decide, new.origin))
