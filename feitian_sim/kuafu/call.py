@@ -7,7 +7,8 @@ A call's timeout is a deadline, unless its message has a true attribute ``has_id
 like the timeout of a socket: it does not expire while the request or the answer is being transmitted, and starts again
 when the request has arrived. A transfer that is retried until it succeeds needs this, or a slow link would stop it.
 While flow control holds the request back, it also starts again with each answer to the requests ahead: a busy server is
-not a silent one.
+not a silent one. A server may also report progress itself (``Endpoint.is_progressing``), as with the interim responses of
+SMB2.
 """
 
 from __future__ import annotations

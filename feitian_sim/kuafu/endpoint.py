@@ -67,6 +67,7 @@ class Endpoint:
         "credential",
         "incarnation",
         "incarnations",
+        "is_progressing",
         "is_retired",
         "machine",
         "owner",
@@ -104,6 +105,8 @@ class Endpoint:
         # Requests that have arrived and are not answered, by the call's number.
         self._held: dict[int, IncomingCall] = {}
         self._inboxes: dict[type, Inbox] = {}
+        #: Says whether the work on a message that this process holds is advancing, which restarts an idle timeout.
+        self.is_progressing: Callable[[object], bool] | None = None
         # Requests that wait for the end of a pause or of their permission check, by the call's number.
         self._unadmitted: dict[int, Request] = {}
         self._backlog_since_ns = 0
@@ -376,11 +379,30 @@ class Endpoint:
                 pending.until_ns = self._kuafu.sim.now + pending.within_ns
             elif (until_ns := pending.active_ns + pending.within_ns) > checked_ns:
                 pending.until_ns = until_ns
+            elif self._hears_progress(pending):
+                pending.cutoff_ns = None
+                pending.until_ns = self._kuafu.sim.now + pending.within_ns
             else:
                 self.returned(pending.number, None, CallError("deadline", pending.address))
         next_ns = min((call.until_ns for call in self.calls.values()), default=_NEVER)
         if next_ns < self._checks_ns:
             self._check_at(next_ns)
+
+    def _hears_progress(self, pending: PendingCall) -> bool:
+        """Return whether the server reports progress on a call with an idle timeout, or on one ahead of it.
+
+        These reports are not simulated as messages. They arrive if an acknowledgement of TCP would.
+        """
+        request = pending.request
+        server = self._kuafu.process_at(pending.address)
+        if request is None or server is None or server.is_progressing is None or server.owner.deferred is not None:
+            return False
+        is_held_back = request.stage in ("queued", "backlogged")
+        return request.end.is_acknowledging(pending.within_ns) and any(
+            server.is_progressing(call.message)
+            for call in server._held.values()
+            if call.request is request or (is_held_back and type(call.message) is type(request.message))
+        )
 
     # Serving
 

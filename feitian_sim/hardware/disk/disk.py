@@ -314,6 +314,11 @@ class Disk:
         """Whether the disk is serving requests: it has not failed, is not hung, and its machine is up."""
         return not self.failed and self.machine.up and not self.trouble.hung
 
+    @property
+    def has_full_speed(self) -> bool:
+        """Whether it is serving requests, and no fault slows it. A server can tell that from its service times."""
+        return self.is_serving and self.slow_factor <= 1 and ("sync", self.machine.name) not in self._sim.delays
+
     def links_with(self, link: int) -> tuple[int, ...]:
         """All links that a transfer over ``read_link`` or ``write_link`` crosses."""
         return self.read_links if link == self.read_link else self.write_links

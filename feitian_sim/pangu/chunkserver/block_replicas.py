@@ -103,6 +103,7 @@ class BlockReplicas:
         cancellation: ReadCancellation,
     ) -> None:
         self._endpoint = endpoint
+        endpoint.is_progressing = self._is_progressing
         self._owner = endpoint.owner
         self._datacenter = datacenter
         self._replicas = replicas
@@ -220,6 +221,17 @@ class BlockReplicas:
         else:
             return found
         return None
+
+    def _is_progressing(self, message: object) -> bool:
+        """Return whether an unanswered write or flush is for a healthy disk, so that it only waits its turn.
+
+        A hard disk can take longer than ``slow_after`` to write back its cache. Replacing its replicas would add load.
+        """
+        request = message.write if isinstance(message, ForwardBlocks) else message
+        if not isinstance(request, WriteBlocks | FlushBlocks):
+            return False
+        replica = self._open.get(request.chunk)
+        return replica is not None and replica.version == request.version and replica.disk.has_full_speed
 
     def _serve_write(self, call: IncomingCall) -> None:
         self._write(call.message, call.reply)

@@ -1,7 +1,6 @@
 """Runs every closed load with 1, 64 and 2,000 clients and no fault: ``make concurrency``.
 
 The exit code is 1 if a run crashes, stalls, loses a replica, ends unhealthy, or if its throughput collapses.
-The configuration ``slow-hardware`` runs only if ``--only`` names it.
 """
 
 from __future__ import annotations
@@ -11,7 +10,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from tests.tools.campaign import CRASH, Record, create_parser, print_cases, run_campaign, sum_cpu_minutes
-from tests.tools.concurrency.cases import SLOW_HARDWARE, Case, list_cases
+from tests.tools.concurrency.cases import Case, list_cases
 from tests.tools.concurrency.verdict import evaluate
 from tests.tools.fuzz import cases as fuzz_cases
 from tests.tools.fuzz.campaign import write_finding
@@ -48,8 +47,6 @@ def main(arguments: list[str] | None = None) -> int:
     )
     options = parser.parse_args(arguments)
     cases = [case for case in cases if set(options.only) <= {case.workload.name, case.configuration}]
-    if SLOW_HARDWARE not in options.only:
-        cases = [case for case in cases if case.configuration != SLOW_HARDWARE]
     if not cases:
         parser.error(f"--only: no case has {' and '.join(options.only)}; name a workload and a preset of its system")
     options.count = min(options.count or len(cases), len(cases))

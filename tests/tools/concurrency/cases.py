@@ -16,8 +16,6 @@ from tests.tools.bottlenecks.settings import Node, set_value
 CLIENT_COUNTS = (1, 64, 2000)
 #: The name of the load in each scenario.
 LOAD = "clients"
-#: The configuration that overloads hard disks. Its retries make it costly.
-SLOW_HARDWARE = "slow-hardware"
 
 
 @dataclass(frozen=True)
@@ -74,7 +72,7 @@ _CLUSTER = {
     "machine": {"cores": 32, "memory": "128GiB", "disks": 4, "disk": "nvme-8tb", "nic": "25Gbit/s"},
 }
 #: The default disks and NICs, on which queues last longer than timeouts.
-_DEFAULT_DEVICES = {"cluster.machine": {"cores": 32, "memory": "128GiB", "disks": 4}}
+_SLOW_HARDWARE = {"cluster.machine": {"cores": 32, "memory": "128GiB", "disks": 4}}
 #: With these, a handler that keeps out a request for which it waits deadlocks with few clients.
 _NARROW = {"kuafu.inbox": "1KiB", "kuafu.window": "1KiB"}
 #: The smallest code of the same kind, in place of one that needs 16 machines.
@@ -198,7 +196,7 @@ def list_cases() -> Iterator[Case]:
         yield Case(workload, "defaults", {}, counts)
         yield Case(workload, "narrow", _NARROW, counts[:2])
         if workload.sections:
-            yield Case(workload, SLOW_HARDWARE, _DEFAULT_DEVICES, counts)
+            yield Case(workload, "slow-hardware", _SLOW_HARDWARE, counts)
         for preset in _list_presets(workload):
             yield Case(workload, preset, {"extends": preset} | _PRESET_SETTINGS.get(preset, {}), counts)
         if workload.batched:

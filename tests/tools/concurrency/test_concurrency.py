@@ -38,3 +38,12 @@ def test_primaries_that_are_each_others_secondaries_write_at_the_rate_of_the_nic
 def test_a_full_chunk_rejects_a_long_queue_of_appenders() -> None:
     case = replace(CASES["append-one-file.defaults"], settings={"pangu.chunk_size": "16MiB", "load[0].limit": 800})
     assert measure(case.create_scenario(800, seed=1), 800).succeeded == 800
+
+
+def test_a_healthy_disk_with_a_long_queue_keeps_its_replicas() -> None:
+    """A disk writes its cache back in half a second, which is longer than this timeout."""
+    case = CASES["blocks.slow-hardware"]
+    settings = case.settings | {"cluster.machine.disks": 1, "pangu.block_file.slow_after": "200ms"}
+    run = measure(replace(case, settings=settings).create_scenario(64, seed=1), 64)
+    assert not run.failed_calls
+    assert not run.at_risk_s
