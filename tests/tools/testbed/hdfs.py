@@ -41,7 +41,7 @@ class Hdfs:
         # For each block of such a host, all hosts that have had it.
         self._affected: dict[str, set[int]] = {}
         self._copied_replicas = 0
-        self._configure()
+        self._configure(considers_load=False)
         source = Path(__file__).with_name("HdfsClient.java")
         lab.start("javac", [str(self._binaries / "javac"), "-proc:none", "-cp", self._class_path, "-d", ".", str(source)])
         self._start_java("format", "name", f"{_SERVER_PACKAGE}.namenode.NameNode", "-format")
@@ -69,10 +69,15 @@ class Hdfs:
         timeout, before which its block is not repaired.
         """
         self._lab.kill("namenode")
+        self._configure(considers_load=True)
         self._start_java("restarted", "name", f"{_SERVER_PACKAGE}.namenode.NameNode")
         self._lab.wait_until(lambda: "Leaving safe mode" in self._lab.read_log("restarted"))
 
-    def _configure(self) -> None:
+    def _configure(self, *, considers_load: bool) -> None:
+        """Write the configuration. ``considers_load``: whether placement avoids busy DataNodes, as it does by default.
+
+        The dataset is written within a few heartbeats, so a DataNode that is busy at one would miss much of its share.
+        """
         folder = self._lab.folder
         experiment = self._experiment
         settings = {
@@ -88,6 +93,7 @@ class Hdfs:
             "dfs.namenode.replication.max-streams": experiment.throttle,
             "dfs.namenode.replication.max-streams-hard-limit": 2 * experiment.throttle,
             "dfs.namenode.replication.pending.timeout-sec": _PENDING_TIMEOUT_S,
+            "dfs.namenode.replication.considerLoad": str(considers_load).lower(),
             "dfs.hosts.exclude": folder / "excluded",
         }
         (folder / "excluded").touch()
@@ -104,7 +110,7 @@ class Hdfs:
         (folder / "log4j.properties").write_text(_LOGGING)
         # The jars have no web pages.
         for name in ("hdfs", "datanode", "static"):
-            (folder / "webapps" / name).mkdir(parents=True)
+            (folder / "webapps" / name).mkdir(parents=True, exist_ok=True)
 
     def _start_java(self, name: str, node: str, *arguments: str, host: int | None = None) -> None:
         properties = (f"-Djava.io.tmpdir={self._lab.folder}", f"-Dnode={node}")
