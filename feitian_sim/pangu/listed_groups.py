@@ -144,12 +144,12 @@ def _parse_pieces(text: str, disks_by_name: Mapping[str, range], width: int, cha
             continue
         disks = _parse_disks(name, disks_by_name)
         if len(disks) != 1:
-            raise ValueError(f"{name} has {len(disks)} disks: name one, as in {name}/d0")
+            raise ValueError(f"{name} has several disks: name one, as in {name}/d0")
         if disks[0] in pieces:
             raise ValueError(f"{name} is listed twice: each replica or piece needs a disk of its own")
         if disks[0] in change.out:
             raise ValueError(f"{name} is both in disks and out: list the group's disks after the change")
         pieces.append(disks[0])
     if len(pieces) != width:
-        raise ValueError(f"pangu.redundancy needs {width} disks for a group, not {len(pieces)}: change it, or the map")
+        raise ValueError(f"pangu.redundancy needs groups of width {width}, not {len(pieces)}: change it, or the map")
     return pieces

@@ -81,7 +81,7 @@ def test_the_map_is_an_input_of_the_results(load_map):
         ("group,disk\n", (), "csv:1: there is no column 'disks'"),
         (HEADER, (), "no group has objects"),
         (START + "e,r0/m0 osd.3,1", (), "csv:6: the cluster has no disk or machine 'osd.3'"),
-        (START + "e,r0/m0,1", (), "needs 2 disks for a group, not 1"),
+        (START + "e,r0/m0,1", (), "needs groups of width 2, not 1"),
         (START + "e,r0/m0 r1/m0,-1", (), "expected a whole number"),
         (START + "a,r0/m0 r1/m0,1", (), "group 'a' is listed twice"),
         (START + "e,r0/m0 r1/m0,,r4/m0", (), "group 'e' is unknown"),

@@ -30,6 +30,8 @@ class Workload:
     client_counts: tuple[int, ...] = CLIENT_COUNTS
     #: The system that can also serve it in the batched model.
     batched: str = ""
+    #: Further settings on hard disks, by full key.
+    on_hard_disks: Node = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -150,7 +152,8 @@ WORKLOADS = (
     Workload("read-one-file", _READ, _ONE_FILE, batched="pangu"),
     Workload("append-one-file", {"kind": "append", "start": "5s", "record_size": "64KiB"}, _PANGU),
     Workload("mix", _MIX, _FILES),
-    Workload("blocks", _BLOCKS, _PANGU),
+    # Fewer writes would fit into the disks' caches, and so exceed the rate of the disks.
+    Workload("blocks", _BLOCKS, _PANGU, on_hard_disks={"load[0].limit": 2200}),
     Workload("one-block", {"kind": "online", "mix": _BLOCK_MIX, "processes": 1, "file_size": "4KiB"}, _PANGU),
     Workload("logs", _LOGS, _PANGU),
     Workload("one-log", _LOGS | {"processes": 1}, _PANGU),
@@ -196,7 +199,7 @@ def list_cases() -> Iterator[Case]:
         yield Case(workload, "defaults", {}, counts)
         yield Case(workload, "narrow", _NARROW, counts[:2])
         if workload.sections:
-            yield Case(workload, "slow-hardware", _SLOW_HARDWARE, counts)
+            yield Case(workload, "slow-hardware", _SLOW_HARDWARE | workload.on_hard_disks, counts)
         for preset in _list_presets(workload):
             yield Case(workload, preset, {"extends": preset} | _PRESET_SETTINGS.get(preset, {}), counts)
         if workload.batched:

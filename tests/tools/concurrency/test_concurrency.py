@@ -43,7 +43,7 @@ def test_a_full_chunk_rejects_a_long_queue_of_appenders() -> None:
 def test_a_healthy_disk_with_a_long_queue_keeps_its_replicas() -> None:
     """A disk writes its cache back in half a second, which is longer than this timeout."""
     case = CASES["blocks.slow-hardware"]
-    settings = case.settings | {"cluster.machine.disks": 1, "pangu.block_file.slow_after": "200ms"}
+    settings = case.settings | {"load[0].limit": 136, "cluster.machine.disks": 1, "pangu.block_file.slow_after": "200ms"}
     run = measure(replace(case, settings=settings).create_scenario(64, seed=1), 64)
     assert not run.failed_calls
     assert not run.at_risk_s

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 import numpy as np
 
 from feitian_sim.kernel import SECOND, LoadComplete
+from feitian_sim.kuafu.call import Request
+from feitian_sim.pangu.messages.master import ExtendLog
 from feitian_sim.scenario.platform.requests import find_requests
 from feitian_sim.scenario.platform.wiring import build
 from tests.support.health import list_unhealthy
@@ -31,7 +33,7 @@ class Measurement:
     successes_per_s: float
     #: The longest time without a success.
     pause_s: float
-    #: The calls between any two processes that ended without a reply.
+    #: The calls between any two processes that ended without a reply, and the chunks that a log left after a timeout.
     failed_calls: int
     #: The time for which a chunk had too few replicas.
     at_risk_s: float
@@ -58,6 +60,15 @@ def measure(scenario: Node, clients: int) -> Measurement:
     platform = build(load_data(scenario))
     sim = platform.sim
     sim.facts.subscribe(LoadComplete, lambda *_: sim.call_later(SECOND, sim.end, "the load is complete"))
+    log_timeouts: list[ExtendLog] = []
+
+    def note_log_timeout(request: Request) -> bool:
+        # A log has its own timer, so its calls do not fail.
+        if isinstance(request.message, ExtendLog) and request.message.exclude:
+            log_timeouts.append(request.message)
+        return False
+
+    platform.kuafu.interceptors.append(note_log_timeout)
     result = platform.run(may_refine=False)
     requests = find_requests(result.facts, result.tables, LOAD, result.loaded.scenario.used)
     assert requests is not None, "the load made no request"
@@ -72,7 +83,7 @@ def measure(scenario: Node, clients: int) -> Measurement:
         unfinished=round(weights[requests.in_flight].sum()),
         successes_per_s=succeeded / (times_s[-1] - times_s[0]),
         pause_s=np.diff(times_s).max(),
-        failed_calls=sum(method.failed for method in platform.kuafu._methods.values()),
+        failed_calls=sum(method.failed for method in platform.kuafu._methods.values()) + len(log_timeouts),
         at_risk_s=result.metrics.get("pangu.time_at_risk_s", 0),
         unhealthy=list_unhealthy(result),
     )
