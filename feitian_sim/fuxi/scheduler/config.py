@@ -77,7 +77,8 @@ class ScheduleConfig(StrictModel):
     )
     preempts: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
-        description="Whether units are taken back for those of higher priority or for a group's minimum; default "
+        description="Whether units are taken back for those of higher priority or for a group's minimum. A "
+        "master that restarts always may take one, since its workers hold their resources until it runs; default "
         "true. Source: Fuxi, VLDB 2014, sec. 3.4.",
     )
     reclaims: bool = Field(

@@ -120,6 +120,14 @@ class Preemption(Component):
         self.has_spared_borrowers = pending.count_borrowers() < chosen
         return list(touched)
 
+    def make_room_for_masters(self, masters: Sequence[Unit], moves: Moves) -> list[Machine]:
+        """Preempt by priority for these masters only; return the machines with new reservations."""
+        pending = PreemptionRound(self._accounting)
+        for master in masters:
+            search = _Search(self._places(master, "preempted", {}))
+            self._displace(master, master.wanted - total(master.claimed), "preempted", search, pending)
+        return list(pending.commit(moves))
+
     def _withdraw(self, moves: Moves, touched: dict[Machine, None]) -> None:
         """Withdraw all outstanding reclaim requests."""
         for unit in list(self._accounting.requested):

@@ -345,9 +345,21 @@ class Scheduler:
             for machine in self._preemption.run(moves, self._backfill.find_barrier(), self._backfill.is_next_barrier):
                 self._granting.freed(machine)
             self.on_preempted(moves)
+        elif not self._granting.held and (masters := self._list_lost_masters()):
+            for machine in self._preemption.make_room_for_masters(masters, moves):
+                self._granting.freed(machine)
+            self.on_preempted(moves)
         self._answer(moves)
         self._backfill.run(moves, now_ns)
         return moves.all()
+
+    def _list_lost_masters(self) -> list[Unit]:
+        """Return the waiting masters whose workers hold resources. Only such a master can give these back."""
+        return [
+            unit
+            for unit in self._tree.waiting_in(ELASTIC)
+            if unit.number == MASTER and any(other.held for other in unit.app.units.values() if other is not unit)
+        ]
 
     @property
     def next_wait_ns(self) -> int | None:
