@@ -8,6 +8,7 @@ Ceph, doc/dev/osd_internals/backfill_reservation.rst.
 
 The caller plans all backfills again whenever the cluster changes. It then repeats :func:`take_step`, and calls
 :func:`end_step` when that copy has ended or could not start. These two also run in the compiled copy loop.
+A step that does start lies between :func:`begin_turns` and :func:`end_turns`, which apply :mod:`.map_changes`.
 """
 
 from __future__ import annotations
@@ -17,9 +18,10 @@ from typing import NamedTuple
 import numpy as np
 
 from feitian_sim.kernel.compiled import compiled, inlined
-from feitian_sim.pangu import repair_limits
+from feitian_sim.pangu import map_changes, repair_limits
 from feitian_sim.pangu.batched.record import Record, Rows
 from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.map_changes import MapChanges
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.mixing import mixed
 from feitian_sim.pangu.placement.policy import Ints, Mask, Servers
@@ -51,6 +53,10 @@ class Step(Record):
     is_ready: bool
     #: For the caller: the kind of copy that it counts as.
     lane: int
+    #: Once it runs: its objects, the end of its wait for a turn, and the number of maps before its start.
+    objects: int
+    turn_ns: int
+    earlier_maps: int
 
 
 class Backfill(Record):
@@ -79,6 +85,9 @@ class SlotQueue(Record):
     taken: int
     first: int
     last: int
+    #: Of a primary's disk: its groups that want to copy and run no step, and the waits that its next step makes up for.
+    waiting_groups: int
+    owed_ns: int
 
 
 class Wanted(NamedTuple):
@@ -194,6 +203,14 @@ def plan_backfills(
     return BackfillPlan(steps, backfills, queues, running)
 
 
+def carry_over_turns(plan: BackfillPlan, running: Rows[Step], queues: Rows[SlotQueue]) -> None:
+    """Copy the state of turns from the last plan: its ``queues``, and the steps of the first rows of :class:`Wanted`."""
+    for name in ("objects", "turn_ns", "earlier_maps"):
+        plan.steps[name][plan.running[: len(running)]] = running[name]
+    if len(queues) == len(plan.queues):
+        plan.queues["owed_ns"] = queues["owed_ns"]
+
+
 def find_waiting_repairs(steps: Rows[Step], backfills: Rows[Backfill]) -> Ints:
     """Return the next step of each backfill that restores missing pieces and waits for its slots."""
     numbers = backfills["next"][(backfills["held"] < _SLOTS) & (backfills["next"] < backfills["end"])]
@@ -263,6 +280,7 @@ def _release(backfills: Rows[Backfill], queues: Rows[SlotQueue], backfill: Backf
 def _request_all(backfills: Rows[Backfill], queues: Rows[SlotQueue], numbers: Ints) -> None:
     for number in numbers:
         queues[_READY].taken += 1
+        queues[backfills[number].primary_disk].waiting_groups += 1
         _acquire(backfills, queues, number)
 
 
@@ -285,13 +303,49 @@ def take_step(backfills: Rows[Backfill], queues: Rows[SlotQueue]) -> int:
     """Return the number of a step to start. Call this only if :func:`has_step`."""
     backfill = backfills[_dequeue(backfills, queues[_READY])]
     backfill.next += 1
+    queues[backfill.primary_disk].waiting_groups -= 1
     return backfill.next - 1
+
+
+def begin_turns(
+    backfills: Rows[Backfill], queues: Rows[SlotQueue], maps: MapChanges, step: Step, objects: int, now_ns: int
+) -> int:
+    """Return the nanoseconds that a step of so many ``objects``, which starts now, loses to turns that copy nothing."""
+    if not maps.interval_ns:
+        return 0
+    backfill = backfills[step.backfill]
+    primary = queues[backfill.primary_disk]
+    wait_ns = primary.owed_ns + map_changes.compute_wait_ns(maps, primary.waiting_groups, now_ns)
+    if backfill.next == backfill.end:
+        wait_ns += map_changes.EMPTY_TURNS * maps.sleep_ns
+    primary.owed_ns = 0
+    step.objects = objects
+    step.turn_ns = now_ns + wait_ns
+    step.earlier_maps = map_changes.count_published(maps, now_ns)
+    return wait_ns
+
+
+def end_turns(backfills: Rows[Backfill], queues: Rows[SlotQueue], maps: MapChanges, step: Step, now_ns: int) -> None:
+    """Record that a step has copied its piece. Call this before :func:`end_step`.
+
+    The maps that came between its objects were not known at its start, so the primary's next step waits for them.
+    """
+    if not maps.interval_ns:
+        return
+    backfill = backfills[step.backfill]
+    primary = queues[backfill.primary_disk]
+    map_count = map_changes.count_published(maps, now_ns) - step.earlier_maps
+    copy_ns = now_ns - step.turn_ns
+    primary.owed_ns += map_changes.estimate_later_waits_ns(maps, primary.waiting_groups, map_count, step.objects, copy_ns)
+    if backfill.next == backfill.end and backfill.later == NONE:
+        map_changes.note_finished_group(maps, now_ns)
 
 
 def end_step(backfills: Rows[Backfill], queues: Rows[SlotQueue], step: Step) -> None:
     """Let the backfill of a step continue, or pass its slots on."""
     backfill = backfills[step.backfill]
     if backfill.next < backfill.end:
+        queues[backfill.primary_disk].waiting_groups += 1
         if _is_overtaken(backfills, queues, backfill):
             _release(backfills, queues, backfill)
         _acquire(backfills, queues, step.backfill)
@@ -300,6 +354,7 @@ def end_step(backfills: Rows[Backfill], queues: Rows[SlotQueue], step: Step) -> 
     if backfill.later == NONE:
         queues[_READY].taken -= 1
     else:
+        queues[backfills[backfill.later].primary_disk].waiting_groups += 1
         _acquire(backfills, queues, backfill.later)
 
 

@@ -164,6 +164,13 @@ class RepairConfig(ThrottleConfig):
         "recovers object by object, and RBD, CephFS and RGW cut their data into objects of 4MiB.",
         examples=["4MiB"],
     )
+    map_interval: Annotated[Duration, OneOf("100ms", "1s")] = Field(
+        default=written("0s"),
+        description="Shortest time between two maps of the cluster, in time units. Each backfilled placement group "
+        "changes the map twice, and after each map a primary pays dispatch_cost for each of its waiting groups. A "
+        "backfill also pays it three times to begin and end; default 0s: neither is paid. Source: Ceph's "
+        "paxos_propose_interval is 1s.",
+    )
     dispatch_spread: Ratio = Field(
         default=0.5,
         ge=0,

@@ -330,6 +330,8 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
          "when per_cluster is set: set only one of them"),
     Rule(RepairConfig, "periodic_dispatch", lambda repair, _: not repair.dispatch_cost,
          "without dispatch_cost: state half of the period"),
+    Rule(RepairConfig, "map_interval", lambda repair, _: not repair.dispatch_cost,
+         "without dispatch_cost: state the cost of a turn"),
     Rule(RepairConfig, "dispatch_spread", lambda repair, _: repair.periodic_dispatch,
          "with periodic_dispatch: remove one of them"),
     Rule(PanguConfig, "repair.object_size", lambda pangu, _: not (pangu.repair.dispatch_cost or pangu.commit_seeks),

@@ -121,6 +121,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("pangu.repair.disk_share", "pangu.repair={per_cluster: 5, disk_share: 10%}"),
     ("pangu.repair.periodic_dispatch", "pangu.repair.periodic_dispatch=true"),
     ("pangu.repair.dispatch_spread", "pangu.repair={dispatch_cost: 1s, periodic_dispatch: true, dispatch_spread: 0.1}"),
+    ("pangu.repair.map_interval", "pangu.repair.map_interval=1s"),
     ("pangu.repair.object_size", "pangu.repair.object_size=4MiB"),
     ("pangu.commit_seeks", "pangu.commit_seeks=2", "cluster.machine.disk=ssd-1tb"),
     ("pangu.survey", "pangu={_replace: true, survey: {}}"),

@@ -470,7 +470,7 @@ class Master:
     def _cloned(self, requested: CloneChunk | RebuildPiece, reply: Any, now_ns: int) -> list[Effect]:
         arrived = isinstance(reply, Cloned) and self._is_good(reply)
         at_fault = reply.at_fault if isinstance(reply, CloneFailed) else ()
-        clone = self.context.repair.done(requested.chunk, failed=not arrived, at_fault=at_fault)
+        clone = self.context.repair.done(requested.chunk, now_ns, failed=not arrived, at_fault=at_fault)
         if clone is None:
             return []
         self.context.unbook_copy(clone.target, clone.length_bytes, clone.started_ns)

@@ -148,7 +148,7 @@ class Migration:
             effects.append(Emit(BalancePlanned(planner.balancing_count, state)))
         while planner.due_moves:
             due = planner.due_moves.popleft()
-            effects.append(self._start(due.move, due.reason, due.reader, now_ns, due.disk))
+            effects.append(self._start(due.move, due.reason, due.reader, now_ns, due.disk, due.wait_ns))
         return effects
 
     def _plan(self, now_ns: int) -> list[Effect]:
@@ -269,14 +269,14 @@ class Migration:
             return False
         return keeps_rule(policy, view, group, [move.target if server == move.source else server for server in group])
 
-    def _start(self, move: Move, reason: Reason, reader: int, now_ns: int, disk: int = -1) -> Send:
+    def _start(self, move: Move, reason: Reason, reader: int, now_ns: int, disk: int = -1, wait_ns: int = 0) -> Send:
         """Start a move. With a ``disk`` of its target it is a step of a backfill, which has the rate of repairs."""
         config = self._context.config
         throttle = self.moves.throttles[reason] if disk < 0 else self._context.repair.slots.throttle
         rate_bps = throttle.get_rate_bps((reader, move.target))
         version = int(self._context.state.chunks.versions[move.chunk])
         data_count = config.scheme.data_count if self._context.state.chunks.is_coded(move.chunk) else 1
-        dispatch_ns = config.repair.draw_dispatch_ns(
+        dispatch_ns = wait_ns + config.repair.draw_dispatch_ns(
             self._dispatch_stream, move.size_bytes, data_count, server=reader, now_ns=now_ns
         )
         self._context.book_copy(move.target, move.size_bytes)

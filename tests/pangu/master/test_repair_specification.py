@@ -61,7 +61,7 @@ class Recovery:
         chunk = self.draw.randrange(CHUNKS)
         holders = self.holders[chunk]
         if chunk in self.running:
-            self.planner.done(chunk)
+            self.planner.done(chunk, now_ns=0)
             self.store(chunk, self.running.pop(chunk).target)
         elif len(holders) > 1:
             self.locations.remove(chunk, holders.pop(self.draw.randrange(len(holders))))

@@ -409,6 +409,8 @@ def _copies(random: Random) -> Node:
         pangu["repair"] = random.choice(({}, {}, {}, *tuned))
         if _fork(_fork(random)).random() < 0.2:
             pangu["repair"] = pangu["repair"] | {"dispatch_cost": "100ms", "object_size": "4MiB"}
+            if "crush" in str(pangu.get("placement")):
+                pangu["repair"]["map_interval"] = "1s"
     if event == "add" or random.random() < 0.5:
         # Disks that are 40 % full, so that the choice of targets shows in their fill.
         model = DISKS[cluster["machine"]["disk"]].model_dump(mode="json", exclude_defaults=True)

@@ -39,6 +39,7 @@ from feitian_sim.pangu.batched.copies.state import (
 from feitian_sim.pangu.batched.record import Rows
 from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.map_changes import create_map_changes
 from feitian_sim.pangu.master.legal_targets import prefers_rack_source
 from feitian_sim.pangu.placement import PlacementPolicy
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -143,6 +144,7 @@ def allocate_copies(
         steps=no_plan.steps,
         backfills=no_plan.backfills,
         slot_queues=no_plan.queues,
+        map_changes=create_map_changes(repair),
         running=Copy.allocate(max_running),
         source_disks=np.empty((max_running, table.scheme.width), dtype=np.int32),
         legs=Leg.allocate(max_running * settings.max_legs),

@@ -9,7 +9,15 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.backfill import NONE, BackfillPlan, Wanted, count_disk_slots, find_waiting_repairs, plan_backfills
+from feitian_sim.pangu.backfill import (
+    NONE,
+    BackfillPlan,
+    Wanted,
+    carry_over_turns,
+    count_disk_slots,
+    find_waiting_repairs,
+    plan_backfills,
+)
 from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers
 from feitian_sim.pangu.batched.copies.state import BALANCE, DRAIN, LANES, REPAIR, Copies
 from feitian_sim.pangu.batched.table import table_loops
@@ -144,6 +152,7 @@ class Backfills:
                 server_slots=self._server_slots,
                 cluster_slots=copies.lanes[REPAIR].max_active,
             )
+            carry_over_turns(plan, copies.steps[running["step"]], copies.slot_queues)
             copies.running["step"][numbers] = plan.running[: len(numbers)]
             # Rows that could move and need no step have arrived.
             arrived = np.setdiff1d(wanted.rows[wanted.may_move & (wanted.disks >= 0).all(axis=1)], plan.steps["row"])

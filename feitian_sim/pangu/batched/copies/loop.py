@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.kernel.compiled import compiled, inlined, prefetch, unsigned
 from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.backfill import NONE as NO_STEP
-from feitian_sim.pangu.backfill import end_step, find_awaited_slots, has_step, take_step
+from feitian_sim.pangu.backfill import begin_turns, end_step, end_turns, find_awaited_slots, has_step, take_step
 from feitian_sim.pangu.batched.arrays import Floats, Ints
 from feitian_sim.pangu.batched.copies.changes import (
     SHARE_STEP,
@@ -50,6 +50,7 @@ from feitian_sim.pangu.batched.copies.state import (
 )
 from feitian_sim.pangu.batched.copies.transfers import (
     compute_dispatch_ns,
+    count_objects,
     estimate_latest_end_ns,
     estimate_next_event_ns,
     get_first_leg,
@@ -236,6 +237,11 @@ def _launch(table: Table, copies: Copies, copy: Copy, source_mask: int, missing:
     piece_bytes = piece_size(table, copy.group, copy.piece)
     copy.written_bytes = weight * piece_bytes
     copy.dispatch_ns = compute_dispatch_ns(copies, piece_bytes)
+    if copy.step != NO_STEP:
+        step = copies.steps[copy.step]
+        objects = weight * count_objects(copies, piece_bytes)
+        wait_ns = begin_turns(copies.backfills, copies.slot_queues, copies.map_changes[0], step, objects, copy.started_ns)
+        copy.dispatch_ns += wait_ns // weight
     copy.remaining = weight
     copy.parallel = 1.0
     copy.earlier_rounds = 0.0
@@ -460,6 +466,7 @@ def _finish(table: Table, copies: Copies, copy: Copy) -> None:
     if len(copies.log):
         _log(copies, copy, queued_ns, pieces, pieces * piece_bytes)
     if copy.step != NO_STEP:
+        end_turns(copies.backfills, copies.slot_queues, copies.map_changes[0], copies.steps[copy.step], progress.clock_ns)
         _end_step(copies, copy.step)
         if copies.steps[copy.step].later != NO_STEP:
             copies.steps[copies.steps[copy.step].later].is_ready = True

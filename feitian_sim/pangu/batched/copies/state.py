@@ -13,6 +13,7 @@ from typing import NamedTuple
 from feitian_sim.pangu.backfill import Backfill, SlotQueue, Step
 from feitian_sim.pangu.batched.arrays import Floats, Ints, Mask, Numbers
 from feitian_sim.pangu.batched.record import Record, Rows
+from feitian_sim.pangu.map_changes import MapChanges
 
 #: The lanes. Earlier ones go first. ``RESPREAD`` moves misplaced pieces back.
 REPAIR, DRAIN, BALANCE, RESPREAD = LANES = range(4)
@@ -459,6 +460,7 @@ class Copies(NamedTuple):
     steps: Rows[Step]
     backfills: Rows[Backfill]
     slot_queues: Rows[SlotQueue]
+    map_changes: Rows[MapChanges]
     running: Rows[Copy]
     #: The disks of the pieces of each running copy's group at its start, [rows, width].
     source_disks: Numbers

@@ -340,7 +340,7 @@ def _draw_deviation(key: int, group: int, piece: int) -> float:
 
 
 @inlined
-def _count_objects(copies: Copies, size_bytes: int) -> int:
+def count_objects(copies: Copies, size_bytes: int) -> int:
     object_bytes = copies.settings.object_bytes
     return max(1, -(-size_bytes // object_bytes)) if object_bytes else 1
 
@@ -348,13 +348,13 @@ def _count_objects(copies: Copies, size_bytes: int) -> int:
 @inlined
 def compute_dispatch_ns(copies: Copies, size_bytes: int) -> int:
     """Return the mean dispatch cost of one real copy, as ``RepairConfig.compute_dispatch_ns`` does."""
-    return copies.settings.object_ns * _count_objects(copies, size_bytes)
+    return copies.settings.object_ns * count_objects(copies, size_bytes)
 
 
 def _set_dispatch_costs(copies: Copies, copy: Copy) -> None:
     """Draw the dispatch costs of a copy's rounds. They vary, so that copies that start together leave lockstep."""
     settings = copies.settings
-    deviation_ns = copy.dispatch_ns * settings.dispatch_spread
+    deviation_ns = compute_dispatch_ns(copies, copy.written_bytes // copy.weight) * settings.dispatch_spread
     deviation_ns *= _draw_deviation(settings.dispatch_key, copy.group, copy.piece)
     copy.idle_ns = int(copy.dispatch_ns + deviation_ns) - settings.lead_ns
     if settings.is_dispatch_periodic:
@@ -450,7 +450,7 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
     copy.decode_ns = 0
     copy.write_ns = 0
     unwritten_rounds = 1.0 if copy.phase == READING else copy.rounds
-    copy.commit_seeks = copies.commit_seeks[copy.target_disk] * _count_objects(copies, copy.written_bytes // copy.weight)
+    copy.commit_seeks = copies.commit_seeks[copy.target_disk] * count_objects(copies, copy.written_bytes // copy.weight)
     copy.commit_ns = int(unwritten_rounds * copy.commit_seeks * copies.seek_ns[copy.target_disk])
     if copy.needs_decoding:
         copy.decode_ns = int(unwritten_rounds * read_bytes * 8e9 / copies.settings.coding_bps)

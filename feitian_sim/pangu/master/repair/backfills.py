@@ -24,6 +24,7 @@ from feitian_sim.kernel import DAY, SECOND
 from feitian_sim.pangu import backfill, repair_limits
 from feitian_sim.pangu.backfill import BackfillPlan, Step, Wanted
 from feitian_sim.pangu.columns import Column
+from feitian_sim.pangu.map_changes import create_map_changes
 from feitian_sim.pangu.master.legal_targets import without
 from feitian_sim.pangu.master.log_records import BackfillsEnded, DiskChanged, GroupRecord, GroupsAssigned, GroupsMapped
 from feitian_sim.pangu.master.moves import Reason
@@ -51,6 +52,8 @@ class GroupMove(NamedTuple):
     reason: Reason
     reader: int
     disk: int
+    #: Its wait for a turn of the primary.
+    wait_ns: int
 
 
 class BackfillScheduler(RepairScheduler):
@@ -83,6 +86,7 @@ class BackfillScheduler(RepairScheduler):
         # Waiting chunks whose delay is over.
         self._due: dict[int, None] = {}
         self._backfills = BackfillPlan.create_empty()
+        self._map_changes = create_map_changes(self._config)[0]
         # The group of each step, and the waiting groups with new rows, which are planned when their turn comes.
         self._step_groups: Ints = np.zeros(0, dtype=np.int64)
         self._grown_groups: set[int] = set()
@@ -210,19 +214,19 @@ class BackfillScheduler(RepairScheduler):
                 return clone
         return super().next_clone(now_ns, may_repair)
 
-    def done(self, chunk: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
+    def done(self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
         """See :meth:`.RepairScheduler.done`."""
-        clone = super().done(chunk, failed=failed, at_fault=at_fault)
+        clone = super().done(chunk, now_ns, failed=failed, at_fault=at_fault)
         if not failed:
             self.queue.due_by_ns.pop(chunk, None)
         if clone is not None and clone.disk >= 0:
-            self._end_step(self._running_steps.pop(chunk), has_copied=not failed)
+            self._end_step(self._running_steps.pop(chunk), now_ns, has_copied=not failed)
         return clone
 
     def end_move(self, chunk: int, now_ns: int, *, has_moved: bool) -> None:
         """Record that a move of the chunk has ended; it need not be one of ``due_moves``."""
         if (number := self._running_steps.pop(chunk, None)) is not None:
-            self._end_step(number, has_copied=has_moved)
+            self._end_step(number, now_ns, has_copied=has_moved)
             if has_moved:
                 self._retry_ns = self._config.retry_after
                 if self._plan_ns is None and not self._running_steps and not backfill.has_step(self._backfills.queues):
@@ -365,6 +369,7 @@ class BackfillScheduler(RepairScheduler):
         self._plan_ns = None
         self._stalled = []
         self._due = {chunk: None for chunk in self._due if self.queue.revalidate(chunk)}
+        earlier = self._backfills
         self._backfills = plan = backfill.plan_backfills(
             self._map,
             wanted := self._describe(),
@@ -372,6 +377,8 @@ class BackfillScheduler(RepairScheduler):
             server_slots=self.slots.max_clones,
             cluster_slots=self.limit,
         )
+        running = np.array(list(self._running_steps.values()), dtype=np.int64)
+        backfill.carry_over_turns(plan, earlier.steps[running], earlier.queues)
         self._running_steps = dict(zip(self._running_steps, plan.running.tolist(), strict=False))
         steps = plan.steps
         self._step_groups = np.array(list(map(self._get_group, steps["row"].tolist())), dtype=np.int64)
@@ -458,7 +465,7 @@ class BackfillScheduler(RepairScheduler):
         clone = None
         move = None
         if step.lane != _REPAIR:
-            move = self._create_move(chunk, step) if self.chunks.table.knows(chunk) and may_copy(chunk) else None
+            move = self._create_move(chunk, step, now_ns) if self.chunks.table.knows(chunk) and may_copy(chunk) else None
             if move is None:
                 self._plan_by(now_ns + self._retry_ns)
             else:
@@ -471,12 +478,18 @@ class BackfillScheduler(RepairScheduler):
             else:
                 del self._due[chunk]
         if clone is None and move is None:
-            self._end_step(number, has_copied=False)
+            self._end_step(number, now_ns, has_copied=False)
         else:
             self._running_steps[chunk] = number
         return clone
 
-    def _end_step(self, number: int, *, has_copied: bool) -> None:
+    def _begin_turns(self, chunk: int, step: Step, now_ns: int) -> int:
+        plan = self._backfills
+        data_count = 1 if self._stripes is None else self._stripes.code.data_count
+        objects = self._config.count_objects(self.chunks.get_length_bytes(chunk), data_count)
+        return backfill.begin_turns(plan.backfills, plan.queues, self._map_changes, step, objects, now_ns)
+
+    def _end_step(self, number: int, now_ns: int, *, has_copied: bool) -> None:
         plan = self._backfills
         step = plan.steps[number]
         chunk = self._get_chunk(step.row, step.piece)
@@ -484,6 +497,7 @@ class BackfillScheduler(RepairScheduler):
         self.balancing_count -= step.lane == _BALANCE
         if has_copied:
             self._note_copy(chunk, step)
+            backfill.end_turns(plan.backfills, plan.queues, self._map_changes, step, now_ns)
         backfill.end_step(plan.backfills, plan.queues, step)
 
     def _note_copy(self, chunk: int, step: Step) -> None:
@@ -536,6 +550,7 @@ class BackfillScheduler(RepairScheduler):
             stripe=stripe,
             reads=ranges,
             trees=trees,
+            wait_ns=self._begin_turns(chunk, step, now_ns),
             disk=step.target_disk - int(self._first_disk[target]),
         )
 
@@ -546,7 +561,7 @@ class BackfillScheduler(RepairScheduler):
         gatherer = primary if primary in repair.helpers else min(repair.helpers)
         return ({piece: TARGET if piece == gatherer else gatherer for piece in repair.helpers},)
 
-    def _create_move(self, chunk: int, step: Step) -> GroupMove | None:
+    def _create_move(self, chunk: int, step: Step, now_ns: int) -> GroupMove | None:
         policy = self.chunks.stripe_policy
         copies = self.chunks.locations.servers(chunk)
         holders = self.chunks.list_holders(chunk)
@@ -569,5 +584,6 @@ class BackfillScheduler(RepairScheduler):
             move=Move(chunk, source, target, self.chunks.get_length_bytes(chunk)),
             reason="drain" if step.lane == _DRAIN else "balance",
             reader=primary if primary in copies else source,
+            wait_ns=self._begin_turns(chunk, step, now_ns),
             disk=step.target_disk - int(self._first_disk[target]),
         )

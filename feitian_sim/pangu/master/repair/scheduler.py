@@ -183,7 +183,7 @@ class RepairScheduler:
             self._stalled_at = self.queue.due_count
         return None
 
-    def done(self, chunk: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
+    def done(self, chunk: int, now_ns: int, *, failed: bool = False, at_fault: tuple[int, ...] = ()) -> Clone | None:
         """Release the slots of the chunk's finished or failed repair, and return that repair.
 
         ``at_fault`` lists the source servers that failed while a piece of a stripe was rebuilt.
@@ -312,8 +312,9 @@ class RepairScheduler:
         reads: Ranges | None = None,
         trees: tuple[Tree, ...] = (),
         disk: int = -1,
+        wait_ns: int = 0,
     ) -> Clone:
-        """Turn a waiting chunk into a running clone. The keyword arguments are fields of :class:`.Clone`."""
+        """Turn a waiting chunk into a running clone. ``wait_ns`` adds to its dispatch; the rest are its fields."""
         length_bytes = self.chunks.get_length_bytes(chunk)
         stripes = self.chunks.get_stripes(chunk)
         data_count = 1 if stripes is None else stripes.code.data_count
@@ -326,7 +327,8 @@ class RepairScheduler:
             target=target,
             queued_ns=self.queue.waiting.pop(chunk),
             started_ns=now_ns,
-            dispatch_ns=self._config.draw_dispatch_ns(
+            dispatch_ns=wait_ns
+            + self._config.draw_dispatch_ns(
                 self._dispatch_stream,
                 length_bytes,
                 data_count,

@@ -48,6 +48,9 @@ pangu:
     dispatch_cost: 100ms
     object_size: 4MiB
     rate: 10GB/s
+    # paxos_propose_interval. Each finished group changes the OSD map, after which every
+    # waiting group costs its primary one more sleep. So many small groups are slow.
+    map_interval: 1s
     # A copy is one more TCP connection, and shares a link equally with a client's.
     weight: 4
   # A client has no timeout (rados_osd_op_timeout is 0). It waits until a silent OSD is
