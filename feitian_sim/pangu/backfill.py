@@ -211,11 +211,10 @@ def carry_over_turns(plan: BackfillPlan, running: Rows[Step], queues: Rows[SlotQ
         plan.queues["owed_ns"] = queues["owed_ns"]
 
 
-def find_waiting_repairs(steps: Rows[Step], backfills: Rows[Backfill]) -> Ints:
-    """Return the next step of each backfill that restores missing pieces and waits for its slots."""
-    numbers = backfills["next"][(backfills["held"] < _SLOTS) & (backfills["next"] < backfills["end"])]
-    repairs: Ints = numbers[steps["old_disk"][numbers] < 0]
-    return repairs
+def find_waiting_steps(backfills: Rows[Backfill]) -> Ints:
+    """Return the next step of each backfill that waits for its slots."""
+    numbers: Ints = backfills["next"][(backfills["held"] < _SLOTS) & (backfills["next"] < backfills["end"])]
+    return numbers
 
 
 @inlined

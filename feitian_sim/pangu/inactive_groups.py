@@ -22,6 +22,14 @@ from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Servers
 
 
+class Unfilled(NamedTuple):
+    """The backfills that wait for their slots: the group of each, its target, and the disk that it leaves or -1."""
+
+    groups: Ints
+    new_disks: Ints
+    old_disks: Ints
+
+
 class GroupWrites(NamedTuple):
     """The placement groups of new chunks or stripes. The other arrays have the shape [writes, width]."""
 
@@ -30,6 +38,8 @@ class GroupWrites(NamedTuple):
     disks: Servers
     servers: Ints
     is_left_out: Mask
+    #: By write: whether a piece is on a disk that its group is yet to leave.
+    is_misplaced: Mask
 
 
 def find_active_pieces(policy: PlacementPolicy, config: PanguConfig) -> int:
@@ -72,16 +82,21 @@ class InactiveGroups:
         count: int,
         stream: Stream,
         now_ns: int,
-        list_unfilled: Callable[[], tuple[Ints, Ints]],
+        list_unfilled: Callable[[], Unfilled],
         working_disks: Mask | None = None,
     ) -> GroupWrites | None:
         """Draw an active group for each of ``count`` writes.
 
-        ``list_unfilled()`` returns the groups that wait for a backfill of missing pieces, and the new disk of each.
-        Returns None if the policy is to place them: no server is dead, it does not backfill, or no group keeps its rule.
+        A write does not reach a disk for whose backfill its group waits. It goes to the disk that this replaces, if any.
+        Returns None if the policy is to place them: it does not backfill, no server is dead and no move waits, or no
+        group keeps its rule.
         """
         view = self._view
-        if not self._policy.backfills or not self._out_ns[~view.alive].any():
+        if not self._policy.backfills:
+            return None
+        unfilled = list_unfilled()
+        is_move = unfilled.old_disks >= 0
+        if not self._out_ns[~view.alive].any() and not is_move.any():
             return None
         self._map = group_map = self._map or self._policy.create_group_map()
         assert group_map is not None, "a policy that backfills has a map"
@@ -100,13 +115,36 @@ class InactiveGroups:
             return None
         groups = self._active[(stream.uniforms(count) * len(self._active)).astype(np.int64)]
         disks = group_map.disks[groups]
-        waiting_groups, new_disks = list_unfilled()
-        is_unfilled = np.isin(groups[:, np.newaxis] * len(usable) + disks, waiting_groups * len(usable) + new_disks)
+        is_misplaced = self._keep_old_disks(groups, disks, unfilled, is_up)
+        repairs = (unfilled.groups * len(usable) + unfilled.new_disks)[~is_move]
+        is_unfilled = np.isin(groups[:, np.newaxis] * len(usable) + disks, repairs)
         has_enough = (is_up[disks] & ~is_unfilled).sum(axis=1, keepdims=True) >= self._minimum
         is_left_out = is_down[disks] | (is_unfilled & has_enough)
         disks = np.take_along_axis(disks, np.argsort(is_left_out, axis=1, kind="stable"), axis=1)
         servers = server_of[disks].astype(np.int64)
-        return GroupWrites(groups=groups, disks=disks, servers=servers, is_left_out=np.sort(is_left_out, axis=1))
+        return GroupWrites(
+            groups=groups,
+            disks=disks,
+            servers=servers,
+            is_left_out=np.sort(is_left_out, axis=1),
+            is_misplaced=is_misplaced,
+        )
+
+    def _keep_old_disks(self, groups: Ints, disks: Servers, unfilled: Unfilled, is_up: Mask) -> Mask:
+        """Undo the waiting moves in the ``disks`` of ``groups`` where the rule allows it, and return the changed rows."""
+        assert self._map is not None
+        is_move = (unfilled.old_disks >= 0) & is_up[unfilled.old_disks] & np.isin(unfilled.groups, groups)
+        if not is_move.any():
+            return np.zeros(len(groups), dtype=np.bool_)
+        moves, firsts = np.unique((unfilled.groups * len(is_up) + unfilled.new_disks)[is_move], return_index=True)
+        keys = groups[:, np.newaxis] * len(is_up) + disks
+        places = np.searchsorted(moves, keys).clip(max=len(moves) - 1)
+        former = np.where(moves[places] == keys, unfilled.old_disks[is_move][firsts[places]], disks)
+        is_changed: Mask = (former != disks).any(axis=1) & np.diff(np.sort(former, axis=1), axis=1).all(axis=1)
+        if self._policy.rule is not None:
+            is_changed &= self._policy.rule.holds(self._view, self._map.server_of[former])
+        disks[is_changed] = former[is_changed]
+        return is_changed
 
     def note_data(self, blocked_count: int, total_count: int) -> None:
         """Record how many of all chunks or stripes are below the minimum, lost ones included."""

@@ -144,7 +144,7 @@ class BatchedCell:
             # A stripe that is coded later gets all its pieces.
             if config.codes_on_write or not config.scheme.is_code:
                 self.ingest.draw_groups = partial(self._draw_groups, backfills)
-                self.ingest.on_grouped = self._absences.note_written
+                self.ingest.on_grouped = partial(self._note_grouped, self._absences)
         self._latent = LatentDamage(sim, config.scrub, table, self._scrubbed)
         if config.scrub is not None:
             charge_scrubbing(sim, self.disks, config.scrub.every, lambda: table.arrays.used_bytes[:-1])
@@ -174,6 +174,8 @@ class BatchedCell:
         self._incomplete: list[Numbers] = []
         self._deleted = np.zeros(0, dtype=np.int32)
         self._is_requeuing = False
+        # The next plan for rows that were written to the old disks of their groups.
+        self._replan: Timer | None = None
         #: Called with a server that is declared dead, and the groups for which the master has listed it until now.
         self.on_dead: list[Callable[[int, Numbers], object]] = []
         # The counts of the table that were published last.
@@ -303,6 +305,15 @@ class BatchedCell:
             self.scheduler.add(np.concatenate(self._incomplete))
             self._incomplete = []
 
+    def _compute_replan_delay_ns(self) -> int:
+        """Return how long writes are collected: a share of the time that backfills have run, as a plan covers all."""
+        return max(SECOND, int(_REVIEW_RATIO * self.scheduler.copies.progress.active_ns))
+
+    def _note_grouped(self, absences: Absences, rows: Numbers, writes: GroupWrites) -> None:
+        absences.note_written(rows, writes)
+        if writes.is_misplaced.any() and (self._replan is None or not self._replan.active):
+            self._replan = self._sim.timer(self._compute_replan_delay_ns(), self._requeue_soon)
+
     def _draw_groups(self, backfills: Backfills, count: int, stream: Stream) -> GroupWrites | None:
         if self.inactive_groups is None:
             return None
@@ -353,9 +364,7 @@ class BatchedCell:
             if not self.scheduler.lanes[REPAIR].open_steps:
                 self._requeue_soon()
             elif len(self._incomplete) == 1:
-                # Queueing plans all backfills again, so writes are collected for a share of the time that these have run.
-                delay_ns = max(SECOND, int(_REVIEW_RATIO * self.scheduler.copies.progress.active_ns))
-                self._sim.call_later(delay_ns, self._requeue_soon)
+                self._sim.call_later(self._compute_replan_delay_ns(), self._requeue_soon)
         self._update_filled()
         self.balancing.wake()
         if self.respreading:

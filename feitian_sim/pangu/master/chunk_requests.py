@@ -617,7 +617,7 @@ class ChunkRequests:
         silent = [server for server in all_silent if server not in request.exclude]
         avoided = (*request.exclude, *silent)
         if policy is self._context.stripe_policy:
-            placement = self._place_in_group(avoided, size_bytes, now_ns)
+            placement = self._place_in_group(avoided, size_bytes, now_ns, is_log=isinstance(request, LeaseLast))
             if placement is not None and len(placement.servers) >= minimum:
                 return placement
         try:
@@ -627,20 +627,28 @@ class ChunkRequests:
                 raise
             return Placement(place(exclude=request.exclude), avoided)
 
-    def _place_in_group(self, avoided: tuple[int, ...], size_bytes: int, now_ns: int) -> Placement | None:
-        """While servers are dead, return the live ones of a placement group; None if one of these cannot be used."""
+    def _place_in_group(
+        self, avoided: tuple[int, ...], size_bytes: int, now_ns: int, *, is_log: bool
+    ) -> Placement | None:
+        """While servers are dead or groups move, return the live servers of a group; None if one cannot be used."""
         context = self._context
         groups = context.inactive_groups.get(context.stripes is not None)
         if groups is None or not context.settled:
             return None
         if (drawn := groups.draw_active(1, self._stream, now_ns, context.repair.list_unfilled)) is None:
             return None
+        if is_log and drawn.is_misplaced[0]:
+            # The chunk would be sealed at once, so that it can move.
+            return None
         servers = tuple(drawn.servers[~drawn.is_left_out].tolist())
-        usable = context.view.usable(avoided, size_bytes * context.per_machine)
+        # A draining server takes the writes of the groups that it still has.
+        usable = context.view.capacity_bytes - context.view.used_bytes >= max(1, size_bytes * context.per_machine)
+        usable[list(avoided)] = False
         if not all(usable[server] and servers.count(server) <= context.view.disks[server] for server in servers):
             return None
         out_ns = min(map(groups.get_out_ns, drawn.servers[drawn.is_left_out].tolist()), default=None)
-        return Placement(servers, avoided, WriteGroup(int(drawn.groups[0]), tuple(drawn.disks[0].tolist()), out_ns))
+        group = WriteGroup(int(drawn.groups[0]), tuple(drawn.disks[0].tolist()), out_ns, bool(drawn.is_misplaced[0]))
+        return Placement(servers, avoided, group)
 
     def list_silent(self, now_ns: int) -> tuple[int, ...]:
         """Return the servers that writes avoid before they are declared dead.

@@ -38,6 +38,8 @@ class GroupState:
                 self.misplaced.update(dict.fromkeys(record.misplaced_rows))
             case GroupsAssigned():
                 self.written.update({row: (group, disks) for row, group, disks in record.rows})
+                if record.are_misplaced:
+                    self.misplaced.update({row: None for row, _, _ in record.rows})
             case BackfillsEnded():
                 for row in record.rows:
                     del self.misplaced[row]

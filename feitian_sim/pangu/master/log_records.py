@@ -203,6 +203,8 @@ class GroupsAssigned:
     """Log record: written chunks or stripes, each with its placement group and the present disks of that group."""
 
     rows: tuple[tuple[int, int, tuple[int, ...]], ...]
+    #: Whether the group is yet to leave some of these disks.
+    are_misplaced: bool = False
 
 
 @record

@@ -149,8 +149,11 @@ class StripeWrites:
         if tuple(stripe.servers) != stored:
             return "the stripe has other servers by now"
         view = self._context.view
+        may_store = view.accepting.copy()
+        if stripe.group is not None and stripe.group.is_misplaced:
+            may_store[list(self._context.state.roster.leaving())] = True
         for server in stored:
-            if server != NONE and (server in stripe.in_doubt or not view.alive[server] or not view.accepting[server]):
+            if server != NONE and (server in stripe.in_doubt or not view.alive[server] or not may_store[server]):
                 return f"{view.names[server]} has failed or leaves"
         return ""
 

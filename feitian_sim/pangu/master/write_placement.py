@@ -18,6 +18,8 @@ class WriteGroup(NamedTuple):
     disks: tuple[int, ...]
     #: When the first of their servers is out; None if it leaves none out.
     out_ns: int | None
+    #: Whether the group is yet to leave one of these disks.
+    is_misplaced: bool
 
 
 class Placement(NamedTuple):

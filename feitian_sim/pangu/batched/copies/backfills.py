@@ -15,7 +15,7 @@ from feitian_sim.pangu.backfill import (
     Wanted,
     carry_over_turns,
     count_disk_slots,
-    find_waiting_repairs,
+    find_waiting_steps,
     plan_backfills,
 )
 from feitian_sim.pangu.batched.arrays import Ints, Mask, Numbers
@@ -25,6 +25,7 @@ from feitian_sim.pangu.batched.table.group_table import GroupTable
 from feitian_sim.pangu.batched.table.state import DEAD, DELETED, IDLE, PLACE_BITS, PLANNED, RETRIED, RUNNING, SILENT
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.dataset import round_up
+from feitian_sim.pangu.inactive_groups import Unfilled
 from feitian_sim.pangu.move_facts import BalancePlanned, GroupsRemapped
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.group_map import NO_GROUP, GroupMap
@@ -69,10 +70,12 @@ class Backfills:
         groups: Numbers = self._groups[rows]
         return groups
 
-    def assign(self, rows: Numbers, groups: Ints) -> None:
-        """Set the placement groups of new rows."""
+    def assign(self, rows: Numbers, groups: Ints, is_misplaced: Mask) -> None:
+        """Set the placement groups of new rows. The next plan moves those that are misplaced."""
         self._cover_table()
         self._groups[rows] = groups
+        if is_misplaced.any():
+            self._misplaced = np.concatenate([self._misplaced, rows[is_misplaced]])
 
     def _cover_table(self) -> None:
         if len(self._groups) < len(self._table):
@@ -80,10 +83,10 @@ class Backfills:
                 self._groups, (0, len(self._table) * 9 // 8 - len(self._groups)), constant_values=_UNKNOWN
             )
 
-    def list_unfilled(self, copies: Copies) -> tuple[Ints, Ints]:
-        """Return the groups whose repair waits for its slots, and the target disk of each."""
-        steps = copies.steps[find_waiting_repairs(copies.steps, copies.backfills)]
-        return self._groups[steps["row"]].astype(np.int64), steps["target_disk"]
+    def list_unfilled(self, copies: Copies) -> Unfilled:
+        """Return the backfills that wait for their slots."""
+        steps = copies.steps[find_waiting_steps(copies.backfills)]
+        return Unfilled(self._groups[steps["row"]].astype(np.int64), steps["target_disk"], steps["old_disk"])
 
     def can_return(self, rows: Numbers, pieces: Ints, disk: int) -> Mask:
         """Return whether the given piece of each row belongs on ``disk``, and may be there beside the others."""

@@ -341,6 +341,7 @@ def _draw_deviation(key: int, group: int, piece: int) -> float:
 
 @inlined
 def count_objects(copies: Copies, size_bytes: int) -> int:
+    """Return the objects in a piece, as ``RepairConfig.count_objects`` does."""
     object_bytes = copies.settings.object_bytes
     return max(1, -(-size_bytes // object_bytes)) if object_bytes else 1
 

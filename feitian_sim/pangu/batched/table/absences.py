@@ -32,7 +32,7 @@ class Absences:
 
     def note_written(self, rows: Numbers, writes: GroupWrites) -> None:
         """Record the groups of new rows, and the disks that they have left out."""
-        self._backfills.assign(rows, writes.groups)
+        self._backfills.assign(rows, writes.groups, writes.is_misplaced)
         for disk in np.unique(writes.disks[writes.is_left_out]).tolist():
             lacking = rows[((writes.disks == disk) & writes.is_left_out).any(axis=1)]
             if self._table.arrays.disk_states[disk] == DEAD:

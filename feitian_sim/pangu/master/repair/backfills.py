@@ -24,6 +24,7 @@ from feitian_sim.kernel import DAY, SECOND
 from feitian_sim.pangu import backfill, repair_limits
 from feitian_sim.pangu.backfill import BackfillPlan, Step, Wanted
 from feitian_sim.pangu.columns import Column
+from feitian_sim.pangu.inactive_groups import Unfilled
 from feitian_sim.pangu.map_changes import create_map_changes
 from feitian_sim.pangu.master.legal_targets import without
 from feitian_sim.pangu.master.log_records import BackfillsEnded, DiskChanged, GroupRecord, GroupsAssigned, GroupsMapped
@@ -134,16 +135,22 @@ class BackfillScheduler(RepairScheduler):
             self._failed_disks[server] = disks
             self._mapped_for = None
 
-    def list_unfilled(self) -> tuple[Ints, Ints]:
+    def list_unfilled(self) -> Unfilled:
         """See :meth:`.RepairScheduler.list_unfilled`."""
-        numbers = backfill.find_waiting_repairs(self._backfills.steps, self._backfills.backfills)
-        return self._step_groups[numbers], self._backfills.steps["target_disk"][numbers]
+        numbers = backfill.find_waiting_steps(self._backfills.backfills)
+        steps = self._backfills.steps
+        return Unfilled(self._step_groups[numbers], steps["target_disk"][numbers], steps["old_disk"][numbers])
 
     def note_written(self, chunk: int, group: WriteGroup) -> None:
         """Log the group of a new row. What it lacks is due when its server is out, or now if that is alive."""
         if (row := self._get_row(chunk)) is None:
             return
-        self._apply(GroupsAssigned(((row, group.number, group.disks),)))
+        self._apply(GroupsAssigned(((row, group.number, group.disks),), are_misplaced=group.is_misplaced))
+        if group.is_misplaced:
+            self._grown_groups.add(group.number)
+            self._move_steps.update(self.chunks.list_members(chunk))
+            if group.number not in self.list_unfilled().groups:
+                self._plan_by(self._planned_ns + _PLAN_EVERY_NS)
         if group.out_ns is not None:
             are_alive = all(self._view.alive[self._server_of[disk]] for disk in group.disks)
             for member in filter(self.chunks.is_repairable, self.chunks.list_members(chunk)):
@@ -250,11 +257,15 @@ class BackfillScheduler(RepairScheduler):
         if chunk in self.failures or (row := self._get_row(chunk)) is None:
             return False
         self._due[chunk] = None
-        if chunk in self.queue.due_by_ns and self._get_group(row) in self.list_unfilled()[0]:
+        if chunk in self.queue.due_by_ns and self._awaits_repair(self._get_group(row)):
             self._grown_groups.add(self._get_group(row))
         elif not self._repair_steps[chunk]:
             self._plan_by(self._planned_ns + _PLAN_EVERY_NS if self._running_steps else 0)
         return True
+
+    def _awaits_repair(self, group: int) -> bool:
+        unfilled = self.list_unfilled()
+        return group in unfilled.groups[unfilled.old_disks < 0]
 
     def _plan_by(self, time_ns: int) -> None:
         self._plan_ns = time_ns if self._plan_ns is None else min(self._plan_ns, time_ns)

@@ -14,6 +14,7 @@ from feitian_sim.kernel import SECOND, Stream
 from feitian_sim.kernel.components import require_integer
 from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.inactive_groups import Unfilled
 from feitian_sim.pangu.master.legal_targets import prefers_rack_source
 from feitian_sim.pangu.master.repair.chunks import ChunkView
 from feitian_sim.pangu.master.repair.failures import FailureHistory
@@ -26,7 +27,7 @@ from feitian_sim.pangu.master.stripe_locations import StripeLocations
 from feitian_sim.pangu.master.write_placement import WriteGroup
 from feitian_sim.pangu.messages.stripes import NONE, Ranges, StripePlace
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible
+from feitian_sim.pangu.placement.policy import PlacementImpossible
 from feitian_sim.pangu.repair_plan import DirectRepair, PieceRepair, RepairPlan, Tree, checked_trees
 
 
@@ -142,9 +143,9 @@ class RepairScheduler:
     def note_failed_disks(self, server: int, disks: tuple[int, ...]) -> None:
         """Record which disks a server reports as failed. They matter only to a scheduler that chooses disks."""
 
-    def list_unfilled(self) -> tuple[Ints, Ints]:
-        """Return the placement groups whose repair waits for its slots, and the target disk of each."""
-        return np.zeros(0, dtype=np.int64), np.zeros(0, dtype=np.int64)
+    def list_unfilled(self) -> Unfilled:
+        """Return the backfills of placement groups that wait for their slots."""
+        return Unfilled(*np.zeros((3, 0), dtype=np.int64))
 
     def note_written(self, chunk: int, group: WriteGroup) -> None:
         """Record the placement group of a new chunk, or of its stripe. It matters only to a scheduler that backfills."""
