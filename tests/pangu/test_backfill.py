@@ -246,3 +246,38 @@ def test_a_new_master_continues_the_moves_back_to_a_replaced_disk():
     # No master hears of the end of a copy that runs during the failover.
     assert metrics["pangu.balance_moved_bytes"] == pytest.approx(held_bytes, abs=MIB)
     assert held_bytes / MIB < metrics["pangu.balancing_s"] < held_bytes / MIB + 30
+
+
+@pytest.mark.parametrize("model", MODELS)
+def test_a_backfill_takes_three_turns_that_copy_nothing(model: str):
+    """Groups go one at a time, and no map is published before the end."""
+    settings = (
+        DISK_FAILS,
+        "duration=3m",
+        "sample_every=1m",
+        "pangu.repair={per_cluster: 1, dispatch_cost: 1s, dispatch_spread: 0}",
+    )
+    metric = "pangu.restore_after_detection_s"
+    lost_s = run(model, *settings, "pangu.repair.map_interval=1h").metrics[metric] - run(model, *settings).metrics[metric]
+    groups_per_disk = 32 * 3 / 24
+    assert lost_s == pytest.approx(3 * groups_per_disk, rel=0.3)
+
+
+@pytest.mark.parametrize("model", MODELS)
+@pytest.mark.parametrize("event", [SERVER_JOINS, SERVER_LEAVES], ids=["join", "drain"])
+@pytest.mark.parametrize("scheme", [(), (CODE, "pangu.coding.on_write=true")], ids=["replicas", "code"])
+def test_writes_to_a_group_that_waits_move_with_it(model: str, event: str, scheme: tuple[str, ...]):
+    settings = (
+        event,
+        *scheme,
+        "duration=3m",
+        "sample_every=1m",
+        "pangu.min_pieces=k+1",
+        "pangu.repair.per_cluster=1",
+        "pangu.dataset.bytes=96MiB",
+    )
+    writes = "load=[{kind: write, file_size: 1MiB, start: 12s, limit: 30, arrival: {kind: poisson, rate: 10/s}}]"
+    idle = run(model, *settings).metrics
+    busy = run(model, *settings, writes).metrics
+    metric = "pangu.moved_bytes"
+    assert 1.05 < busy[metric] / idle[metric] < 1.6
