@@ -86,7 +86,9 @@ def test_a_move_commits_each_object(model: str, settings: tuple[str, ...], piece
 @pytest.mark.slow
 def test_the_preset_predicts_a_real_backfill_on_hard_disks(model: str):
     path = Path(__file__).parents[1] / "data" / "testbed" / "ceph-backfill-on-hard-disks.yaml"
-    metrics = build(load(path, overrides=[f"pangu.model={model}"])).run().metrics
-    assert metrics["pangu.restore_after_detection_s"] - 30 == pytest.approx(146, rel=0.25)
+    # The reads are costly to simulate, and take only 2 % of the disks' time.
+    repair = build(load(path, overrides=[f"pangu.model={model}", "load[0].limit=1"])).run().metrics
+    assert repair["pangu.restore_after_detection_s"] - 30 == pytest.approx(146, rel=0.25)
+    metrics = build(load(path, overrides=[f"pangu.model={model}", "faults=[]", "duration=20s"])).run().metrics
     assert metrics["pangu.write_latency_s.p50"] == pytest.approx(0.047, rel=0.25)
     assert metrics["pangu.read_latency_s.p50"] == pytest.approx(0.016, rel=0.25)

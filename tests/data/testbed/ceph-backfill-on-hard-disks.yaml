@@ -3,7 +3,7 @@
 # kept, gave 153 s and 54 ms.
 extends: ceph
 name: ceph-backfill-on-hard-disks
-duration: 210s
+duration: 255s
 cluster:
   racks: 5
   machines_per_rack: 1

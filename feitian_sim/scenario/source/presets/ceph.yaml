@@ -7,6 +7,7 @@
 # pieces that it needs; in Ceph the primary OSD codes, and reads all pieces even for less
 # than k stripe units. A primary forwards whole chunks, so one client alone writes a large
 # file more slowly than with many objects in flight.
+# Backfills of one primary pause side by side; in Ceph they take turns.
 # A group with several new disks fills one after the other, and a
 # returning OSD is backfilled, not replayed from a log. Each client detects a silent
 # server by itself before it asks for the others, and also gives up on one that is only
