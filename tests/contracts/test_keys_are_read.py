@@ -59,7 +59,7 @@ NOT_REACHED = {
     "hardware.disk.models:DiskConfig": "reordering seek_percentiles",
     "pangu.config:CodingConfig": "repair_plan stripe_unit",
     "pangu.config:PanguConfig": "max_pieces request_budget share_layout",
-    "pangu.config:RepairConfig": "retry_after",
+    "pangu.config:RepairConfig": "map_interval rack_needs_operator retry_after",
     "pangu.loads.config:FileHistoryLoad": "file_size",
     "pangu.loads.online_config:OnlineMix": "write_size",
     "runtime.admission:AdmissionConfig": "lifo_after",
@@ -145,10 +145,11 @@ _READ_BY_SETUP = (
     "kuafu.inbox", "kuafu.bulk_above", "kuafu.max_message_size", "kuafu.idle", "kuafu.guard_inline", "kuafu.keepalive",
     "zhongkui.lifetime", "zhongkui.renew_before", "zhongkui.check_cpu",
 )  # fmt: skip
-#: Read when a scenario is loaded, by other subsystems, or only with an erasure code.
+#: Read when a scenario is loaded, by other subsystems or diagnostics, or only with an erasure code or placement groups.
 _READ_ELSEWHERE = (
     "cluster.added", "cluster.machine_list", "cluster.machine.memory", "cluster.machine.gpus", "cluster.machine.gpu",
     "pangu.dataset.fill", "pangu.dataset.filled_by", "pangu.coding.stripe_unit",
+    "pangu.repair.map_interval", "pangu.repair.rack_needs_operator",
 )  # fmt: skip
 
 

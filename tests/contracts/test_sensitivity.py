@@ -195,7 +195,7 @@ MATRIX = dict([
     loading(RDS % "{kind: bank}", "rds-bank", f"database: db, {FEW}, start: 30s", metric("rds.transaction_latency_s.mean"),
             **COORDINATION, start=30, end=36),
     loading(RDS % "{kind: bank}, tables: [{name: lists}]", "rds-append", f"database: db, table: lists, pause: 0s, {FEW}, start: 30s",
-            metric("rds.transaction_latency_s.mean"), **COORDINATION, start=30, end=36),
+            metric("rds.transaction_latency_s.mean"), **COORDINATION | {"nic": RESPONDS}, start=30, end=36),
     # It only reads, and misses a single page. A random seek time for that page would outweigh the slow NIC.
     loading(RDS % "{kind: bank}, tables: [{name: items}]", "rds-rows", f"database: db, table: items, read: 1, {FEW}, start: 30s",
             metric("rds.transaction_latency_s.mean"), **COORDINATION | {"nic": RESPONDS}, start=30, end=36,

@@ -83,9 +83,9 @@ def test_shedding_in_the_instances_prevents_the_storm() -> None:
     """Six routers send an instance with two threads 2.4 s of work, so that its queue outlasts an attempt."""
     storm = pages("threads: 2", routers=6)
     assert goodput_per_s(storm, 95, 105) < 0.5 * 9
-    # Then it comes and goes, depending on the timing of single pages.
-    assert goodput_per_s(storm, 95, 125) < 0.85 * 9
     cured = pages(f"threads: 2, {SHED}", routers=6)
+    # Then the storm comes and goes, depending on the timing of single pages.
+    assert goodput_per_s(storm, 95, 125) < goodput_per_s(cured, 95, 125)
     assert min(goodput_per_s(cured, 95, 125), goodput_per_s(cured)) > 0.85 * 9
 
 

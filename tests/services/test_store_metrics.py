@@ -58,8 +58,9 @@ def served(starts: range) -> list[Request]:
 @pytest.mark.parametrize(("objects", "seeks"), [(1000, 1), (1_000_000, 2)])
 def test_preloaded_objects_are_not_counted(objects: int, seeks: int):
     """5/s for 55 of 60 s is 4.6/s, with a standard deviation of 0.3/s. A get costs a seek of 12.7 ms for its bytes, and
-    another for its index block if the index does not fit into the cache."""
-    metrics = build(load_text(CASE.replace("ratios:", f"objects: {objects}, ratios:"))).run().metrics
+    another for its index block if the index does not fit into the caches, which have 60 MiB on all twelve workers."""
+    settings = [f"load[0].objects={objects}", "ots.storage.cache=5MiB"]
+    metrics = build(load_text(CASE, overrides=settings)).run().metrics
     assert metrics["oss.operations_per_s"] == pytest.approx(4.6, abs=0.6)
     assert metrics["oss.get_latency_s.mean"] == pytest.approx(seeks * 0.0127, abs=0.003)
     assert (

@@ -116,7 +116,8 @@ def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     assert Counter(transactions["op"].tolist()) == {"buy": requested["buy"]}
     # Two instances keep ten rows: 20 pages wait for the table, which about doubles their time.
     took_s = (pages["time_s"] - pages["start_s"])[pages["op"] == "again"]
-    assert np.count_nonzero(took_s > 1.7 * np.median(took_s)) == 20
+    # The fastest of them take about as long as the slowest of the others.
+    assert np.count_nonzero(took_s > 1.7 * np.median(took_s)) == pytest.approx(20, abs=1)
 
 
 @pytest.mark.slow

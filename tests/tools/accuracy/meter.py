@@ -156,9 +156,9 @@ class Meter:
                 self._unsynced[disk].append((size_bytes, self._interval))
             write(disk, size_bytes, *rest)
 
-        def metered_sync(disk: Disk, owner: Any, callback: Any, *rest: Any) -> object:
+        def metered_sync(disk: Disk, owner: Any, callback: Any, *rest: Any, **options: Any) -> object:
             callback = self._booking(_route_of_disk(disk, "write"), self._unsynced.pop(disk, []), callback)
-            return sync(disk, owner, callback, *rest)
+            return sync(disk, owner, callback, *rest, **options)
 
         with ExitStack() as stack:
             stack.enter_context(patch.object(Messenger, "carry", metered_carry))

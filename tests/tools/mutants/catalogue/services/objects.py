@@ -56,7 +56,7 @@ MUTANTS = (
         "PB-25",
         "an abort deletes the parts of an upload that is being completed",
         "Ceph #60771",
-        ("OS4",),
+        ("OS1", "OS4"),
         _abort_overtakes_completion,
         _OBJECTS,
         origin="published",
