@@ -355,7 +355,7 @@ def test_real_dumps(
 def test_a_large_cluster_keeps_its_chunk_size_and_cost_of_repair(imported: Import):
     """1,000 TB are 7.5 million blocks of 128 MiB."""
     scenario = imported("hdfs", dfsadmin(Live=[datanode(f"10.0.0.{n}", capacity=10**15) for n in range(4)]))
-    assert (scenario.pangu.chunk_size, scenario.pangu.repair.dispatch_cost) == (1 << 27, 2_000_000_000)
+    assert (scenario.pangu.chunk_size, scenario.pangu.repair.dispatch_cost) == (1 << 27, 1_500_000_000)
 
 
 @pytest.mark.parametrize(
