@@ -120,21 +120,28 @@ def test_a_group_gives_way_to_a_more_urgent_one_between_its_steps():
     assert list_rounds(planned) == [[0, 6], [3], [4], [5], [7], [8]]
 
 
+#: The rate of 30 MB/s in the following calculations is that of a disk without its log.
+LOG_ON_SSD = "pangu.commit_seeks=0"
+
+
 def test_an_osd_of_120_is_repaired_as_by_the_model_of_cephs_reservations():
     """102 groups of 9.8 GB take 326 s each, and the reservations need four to six such rounds."""
-    result = run_case("ceph-groups-repair-in-parallel", "pangu.max_pieces=50000")
+    result = run_case("ceph-groups-repair-in-parallel", LOG_ON_SSD, "pangu.max_pieces=50000")
     assert 21.5 * 60 < result.metrics["pangu.restore_after_detection_s"] - 600 < 34 * 60
 
 
 @pytest.mark.parametrize(("groups", "group_bytes", "rounds"), [(32, 187.5e9, (1, 2)), (128, 46.9e9, (1, 2, 3))])
 def test_a_repair_takes_whole_groups(groups: int, group_bytes: float, rounds: tuple[int, ...]):
     settings = f"pangu.placement.groups={groups}", "pangu.max_pieces=15000", "seed=1"
-    repair_s = run_case("crush-repair-ignores-group-count", *settings).metrics["pangu.restore_after_detection_s"] - 600
+    repair_s = (
+        run_case("crush-repair-ignores-group-count", LOG_ON_SSD, *settings).metrics["pangu.restore_after_detection_s"]
+        - 600
+    )
     assert any(repair_s == pytest.approx(count * group_bytes / 30e6, rel=0.03) for count in rounds)
 
 
 def test_a_host_that_joins_gets_its_share_at_the_rate_of_its_disks():
-    result = run_case("crush-join-moves-nothing")
+    result = run_case("crush-join-moves-nothing", LOG_ON_SSD)
     assert 18e12 / 9 <= result.metrics["pangu.balance_moved_bytes"] < 1.2 * 18e12 / 9
     assert result.metrics["pangu.balancing_s"] == pytest.approx(2e12 / (6 * 30e6), rel=0.12)
     assert "pangu.repair.rate" in list_shown_keys(result, "balance")

@@ -113,7 +113,8 @@ faults:
 @MODELS
 def test_cephs_preset_pauses_after_each_small_object(model: str):
     """Five OSDs each pause for 0.1 s after an object. Seeks and idle slots add to that."""
-    metrics = measure(SMALL_IN_CEPH, model)
+    # Most groups have one object, so the costs of a group would hide those of an object.
+    metrics = measure(SMALL_IN_CEPH, model, "pangu.repair.map_interval=0s", "pangu.commit_seeks=0")
     pauses_s = metrics["pangu.replicas_repaired_count"] * 0.1 / 5
     assert pauses_s > 2
     assert pauses_s <= metrics["pangu.restore_after_detection_s"] - 30 <= 3 * pauses_s

@@ -93,6 +93,7 @@ class LogWriter:
         self._acknowledged = acknowledged
         self._new_retry_state = new_retry_state
         self._slow_ns = config.log_file.slow_after
+        self._keeps_suspects = config.client.avoid > 0
         self._deadline_ns = config.client.data_deadline
         self._nic_bps = endpoint.machine.config.nic
         self._chunk_size_bytes = config.chunk_size
@@ -371,7 +372,8 @@ class LogWriter:
         anywhere = ExtendLog(
             self.path, self.name, self._machine, self._chunk.chunk, self._acknowledged_bytes, self._incomplete()
         )
-        wish = replace(anywhere, exclude=self._suspects.avoided(retry.now_ns))
+        avoided = self._suspects.avoided(retry.now_ns) if self._keeps_suspects else tuple(self._at_fault)
+        wish = replace(anywhere, exclude=avoided)
         made: ChunkCreated = yield from self._master.query(wish, retry, anywhere)
         if self._chunk.chunk >= 0:
             sealed_bytes = made.offset_bytes - self._chunk.offset_bytes
