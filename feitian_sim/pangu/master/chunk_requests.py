@@ -150,6 +150,8 @@ class ChunkRequests:
         self._writable_until_ns: dict[int, int] = {}
         # Servers that did not answer: no new chunk is placed on them for a while, until the heartbeats say more.
         self._suspects = SuspectList(context.config.client.avoid)
+        # Without suspects, by path: the servers that did not answer for its new chunk, until that is placed again.
+        self._unanswered: dict[str, tuple[int, ...]] = {}
 
     def is_being_written(self, chunk: int, now_ns: int) -> bool:
         """Whether a client may be writing to the chunk, in which case it is not copied.
@@ -359,6 +361,8 @@ class ChunkRequests:
         if grant is None or grant.version != requested.version or server not in grant.waiting:
             return []
         del grant.waiting[server]
+        if reply is None and not self._context.config.client.avoid:
+            self._unanswered[grant.path] = (*self._unanswered.get(grant.path, ()), server)
         if isinstance(reply, VersionTaken):
             grant.taken[server] = reply.length_bytes
             grant.was_ahead |= reply.was_ahead
@@ -614,6 +618,7 @@ class ChunkRequests:
             place_at_least, policy, self._context.view, width, minimum, self._stream,
             writer=request.writer, size_bytes=size_bytes,
         )  # fmt: skip
+        all_silent += self._unanswered.pop(request.path, ())
         silent = [server for server in all_silent if server not in request.exclude]
         avoided = (*request.exclude, *silent)
         if policy is self._context.stripe_policy:
