@@ -10,6 +10,8 @@ from tests.support.paths import TEST_DATA
 pytestmark = pytest.mark.parametrize("model", ["explicit", "batched"])
 SCHEMES = pytest.mark.parametrize(("scheme", "piece_bytes"), [("replicas-3", 1e6), ("rs-2-2", 0.5e6)])
 WRITES = "ceph-writes-while-an-osd-is-down"
+#: For times that are calculated from the copies alone.
+NO_MAP_CHANGES = "pangu.repair.map_interval=0s"
 
 
 def run(case: str, model: str, *settings: str):
@@ -43,7 +45,7 @@ def test_a_returned_server_is_not_filled_again(model: str):
 
 
 def test_writes_are_degraded_until_the_server_is_out(model: str):
-    metrics = run(WRITES, model)
+    metrics = run(WRITES, model, NO_MAP_CHANGES)
     assert metrics["pangu.repaired_bytes"] == pytest.approx(3 / 5 * 210e6, rel=0.15)
     assert 600 < metrics["pangu.time_at_risk_s"] < 620
 
@@ -73,7 +75,7 @@ def test_writes_to_a_group_that_waits_for_its_backfill_are_copied_too(model: str
         "pangu.repair={delay: 1s, per_cluster: 1, dispatch_cost: 3s}",
     )
     writes = "load=[{kind: write, file_size: 1MB, start: 12s, limit: 30, arrival: {kind: poisson, rate: 10/s}}]"
-    held_bytes = run(WRITES, model, *settings, "load=[]")["pangu.repaired_bytes"]
-    metrics = run(WRITES, model, *settings, writes)
+    held_bytes = run(WRITES, model, NO_MAP_CHANGES, *settings, "load=[]")["pangu.repaired_bytes"]
+    metrics = run(WRITES, model, NO_MAP_CHANGES, *settings, writes)
     assert metrics["pangu.repaired_bytes"] - held_bytes == pytest.approx(5 / 10 * 30e6, abs=6e6)
     assert metrics["pangu.time_at_risk_s"] == pytest.approx(3 * metrics["pangu.repaired_bytes"] / 1e6, rel=0.15)

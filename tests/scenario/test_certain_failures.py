@@ -149,7 +149,7 @@ ZERO_IS_SAFE = {
     "an instant, an offset or a bound": "age at clock_error jitter length margin normal_runtime offset ramp skew start "
     "stop until warm warmup window_start guard_inline time_limit for_ metric_window window batch horizon lifo_after rise "
     "read_back backoff_max",
-    "zero turns the cycle off": "backfill_every",
+    "zero turns the cycle off": "backfill_every map_interval",
     "a cost of work that also sends a message": "accept_cpu apply_cpu block boot_cpu check_cpu commit_cpu "
     "compile convert cpu_per_message decision decision_cost dispatch_cost evaluate_cpu kill latency local message nic "
     "load_cpu offer process_start propose_cpu rack read read_cost read_cpu replay_cpu request_cpu scan seek send_cpu "
