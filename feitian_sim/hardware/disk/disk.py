@@ -316,7 +316,7 @@ class Disk:
 
     @property
     def has_full_speed(self) -> bool:
-        """Whether it is serving requests, and no fault slows it. A server can tell that from its service times."""
+        """Whether it is serving requests, and no fault slows it. A server can infer that from its service times."""
         return self.is_serving and self.slow_factor <= 1 and ("sync", self.machine.name) not in self._sim.delays
 
     def links_with(self, link: int) -> tuple[int, ...]:

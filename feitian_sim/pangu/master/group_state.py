@@ -1,7 +1,7 @@
 """What a new master must know about placement groups to continue their backfills. Part of the replicated state.
 
 It is like the OSD map that Ceph's monitors replicate. Chunk reports cannot replace it: they name neither groups nor
-disks, and do not tell a replica that awaits its backfill from one that the rebalancer has moved on purpose.
+disks, and do not distinguish a replica that awaits its backfill from one that the rebalancer has moved.
 """
 
 from __future__ import annotations
