@@ -4,7 +4,8 @@ question: How long does a package take from one machine to all others, with and 
 description: >-
   One machine has a package of 400 MB, and all others want it at the same instant. With `peers`, each machine forwards the
   pieces that it has; without, the source sends everything itself. `feitian sweep scenarios/dayu/spread.yaml` draws both
-  against the number of machines. No algorithm can be faster than dayu.spread_over_optimal_ratio = 1.
+  against the number of machines. No algorithm can be faster than dayu.spread_over_optimal_ratio = 1. For 5,000 machines,
+  use `feitian run` with `--set cluster.racks=125 --set cluster.machines_per_rack=40 --set duration=1m`.
 seed: 42
 duration: 1h
 sample_every: 1m

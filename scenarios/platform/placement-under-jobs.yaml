@@ -8,7 +8,7 @@ description: >-
   write to Pangu, on the same disks and links as repair and the readers. Shennong watches every machine.
 seed: 42
 runs: 1
-duration: 270m
+duration: 45m
 sample_every: 1m
 
 cluster:

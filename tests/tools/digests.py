@@ -47,7 +47,6 @@ OVERRIDES = {
     "dayu/grow-and-shrink": "load[3].arrival.rate=10/min load[3].jobs[0].time=2s pangu.dataset.bytes=20GB",
     "dayu/rolling-upgrade": "cluster.racks=5 cluster.machines_per_rack=3 pangu.dataset.bytes=1GB duration=40s "
     "load[4].arrival.rate=10/min load[4].jobs[0].time=2s",
-    "dayu/spread-5000": "cluster.machines_per_rack=1",
     "fuxi/machine-loss": "duration=1m",
     "fuxi/quota-and-preemption": "duration=80s",
     "fuxi/scheduling-policies": "cluster.racks=8 cluster.machines_per_rack=2 duration=2m load[0].stop=15s "
