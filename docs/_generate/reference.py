@@ -8,15 +8,7 @@ from functools import cache
 from itertools import groupby
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.scenario.explain import (
-    REQUIREMENT_PAGES,
-    Explanation,
-    _explain_key,
-    explain,
-    explain_model,
-    explain_options,
-    keys,
-)
+from feitian_sim.scenario.explain import Explanation, _explain_key, explain, explain_model, explain_options, keys
 from feitian_sim.scenario.glossary import CHOICES
 from feitian_sim.scenario.invariants import known_invariants
 from feitian_sim.scenario.metrics import library
@@ -124,12 +116,6 @@ def _keys_page(sections: list[str]) -> str:
         "# Scenario keys",
         "The top-level keys of a scenario file. A key's type gives its unit, and its description gives the source of its "
         "default. In a terminal: `feitian explain KEY`.",
-        "A source such as P7 or F3 is a requirement, listed under Requirements on the page of its system: "
-        + ", ".join(
-            f"{initial} for [{name.title()}](../explanation/systems/{name}.md)"
-            for initial, name in REQUIREMENT_PAGES.items()
-        )
-        + ".",
         *(
             _entry(_explain_key(key)) + (f" · *Keys:* [`{key}`]({targets[key]}.md)" if key in targets else "")
             for key in keys()

@@ -53,7 +53,7 @@ class NuwaConfig(StrictModel):
         ge=1,
         le=15,
         description="Servers, of which a majority must run (count); default 5, or as many as there are machines. "
-        "Source: requirement N1 in docs/explanation/systems/nuwa.md; Chubby, OSDI 2006, sec. 2.1.",
+        "Source: the platform's design; Chubby, OSDI 2006, sec. 2.1.",
     )
     first_leader: FirstLeader = None
     session: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
@@ -75,8 +75,7 @@ class NuwaConfig(StrictModel):
     value_limit: Annotated[Size, Times(1.5)] = Field(
         default=written("1MiB"),
         gt=0,
-        description="Maximum size of a file, in size units; default 1MiB. Source: requirement N3 in "
-        "docs/explanation/systems/nuwa.md.",
+        description="Maximum size of a file, in size units; default 1MiB. Source: the platform's design.",
     )
     request_deadline: Annotated[Duration, Acts.DELAY, Recovery.WAITS_IF_RAISED] = Field(
         default=written("2s"),

@@ -216,8 +216,8 @@ class RepairConfig(ThrottleConfig):
     target: Annotated[Literal["policy", "same-rack"], OneOf("policy", "same-rack")] = Field(
         default="policy",
         description="Among which servers with a free slot the placement policy chooses: all, or those on the rack of a "
-        "source if its rule allows any there, so that fewer bytes cross racks; default policy. Source: requirement P10 "
-        "in docs/explanation/systems/pangu.md.",
+        "source if its rule allows any there, so that fewer bytes cross racks; default policy. Source: the platform's "
+        "design.",
     )
     weight: Annotated[float, Times(0.5, 4), Acts.THROTTLE] = Field(
         default=1.0,
@@ -269,7 +269,7 @@ class CodingConfig(StrictModel):
         default=False,
         description="Whether clients code a file as they write it, and stripe it over all data pieces, as in Ceph, "
         "MinIO and HDFS. Otherwise it is written with pangu.replicas, and whole chunks are coded later (no "
-        "unit); default false. Source: requirement P9 in docs/explanation/systems/pangu.md; Huang et al., "
+        "unit); default false. Source: the platform's design; Huang et al., "
         "ATC 2012, sec. 4.2.",
     )
     stripe_unit: Annotated[Size | None, IfDefault("4KiB", "87382B", "1MiB")] = Field(
@@ -677,7 +677,7 @@ class PanguConfig(StrictModel):
         ge=1,
         le=9,
         description="Masters, of which one is active and the others are standbys that apply its log (count); default "
-        "3. Source: requirement P7 in docs/explanation/systems/pangu.md.",
+        "3. Source: the platform's design.",
     )
     first_leader: FirstLeader = None
     log: Annotated[MasterLogConfig, keep_defaults(_master_log)] = Field(
@@ -690,8 +690,7 @@ class PanguConfig(StrictModel):
         default=3,
         ge=1,
         le=8,
-        description="Copies of each chunk (count); default 3. Source: requirement P2 in "
-        "docs/explanation/systems/pangu.md.",
+        description="Copies of each chunk (count); default 3. Source: the platform's design.",
     )
     redundancy: str | dict[str, Any] | None = Field(
         default=None,
@@ -713,7 +712,7 @@ class PanguConfig(StrictModel):
         "more; repair adds the others later. Not for logs and random access files (count). Under the placement crush, "
         "a placement group with fewer live ones also blocks its reads and new data. It can also be "
         "k, the data pieces (1 with replicas), or k+1, which stays below all pieces; default: all. Source: "
-        "requirement P2 in docs/explanation/systems/pangu.md; Ceph's min_size is k+1.",
+        "the platform's design; Ceph's min_size is k+1.",
         examples=[2, "k", "k+1"],
     )
     allocation_unit: Annotated[Size, IfDefault("512B", "4KiB")] = Field(
@@ -734,8 +733,7 @@ class PanguConfig(StrictModel):
     chunk_size: Annotated[Size, Times(0.25, 0.5)] = Field(
         default=written("64MiB"),
         gt=0,
-        description="Largest chunk, in size units; default 64MiB. Source: requirement P8 in "
-        "docs/explanation/systems/pangu.md; GFS.",
+        description="Largest chunk, in size units; default 64MiB. Source: the platform's design; GFS.",
     )
     spread: SpreadConfig | None = Field(
         default=None,
@@ -747,8 +745,7 @@ class PanguConfig(StrictModel):
         default="pangu",
         description="Where replicas go: pangu, rack-spread, random, hdfs, copyset, two-choices, available-space, "
         "tiered, node-group, crush, rendezvous, cell, one with options as in {kind: copyset, "
-        "scatter_width: 4}, or file.py:Class; default pangu. Source: requirement P10 in "
-        "docs/explanation/systems/pangu.md.",
+        "scatter_width: 4}, or file.py:Class; default pangu. Source: the platform's design.",
     )
     lease: Annotated[Duration, Times(0.5), Acts.DELAY, Recovery.WAITS] = Field(
         default=written("60s"),
@@ -778,8 +775,7 @@ class PanguConfig(StrictModel):
     rebalance: str | dict[str, Any] = Field(
         default="none",
         description="What moves replicas from fuller servers to emptier ones: none, threshold, two-choices, lazy, "
-        "greedy, {kind: threshold, threshold: 5%}, or file.py:Class; default none. Source: requirement P6 "
-        "in docs/explanation/systems/pangu.md.",
+        "greedy, {kind: threshold, threshold: 5%}, or file.py:Class; default none. Source: the platform's design.",
     )
     rebalance_defaults: ThrottleConfig = Field(
         default_factory=ThrottleConfig,

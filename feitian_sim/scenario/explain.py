@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
@@ -27,8 +26,6 @@ from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branc
 #: Stands for a name that the user chooses, such as that of a task.
 NAME = "NAME"
 _PLAIN = {int: "a whole number", float: "a number", str: "text", bool: "true or false"}
-#: The page of docs/explanation/systems that lists the requirements with each initial.
-REQUIREMENT_PAGES = {"D": "dayu", "F": "fuxi", "K": "kuafu", "N": "nuwa", "P": "pangu", "S": "shennong", "Z": "zhongkui"}
 _BOUNDS = ((Gt, "gt", ">"), (Ge, "ge", ">="), (Lt, "lt", "<"), (Le, "le", "<="))
 
 
@@ -50,21 +47,10 @@ class Explanation:
             if value := getattr(self, name):
                 lines.append(f"  {name + ':':<9}{value}")
         lines += ["", f"  {self.description}"] if self.description else []
-        lines += [f"  {note}" for note in _requirement_notes(self.description)]
         width = max((len(name) for name, _ in self.inside), default=0)
         lines += [""] if self.inside else []
         lines += [f"    {name:<{width}}  {text}".rstrip() for name, text in self.inside]
         return "\n".join(lines)
-
-
-def _requirement_notes(description: str) -> list[str]:
-    """Say where the requirements that a description cites as its source, such as P7, are defined."""
-    source = description.partition("Source:")[2]
-    codes = dict.fromkeys(re.findall(rf"\b[{''.join(REQUIREMENT_PAGES)}]\d\d?\b", source))
-    return [
-        f"{code} is defined in the documentation: docs/explanation/systems/{REQUIREMENT_PAGES[code[0]]}.md"
-        for code in codes
-    ]
 
 
 def explain(key: str) -> Explanation:

@@ -79,7 +79,7 @@ class ShennongConfig(StrictModel):
         default="agent",
         description="Where the samples of a rule's period become one value (no unit). An agent then sends once in a "
         "period. The monitor gets every sample at once, as Prometheus does, and so knows when a silence began. "
-        "Default agent. Source: requirement S2.",
+        "Default agent. Source: the platform's design.",
     )
     batched: Annotated[bool, OneOf(True, False)] = Field(
         default=True,

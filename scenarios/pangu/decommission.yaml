@@ -2,7 +2,7 @@
 name: decommission
 question: A rack is decommissioned and two more machines are drained under load, and a machine crashes meanwhile. Is anything endangered?
 description: >-
-  Feature P6. The four machines of rack r5 are decommissioned: each is switched off when every chunk that it held is whole
+  The four machines of rack r5 are decommissioned: each is switched off when every chunk that it held is whole
   elsewhere. Two machines of r1 are drained for maintenance and stay on, empty. In the middle of it a machine of r3
   crashes for good, so that repair and drain want the same disks; repair goes first.
 seed: 42

@@ -2,7 +2,7 @@
 name: expansion
 question: A cluster that is half full grows by a fifth under load. Who fills up, what moves, and what do users feel?
 description: >-
-  Feature P6. The last machine of each of five racks is switched off and empty until all five are added at five minutes:
+  The last machine of each of five racks is switched off and empty until all five are added at five minutes:
   25 machines become 30. Perfect balance would have a sixth of the data on the new ones; threshold stops moving at the
   edge of its band, and the placement, which prefers the emptier of a few, does the rest with what is written. Disks are
   small, so that an hour shows the whole story. Vary `pangu.rebalance` to compare: none, lazy, threshold, two-choices,

@@ -2,7 +2,7 @@
 name: scale-out
 question: Does the throughput of all clients together grow with the cluster, from 20 to 500 servers?
 description: >-
-  Feature P5. Each server brings a client machine that writes one file of a chunk after the other and another that
+  Each server brings a client machine that writes one file of a chunk after the other and another that
   reads, so that the offered load grows with the cluster. Run with `feitian sweep scenarios/pangu/scale-out.yaml`;
   `feitian run` takes the smallest cluster.
 seed: 42

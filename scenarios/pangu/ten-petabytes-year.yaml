@@ -2,7 +2,7 @@
 name: ten-petabytes-year
 question: A year of failures in a cell of 5,000 servers with 10 PB. What is repaired, and how fast?
 description: >-
-  Features P1 and P6 at full size, in the batched model: 10^8 files, 1.6 x 10^8 chunks in three replicas on 60,000 disks,
+  Pangu at full size, in the batched model: 10^8 files, 1.6 x 10^8 chunks in three replicas on 60,000 disks,
   and every repair accounted for. Disks fail by their age (Backblaze, "How long do disk drives last?", 2013) and are two
   and a half years old, so that wear-out sets in halfway. A machine is down every 4.3 months, in nine cases of ten for
   less than the 15 minutes after which it is declared dead, and a rack every 10.2 years (Ford et al., OSDI 2010). Sector

@@ -14,13 +14,12 @@ from feitian_sim.kernel.setting_marks import Acts, Basis, Recovery, WaitsWith
 class BackupConfig(StrictModel):
     """The three conditions that must all hold before a straggler gets a backup instance.
 
-    Source: requirement F9 in docs/explanation/systems/fuxi.md.
+    Source: the platform's design.
     """
 
     enabled: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
-        description="Whether there are backup instances; default true. Source: requirement F9 in "
-        "docs/explanation/systems/fuxi.md.",
+        description="Whether there are backup instances; default true. Source: the platform's design.",
     )
     finished: Annotated[Ratio, OneOf(0.25, 0.5)] = Field(
         default=0.9,
@@ -43,7 +42,7 @@ class BackupConfig(StrictModel):
 class BlacklistConfig(StrictModel):
     """How many failures on a machine make a task or a job blacklist it.
 
-    Source: requirement F9 in docs/explanation/systems/fuxi.md.
+    Source: the platform's design.
     """
 
     task_after: Annotated[int, OneOf(1, 2)] = Field(
@@ -65,8 +64,7 @@ class BlacklistConfig(StrictModel):
     )
     enabled: Annotated[bool, OneOf(True, False)] = Field(
         default=True,
-        description="Whether machines are avoided at all; default true. Source: requirement F9 in "
-        "docs/explanation/systems/fuxi.md.",
+        description="Whether machines are avoided at all; default true. Source: the platform's design.",
     )
 
 
@@ -155,8 +153,8 @@ class JobConfig(StrictModel):
     locality: bool = Field(
         default=True,
         description="Whether jobs request workers near their input, and give each worker the nearest instance. false is "
-        "the baseline for a study of locality; reads still take the nearest replica; default true. Source: requirement "
-        "F8 in docs/explanation/systems/fuxi.md.",
+        "the baseline for a study of locality; reads still take the nearest replica; default true. Source: the "
+        "platform's design.",
     )
     track_instances: bool = Field(
         default=False,
@@ -168,7 +166,7 @@ class JobConfig(StrictModel):
     worker_idle: Annotated[Duration, OneOf("20ms", "200ms")] = Field(
         default=written("0s"),
         description="How long a worker without an instance is kept, in time units; default 0s, it is given back at "
-        "once. Source: requirement F8 in docs/explanation/systems/fuxi.md, workers are reused while the "
+        "once. Source: the platform's design; workers are reused while the "
         "task has instances that wait.",
     )
     stream_after: Annotated[Ratio, OneOf(0.3, 0.9)] = Field(

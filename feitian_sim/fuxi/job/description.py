@@ -62,8 +62,7 @@ class ResourceConfig(StrictModel):
     storage: Size = Field(default=written("0B"), description="Local storage; default none. Source: none is measured.")
     virtual: Mapping[str, Annotated[int, Field(ge=0)]] = Field(
         default_factory=dict,
-        description="Virtual resources by name (count); default none. Source: requirement F3 in "
-        "docs/explanation/systems/fuxi.md.",
+        description="Virtual resources by name (count); default none. Source: the platform's design.",
     )
 
     gpu: float | None = Field(
@@ -102,8 +101,7 @@ class EdgeConfig(StrictModel):
     mode: Literal["barrier", "stream"] = Field(
         default="barrier",
         description="barrier: starts when all of the other's instances are done; stream: starts before, takes its "
-        "input as it is produced and ends not before the other; default barrier. Source: requirement F7 in "
-        "docs/explanation/systems/fuxi.md.",
+        "input as it is produced and ends not before the other; default barrier. Source: the platform's design.",
     )
     pattern: Pattern = Field(
         default="shuffle",
@@ -293,18 +291,18 @@ class TaskConfig(StrictModel):
     threads: bool = Field(
         default=False,
         description="Thread mode: workers are threads of one process a machine and need no start of their own; default "
-        "false, process mode. Source: requirement F6 in docs/explanation/systems/fuxi.md.",
+        "false, process mode. Source: the platform's design.",
     )
     package: str = Field(
         default="",
         description="What a worker's machine must have downloaded: a package of the cell, or a file of Pangu, which "
         "must be there within fuxi.tubo.launch_timeout of a worker's start; default: nothing. Source: "
-        "requirement F4 in docs/explanation/systems/fuxi.md.",
+        "the platform's design.",
     )
     memory_used: Size | None = Field(
         default=None,
-        description="Memory that a worker really uses; default: a fraction of its request. Source: requirement F4 in "
-        "docs/explanation/systems/fuxi.md.",
+        description="Memory that a worker really uses; default: a fraction of its request. Source: the platform's "
+        "design.",
     )
     normal_runtime: Duration = Field(
         default=written("0s"),
@@ -313,16 +311,14 @@ class TaskConfig(StrictModel):
     )
     backup: bool | None = Field(
         default=None,
-        description="Whether stragglers get backup instances; default as the cell's. Source: requirement F9 in "
-        "docs/explanation/systems/fuxi.md.",
+        description="Whether stragglers get backup instances; default as the cell's. Source: the platform's design.",
     )
     failures: Ratio = Field(
         default=0.0, le=1, description="Share of attempts of its instances that fail; default 0. Source: the job."
     )
     priority: int | None = Field(
         default=None,
-        description="Priority of its workers, larger first; default: the job's. Source: requirement F2 in "
-        "docs/explanation/systems/fuxi.md.",
+        description="Priority of its workers, larger first; default: the job's. Source: the platform's design.",
     )
     program: Reference | None = Field(
         default=None,
@@ -368,7 +364,7 @@ class JobDescription(StrictModel):
     user: str = Field(default="user", description="The user that submits it; default user. Source: none.")
     group: str = Field(
         default="",
-        description="Quota group; default: the user's. Source: requirement F2 in docs/explanation/systems/fuxi.md.",
+        description="Quota group; default: the user's. Source: the platform's design.",
     )
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
     tasks: Mapping[str, TaskConfig] = Field(min_length=1, description="Its tasks by name.")

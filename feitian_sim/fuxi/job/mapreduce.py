@@ -32,7 +32,7 @@ class MapReduceConfig(StrictModel):
     user: str = Field(default="user", description="The user that submits it; default user. Source: none.")
     group: str = Field(
         default="",
-        description="Quota group; default: the user's. Source: requirement F2 in docs/explanation/systems/fuxi.md.",
+        description="Quota group; default: the user's. Source: the platform's design.",
     )
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
     map: _Task = Field(description="The map task.")
@@ -58,7 +58,7 @@ class MapReduceMergeConfig(StrictModel):
     user: str = Field(default="user", description="The user that submits it; default user. Source: none.")
     group: str = Field(
         default="",
-        description="Quota group; default: the user's. Source: requirement F2 in docs/explanation/systems/fuxi.md.",
+        description="Quota group; default: the user's. Source: the platform's design.",
     )
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
     left_map: _Task = Field(description="Map task of the first lineage.")

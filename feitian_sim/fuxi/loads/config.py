@@ -111,7 +111,7 @@ class FuxiTraceLoad(ShapedLoad):
         default=None,
         description="Input of jobs for which the trace gives bytes: files of pangu.dataset, chosen by the name of the "
         "input and read where they are stored; or nothing, so that the bytes only take time. Default: the "
-        "dataset, if there is one. Source: requirement F8 in docs/explanation/systems/fuxi.md.",
+        "dataset, if there is one. Source: the platform's design.",
     )
     memory: Ratio = Field(
         default=0.0,
@@ -121,7 +121,7 @@ class FuxiTraceLoad(ShapedLoad):
     user: str = Field(default="trace", description="User of the jobs; default trace. Source: none.")
     group: str = Field(
         default="",
-        description="Quota group; default: the user's. Source: requirement F2 in docs/explanation/systems/fuxi.md.",
+        description="Quota group; default: the user's. Source: the platform's design.",
     )
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
     package: str = Field(default="", description="Package that a worker's machine must download first; default: none.")

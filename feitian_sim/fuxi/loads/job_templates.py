@@ -34,7 +34,7 @@ class _Shape(StrictModel):
     user: str = Field(default="user", description="User of the jobs; default user. Source: none.")
     group: str = Field(
         default="",
-        description="Quota group; default: the user's. Source: requirement F2 in docs/explanation/systems/fuxi.md.",
+        description="Quota group; default: the user's. Source: the platform's design.",
     )
     priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
     cpu: float = Field(default=0.5, gt=0, description="Cores of a worker; default 0.5. Source: VLDB 2014, sec. 5.2.")

@@ -35,7 +35,7 @@ class RoleConfig(StrictModel):
         default="",
         description="Package that a worker's machine must have downloaded: one of the cell, or a file of Pangu, which "
         "must be there within fuxi.tubo.launch_timeout of a worker's start; default: nothing. Source: "
-        "requirement F4 in docs/explanation/systems/fuxi.md.",
+        "the platform's design.",
     )
     threads: Annotated[int, Acts.CAPACITY] = Field(
         default=1, ge=1, le=1024, description="Requests that a worker works on at a time (count); default 1."

@@ -166,8 +166,7 @@ class OnlineLoad(PacedLoad):
     appends_to: Literal["log", "file"] = Field(
         default="log",
         description="Where appends go: to log files, whose client sends them to all replicas at once, or to ordinary "
-        "files, whose replicas get them one from another (no unit); default log. Source: requirement P12 "
-        "in docs/explanation/systems/pangu.md.",
+        "files, whose replicas get them one from another (no unit); default log. Source: the platform's design.",
     )
     warm: Duration = Field(
         default=written("5s"),
