@@ -137,7 +137,7 @@ def test_a_limitation_is_noted_only_under_its_condition(
 
 def test_the_documentation_and_the_cases_have_exactly_the_declared_limitations():
     page = (REPOSITORY / "docs" / "explanation" / "limitations.md").read_text(encoding="utf-8")
-    documented = set(re.findall(r"(?m)\| `([a-z-]+)`[^|]*\|$", page))
+    documented = set(re.findall(r"(?m)[|,] `([a-z-]+)`(?=[^|\n]*\|$)", page))
     assert documented == {case[0] for case in CASES} == {limitation.name for limitation in LIMITATIONS}
 
 
