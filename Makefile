@@ -12,7 +12,7 @@ PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/python -m pytest -n $(WORKERS) --dist wo
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run notebooks test test-slow test-all durations coverage lint suite docs digests examples reference bench checks mutants fuzz accuracy bottlenecks concurrency failovers testbed plans comparisons preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help run notebooks test test-slow test-all durations coverage lint suite pages docs digests examples reference bench checks mutants fuzz accuracy bottlenecks concurrency failovers testbed plans comparisons preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
@@ -53,6 +53,9 @@ durations: $(DEVELOPING)  ## run both tiers and record their CPU times, which as
 
 test-all: test  ## both tiers and the documentation: everything that CI runs
 	@$(MAKE) --no-print-directory --jobs=2 --keep-going docs test-slow
+
+pages: $(DEVELOPING)  ## rewrite the generated pages, docs/reference/ and docs/validation.md, and print which changed
+	$(BIN)/python -m docs._generate
 
 # From scratch: an incremental build does not notice when the target of an unchanged page's link is gone.
 docs: $(DEVELOPING)  ## build the documentation into docs/_build/html; warnings and broken internal links are errors
@@ -123,7 +126,7 @@ digests: $(DEVELOPING)  ## rewrite tests/digests.txt and print which changed; AR
 examples: $(DEVELOPING)  ## run all examples and templates at full size, resumably; ARGS='--max-seconds 120' skips long ones
 	$(BIN)/python -m tests.tools.examples -j $(WORKERS) $(ARGS)
 
-reference: $(DEVELOPING)  ## for a release: refresh the showcase in results/reference/ and the notebooks
+reference: $(DEVELOPING)  ## for a release: refresh the showcase in results/reference/, the generated pages and the notebooks
 	$(BIN)/python -m tests.tools.reference -j $(WORKERS) $(ARGS)
 
 validate: $(DEVELOPING)  ## run every validation scenario, resumably; ARGS='mm1 tpcc' selects some

@@ -6,22 +6,18 @@ the same built and unbuilt, and no file is copied. The README is the start page.
 
 from __future__ import annotations
 
+import re
 import shutil
-import sys
 from importlib.metadata import version as installed_version
-from pathlib import Path
 
 from docutils import nodes
 from pygments.lexers.special import TextLexer
 from sphinx import addnodes
 from sphinx.application import Sphinx
 
-DOCS = Path(__file__).resolve().parent
-sys.path[:0] = [str(DOCS.parent), str(DOCS)]
-
 project = "Feitian simulator"
 release = installed_version("feitian-sim")
-extensions = ["myst_nb", "sphinx_click", "sphinx.ext.autodoc"]
+extensions = ["myst_nb"]
 
 root_doc = "README"
 include_patterns = ["*.md", "docs/*.md", "docs/**/*.md", "notebooks/*.ipynb", "results/reference/README.md"]
@@ -30,16 +26,9 @@ exclude_patterns = [".*", "**/.*", "docs/_build", "feitian_sim", "tests", "resul
 
 # The notebooks are committed with their outputs, and the slow tier of the tests executes them.
 nb_execution_mode = "off"
-myst_enable_extensions = ["deflist"]
 myst_heading_anchors = 4
-# Docstrings and help texts put commands in single backticks.
-default_role = "code"
 smartquotes = False
 highlight_language = "text"
-autodoc_member_order = "bysource"
-autodoc_preserve_defaults = True
-maximum_signature_line_length = 100
-toc_object_entries_show_parents = "hide"
 
 html_theme = "furo"
 html_title = project
@@ -65,6 +54,14 @@ Overview </docs/index>
 /*
 ```
 """,
+    "docs/reference/keys": """
+```{toctree}
+:hidden:
+:glob:
+
+keys/*
+```
+""",
     "docs/tutorials/index": """
 ## Notebooks
 
@@ -80,10 +77,10 @@ Each answers one question from Python. To run one, open it from the folder `note
 }
 
 
-def _generate(_: Sphinx) -> None:
-    from _generate import write_pages
-
-    write_pages(DOCS)
+def _include_listings(_: Sphinx, __: str, source: list[str]) -> None:
+    """Replace each line ``Listing: [name](path)`` by the contents of that file."""
+    listing = r"(?m)^Listing: \[.*\]\((.*\.(\w+))\)$"
+    source[0] = re.sub(listing, r"```{literalinclude} \1\n:language: \2\n```", source[0])
 
 
 def _add_navigation(_: Sphinx, name: str, source: list[str]) -> None:
@@ -106,7 +103,7 @@ def _write_start_page(app: Sphinx, error: Exception | None) -> None:
 def setup(app: Sphinx) -> None:
     """Connect the steps above to the build."""
     app.add_lexer("csv", TextLexer)
-    app.connect("builder-inited", _generate)
+    app.connect("source-read", _include_listings)
     app.connect("source-read", _add_navigation)
     app.connect("doctree-read", _unlink_folders)
     app.connect("build-finished", _write_start_page)

@@ -8,13 +8,13 @@ import re
 def escaped(text: str) -> str:
     """One line of Markdown that shows ``text`` as it is, except that backticks still mark code."""
     parts = re.split(r"(`[^`]+`)", " ".join(text.replace("``", "`").split()))
-    return "".join(part if odd % 2 else re.sub(r"([\\*_<>\[\]{}|#&])", r"\\\1", part) for odd, part in enumerate(parts))
+    return "".join(part if odd % 2 else re.sub(r"([\\*_<>\[\]|#&$~])", r"\\\1", part) for odd, part in enumerate(parts))
 
 
 def definition(name: str, text: str, facts: dict[str, str]) -> str:
-    """An entry of a definition list: the name, its description, and a line with the facts that are not empty."""
+    """An item of a list: the name, its description, and a line with the facts that are not empty."""
     paragraphs = [paragraph for paragraph in (escaped(text), labelled(facts)) if paragraph]
-    return f"`{name}`\n: " + "\\\n  ".join(paragraphs)
+    return "\\\n  ".join([f"- **`{name}`**", *paragraphs])
 
 
 def labelled(facts: dict[str, str]) -> str:

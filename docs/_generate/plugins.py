@@ -1,11 +1,11 @@
-"""Reference pages of the components, and of the types that plug-ins receive, which are found from their annotations."""
+"""Reference pages of the Python API, the components, and the types in the annotations of plug-ins."""
 
 from __future__ import annotations
 
 import inspect
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 from pkgutil import resolve_name
@@ -16,15 +16,21 @@ from pydantic import BaseModel
 from feitian_sim.scenario.components import list_components
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
+from .docstrings import render_object
 from .markup import joined
 
-_API_PAGE = Path(__file__).parents[1] / "reference" / "python-api.md"
-_AUTOCLASS = re.compile(r"autoclass:: ([\w.]+)\S*\n +:members:(.*)")
+_API_OUTLINE = Path(__file__).with_name("python-api.md.in")
+#: A line of the outline that stands for the documentation of an object: its dotted path, and optionally some members.
+_OBJECT = re.compile(r"(?m)^::: ([\w.]+)(.*)")
 
 
-def _autoclass(cls: type, members: Iterable[str] = ()) -> str:
-    options = f"   :members: {', '.join(members)}" if members else "   :members:\n   :undoc-members:"
-    return f"```{{eval-rst}}\n.. autoclass:: {cls.__module__}.{cls.__name__}()\n{options}\n```"
+def _render_class(cls: type, members: Sequence[str] = ()) -> str:
+    return render_object(f"{cls.__module__}.{cls.__name__}", members)
+
+
+def render_api() -> str:
+    """Return the page of the Python API."""
+    return _OBJECT.sub(lambda line: render_object(line[1], line[2].split()), _API_OUTLINE.read_text(encoding="utf-8"))
 
 
 def render_components() -> str:
@@ -39,7 +45,7 @@ def render_components() -> str:
         methods = ", ".join(f"`{method}`" for method in kind.base.overridable)
         limit = f" Batched Pangu rejects it, because {kind.explicit_only}." * bool(kind.explicit_only)
         members = (*kind.base.overridable, *kind.base.readable)
-        paragraphs += [f"## `{name}`", f"Override {methods}.{limit}", _autoclass(kind.base, members)]
+        paragraphs += [f"## `{name}`", f"Override {methods}.{limit}", _render_class(kind.base, members)]
     return joined(*paragraphs)
 
 
@@ -65,8 +71,9 @@ def list_received_types() -> list[type]:
 
     Sections of a scenario are left to the reference of keys.
     """
-    text = _API_PAGE.read_text(encoding="utf-8").partition("## Policies")[2]
-    documented = {resolve_name(path): members.replace(",", " ").split() for path, members in _AUTOCLASS.findall(text)}
+    text = _API_OUTLINE.read_text(encoding="utf-8").partition("## Policies")[2]
+    objects = {resolve_name(path): members.split() for path, members in _OBJECT.findall(text)}
+    documented = {cls: members for cls, members in objects.items() if inspect.isclass(cls)}
     for kind in list_components(SUBSYSTEMS).values():
         documented[kind.base] = [*kind.base.overridable, *kind.base.readable]
     pending = [
@@ -90,4 +97,5 @@ def render_types() -> str:
         "The arguments and results of [policies, loads and controllers](python-api.md#policies) and of "
         "[components](components.md) that those pages do not describe. Read them; do not change them."
     )
-    return joined("# Types that plug-ins receive", introduction, *map(_autoclass, list_received_types()))
+    sections = [f"## `{cls.__name__}`\n\n{_render_class(cls)}" for cls in list_received_types()]
+    return joined("# Types that plug-ins receive", introduction, *sections)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import cache
@@ -14,8 +15,9 @@ from feitian_sim.scenario.invariants import known_invariants
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.schema import scenario_schema
 
+from .commands import render_commands
 from .markup import definition, escaped, joined, labelled
-from .plugins import render_components, render_types
+from .plugins import render_api, render_components, render_types
 
 #: Sections that are lists of many kinds, and their pages.
 _LISTS = {"faults": "faults", "load": "loads"}
@@ -35,6 +37,8 @@ def pages() -> dict[str, str]:
         "policies": _policies_page(),
         "components": render_components(),
         "plugin-types": render_types(),
+        "python-api": render_api(),
+        "commands": render_commands(),
     }
 
 
@@ -71,7 +75,7 @@ class _KeyTree:
 
     def section(self, key: Explanation, level: int, omit: Iterable[Explanation] = ()) -> Iterator[str]:
         """The paragraphs for a key and all keys below it, except the direct children in ``omit``."""
-        yield f"({_label(key.key)})=\n{'#' * level} `{key.key}`"
+        yield f"{'#' * level} `{key.key}`"
         yield escaped(key.description)
         yield labelled(_facts(key)) if key.type != "a mapping" else ""
         yield from self._entries([child for child in _children(key) if _relative(child) not in omit], level)
@@ -86,12 +90,13 @@ class _KeyTree:
             first = self._first.setdefault(below, child.key)
             if first == child.key:
                 nested.append(child)
-            yield f"{_entry(child)} · *Keys:* [`{first}`](#{_label(first)})"
+            yield f"{_entry(child)} · *Keys:* [`{first}`]({_link_heading(first, origin=child.key)})"
         for child in nested:
             yield from self.section(child, min(level + 1, 3))
 
     def kinds_page(self, section: str, title: str, command: str) -> str:
         """The page of a list whose items have a ``kind``."""
+        self._first[tuple(map(_relative, _children(_explain_key(section))))] = section
         kinds = sorted(_children(_explain_key(section)), key=lambda kind: kind.key)
         of_kind = [set(map(_relative, _children(kind))) for kind in kinds]
         common = [child for child in _children(kinds[0]) if all(_relative(child) in own for own in of_kind)]
@@ -106,8 +111,15 @@ class _KeyTree:
         )
 
 
-def _label(key: str) -> str:
-    return f"key-{key.lower()}"
+def _find_page(key: str) -> str:
+    section = _part(key)
+    return f"/{_LISTS[section]}.md" if section in _LISTS else f"/keys/{section}.md"
+
+
+def _link_heading(key: str, *, origin: str) -> str:
+    """Return the link to the heading of ``key`` from the page of the key ``origin``."""
+    page = posixpath.relpath(_find_page(key), posixpath.dirname(_find_page(origin)))
+    return page if key in _LISTS else f"{page}#{key.lower().replace('.', '')}"
 
 
 def _keys_page(sections: list[str]) -> str:
@@ -122,7 +134,6 @@ def _keys_page(sections: list[str]) -> str:
         ),
         # The loader resolves this key before the model sees the scenario, so only the schema describes it.
         definition("extends", scenario_schema()["properties"]["extends"]["description"], {}),
-        "\n".join(("```{toctree}", ":hidden:", "", *(f"keys/{key}" for key in sections), "```")),
     )
 
 

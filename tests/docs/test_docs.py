@@ -31,12 +31,11 @@ import click
 import pytest
 from ruamel.yaml import YAML
 
+from docs._generate import MARK
 from feitian_sim.cli.main import invoke
 from tests.support.doc_examples import Block, Command, blocks, commands, parse
 from tests.support.paths import REPOSITORY
 
-#: ``make docs`` writes this line at the top of the pages that it generates.
-GENERATED = "<!-- Generated"
 MINIMAL = {"name": "fragment", "duration": "1h", "cluster": {"racks": 5, "machines_per_rack": 4}}
 
 
@@ -46,8 +45,7 @@ def pages() -> list[Path]:
     return [
         page
         for page in found
-        if "_build" not in page.relative_to(REPOSITORY).parts
-        and not page.read_text(encoding="utf-8").startswith(GENERATED)
+        if "_build" not in page.relative_to(REPOSITORY).parts and not page.read_text(encoding="utf-8").startswith(MARK)
     ]
 
 
@@ -94,6 +92,7 @@ def follow(page: Path, *, simulate: bool) -> None:
 
     for block in blocks(page):
         assert block.language not in ("yml", "py", "bash", "shell", "console"), f"{block.where}: use yaml, python or sh"
+        assert block.language == "{toctree}" or "{" not in block.language, f"{block.where}: only Sphinx can show this"
         if block.file:
             path = Path(block.file)
             path.parent.mkdir(parents=True, exist_ok=True)

@@ -177,6 +177,8 @@ def main(arguments: list[str] | None = None) -> int:
             failed = [f"{row.name}: {row.quantity}: simulated {row.simulated}" for row in rows if row.verdict == FAILED]
             print(f"{'FAILED' if failed else 'refreshed':<10} validation", *failed, sep="\n           ", flush=True)
             has_failed |= bool(failed)
+    # The gallery and the validation page show these results.
+    subprocess.run([sys.executable, "-m", "docs._generate"], cwd=SCENARIOS.parent, check=True)
     if "notebooks" in parts:
         for notebook in notebook_outputs.PATHS:
             notebook_outputs.refresh(notebook)

@@ -1,0 +1,50 @@
+"""Write the generated pages, and print those that changed: ``make pages``."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from pathlib import Path
+
+from . import MARK, gallery, reference, validation
+
+DOCS = Path(__file__).resolve().parents[1]
+
+
+def render_pages() -> dict[Path, str]:
+    """Return the text of each generated page."""
+    pages = {DOCS / "reference" / f"{name}.md": text for name, text in reference.pages().items()}
+    pages[DOCS / "reference" / "gallery.md"] = gallery.page()
+    pages[DOCS / "validation.md"] = validation.page()
+    return {path: MARK + text for path, text in pages.items()}
+
+
+def read_pages() -> dict[Path, str]:
+    """Return the text of each page that was generated earlier."""
+    texts = {path: path.read_text(encoding="utf-8") for path in (*DOCS.glob("*.md"), *DOCS.glob("reference/**/*.md"))}
+    return {path: text for path, text in texts.items() if text.startswith(MARK)}
+
+
+def main() -> int:
+    """Write or remove the outdated pages; returns the exit code."""
+    parser = argparse.ArgumentParser(prog="python -m docs._generate", description=__doc__)
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page is outdated")
+    options = parser.parse_args()
+    stored = read_pages()
+    current = render_pages()
+    outdated = sorted(path for path in stored | current if stored.get(path) != current.get(path))
+    for path in outdated:
+        print(path.relative_to(DOCS.parent))
+    if options.check:
+        return int(bool(outdated))
+    for path in outdated:
+        if path in current:
+            path.parent.mkdir(exist_ok=True)
+            path.write_text(current[path], encoding="utf-8")
+        else:
+            path.unlink()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
