@@ -1,0 +1,22 @@
+extends: ceph
+name: ceph-111-1-b
+duration: 720s
+cluster:
+  racks: 8
+  machines_per_rack: 1
+  machine:
+    disks: 1
+    nic: 1000Mbit/s
+    disk: {capacity: 8GiB, read_bandwidth: 150MB/s, write_bandwidth: 150MB/s, seek: 12.7ms, sync_latency: 0s, half_duplex: true, 
+        constant_time: true, queue_gain: 1}
+  clients: {machines: 1, nic: 10Gbit/s}
+pangu:
+  redundancy: replicas-3
+  dataset: {bytes: 1028352KiB, file_size: 384KiB}
+  repair: {per_server: 1, delay: 30s}
+  placement: {kind: crush, map: groups.csv, balancer: false}
+faults:
+- kind: machine-crash
+  at: 40s
+  duration: 1d
+  target: {machine: r7/m0}
