@@ -32,7 +32,7 @@ COPIES = {
     "{kind: machine-drain, at: 10s, target: {machine: r2/m0}}]",
     "rebalance": "pangu.rebalance={kind: threshold, threshold: 1%}",
 }
-#: The cluster of the README with a tenth of its data. The rack held 480 GB.
+#: The lost rack held 480 GB.
 RACK_LOSS = """
 name: rack-loss
 duration: 1h

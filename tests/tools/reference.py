@@ -1,7 +1,7 @@
 """Refresh the showcase in ``results/reference/`` for a release: ``make reference``.
 
-``python -m tests.tools.reference [--quick] [PART...]``; a part is the id of a showcase result, ``validation`` or
-``notebooks``. ``validation/NAME`` replaces only the rows of that validation; the figure and the README's shares follow
+``python -m tests.tools.reference [--quick] [PART...]``; a part is the id of a showcase result, ``validation``, ``readme``
+or ``notebooks``. ``validation/NAME`` replaces only the rows of that validation; the figure and the README's counts follow
 the table. What ``make examples`` and ``make validate`` have computed with the same code and inputs is reused. A result
 that fails as an example is not copied. The showcase is not a regression test: that is ``tests/digests.txt``.
 """
@@ -30,6 +30,7 @@ from tests.tools import (
     examples,
     notebook_outputs,
     placement_summary,
+    readme,
     testbed_figure,
     validation_figure,
     validations,
@@ -38,7 +39,6 @@ from tests.tools.digests import SCENARIOS, path_of
 from tests.tools.on_request import ON_REQUEST
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
-README = SCENARIOS.parent / "README.md"
 PLACEMENT_PAGE = SCENARIOS.parent / "docs" / "tutorials" / "full-size-comparison.md"
 VALIDATION_TABLE = REFERENCE / "validation.csv"
 #: The results that the README and the documentation show, and the figure of each.
@@ -127,17 +127,14 @@ def read_predictions() -> list[tuple[str, float, float | None]]:
 
 
 def _refresh_agreement() -> None:
-    """Redraw the figures, and rewrite the evidence and the README's line of shares, from the table."""
+    """Redraw the figures, and rewrite the evidence on its page and in the README, from the table."""
     observations = list(evidence.list_observations(read_table(VALIDATION_TABLE)))
     pairs = evidence.read_published_pairs()
     evidence.publish(evidence.summarize([*observations, *evidence.list_pair_observations(pairs)]), pairs)
     (REFERENCE / "testbed.svg").write_bytes(image(testbed_figure.draw(observations), "svg"))
     predictions = read_predictions()
     VALIDATION_TABLE.with_suffix(".svg").write_bytes(image(validation_figure.draw(predictions), "svg"))
-    line = str(count_agreement(row[1:] for row in predictions))
-    README.write_text(
-        re.sub(r"(?m)^Two-sided predictions: .*", line, README.read_text(encoding="utf-8")), encoding="utf-8"
-    )
+    readme.refresh_evidence(pairs, count_agreement(row[1:] for row in predictions))
 
 
 def _refresh_placement() -> None:
@@ -150,7 +147,7 @@ def _refresh_placement() -> None:
 
 def main(arguments: list[str] | None = None) -> int:
     """Refresh the selected parts, or all; returns the exit code."""
-    known = [*SHOWCASE, "validation", "notebooks"]
+    known = [*SHOWCASE, "validation", "readme", "notebooks"]
     parser = argparse.ArgumentParser(prog="python -m tests.tools.reference", description=__doc__.splitlines()[0])
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"some of: {', '.join(known)}, validation/NAME")
     parser.add_argument("--quick", action="store_true", help="list the validations that are not quick as left out")
@@ -179,6 +176,8 @@ def main(arguments: list[str] | None = None) -> int:
             has_failed |= bool(failed)
     # The gallery and the validation page show these results.
     subprocess.run([sys.executable, "-m", "docs._generate"], cwd=SCENARIOS.parent, check=True)
+    if "readme" in parts:
+        readme.refresh_outputs()
     if "notebooks" in parts:
         for notebook in notebook_outputs.PATHS:
             notebook_outputs.refresh(notebook)

@@ -13,9 +13,10 @@ from feitian_sim.experiments.validation.agreement import count_agreement
 from feitian_sim.experiments.validation.validate import Validated
 from tests.tools import placement_summary, validation_figure
 from tests.tools.digests import SCENARIOS
+from tests.tools.evidence import read_published_pairs
+from tests.tools.readme import README, format_evidence
 from tests.tools.reference import (
     PLACEMENT_PAGE,
-    README,
     REFERENCE,
     SHOWCASE,
     VALIDATION_TABLE,
@@ -26,7 +27,7 @@ from tests.tools.testbed.results import BLIND_PREDICTIONS
 
 
 def test_the_showcase_has_exactly_its_files():
-    expected = {"README.md", "placement.svg", "testbed.svg", "validation.csv", "validation.svg"} | {
+    expected = {"README.md", "placement.svg", "recovery.svg", "testbed.svg", "validation.csv", "validation.svg"} | {
         f"{name}/{file}"
         for name, figure in SHOWCASE.items()
         for file in ("VERSION", "summary.csv", "scenario.resolved.yaml", f"figures/{figure}.svg")
@@ -56,9 +57,9 @@ def test_the_readme_is_short():
     assert len(README.read_text(encoding="utf-8").splitlines()) < 160
 
 
-def test_the_readme_has_the_shares_of_the_validation_table():
-    line = str(count_agreement(row[1:] for row in read_predictions()))
-    assert line in README.read_text(encoding="utf-8").splitlines(), "run `python -m tests.tools.reference validation/mm1`"
+def test_the_readme_has_the_counts_of_the_testbed_and_the_validation_table():
+    evidence = format_evidence(read_published_pairs(), count_agreement(row[1:] for row in read_predictions()))
+    assert evidence in README.read_text(encoding="utf-8"), "run `python -m tests.tools.reference validation/mm1`"
 
 
 def test_the_tutorial_has_the_table_of_the_placement_showcase():

@@ -1,4 +1,4 @@
-"""The README's figure: blind predictions over the recordings of Ceph, HDFS and etcd."""
+"""The figure of the evidence: blind predictions over the recordings of Ceph, HDFS and etcd."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The figure of the README and the validation page: simulated against measured, for every prediction."""
+"""The figure of the validation page: simulated against measured, for every prediction."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from tests.support.paths import REPOSITORY
 from tests.tools.benchmarks.line import Line
 
 QUICKSTART = REPOSITORY / "scenarios" / "quickstart.yaml"
-#: The README's scenario, which needs the request loop and the copy loop compiled.
+#: A scenario that needs the request loop and the copy loop compiled.
 RACK_LOSS = """\
 name: rack-loss
 duration: 4h
