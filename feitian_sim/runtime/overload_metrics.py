@@ -33,7 +33,6 @@ _GRID = np.square(np.linspace(0, 1, 4097))
 class Recovery:
     """How one load's goodput recovered from the run's trigger. Times are seconds."""
 
-    trigger_end_s: float
     #: From the end of the trigger; a lower bound unless ``has_recovered``.
     after_s: float
     has_recovered: bool
@@ -87,7 +86,7 @@ def recovery_of(requests: LoadRequests) -> Recovery | None:
     after_s = float(grid_s[peak] - until_s) if deficit[peak] >= _MIN_DEFICIT else 0.0
     has_recovered = after_s < (1 - _LAST_SHARE) * span_s
     late_per_s = float(served[-1] - np.interp(until_s + span_s / 2, grid_s, served)) / (span_s / 2)
-    return Recovery(until_s, after_s, has_recovered, before_per_s, late_per_s)
+    return Recovery(after_s, has_recovered, before_per_s, late_per_s)
 
 
 def trigger_times_s(tables: Tables) -> list[float]:
