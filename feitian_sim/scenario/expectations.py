@@ -20,6 +20,7 @@ from feitian_sim.kernel.metric import upper_bound
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.runtime.lint import suggestion
 from feitian_sim.scenario.metrics import MetricTable
+from feitian_sim.scenario.renamed import renamed_metric
 
 OPERATORS: Mapping[str, Callable[[float, float], bool]] = {
     "==": operator.eq,
@@ -114,7 +115,7 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
             raise ValueError(f"{name} is a share between 0 and 1: write {limit:g}% or {limit / 100:g}")
         return Expectation(text, name, match["op"], limit, unit)
     if name.startswith(("durability.", "plan.")):
-        raise ValueError(f"there is no metric {name!r}{suggestion(name, tuple(STUDY_UNITS))}")
+        raise ValueError(renamed_metric(name) or f"there is no metric {name!r}{suggestion(name, tuple(STUDY_UNITS))}")
     metric, statistic = metrics.split(match["metric"])
     if metric.statistics and statistic is None:
         raise ValueError(

@@ -19,7 +19,7 @@ from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import dotted, nearest, shortened
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import platform_model
-from feitian_sim.scenario.renamed import new_name, renamed_metric
+from feitian_sim.scenario.renamed import REMOVED, new_name, renamed_metric
 from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names, inner
 
@@ -161,6 +161,8 @@ def explain_options(model: type[BaseModel]) -> list[Explanation]:
 def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
     names = [name for name, _ in _inside(found)]
     before = f"{parent}." if parent else ""
+    if remedy := REMOVED.get(before + part):
+        return f"{before}{part} was removed: {remedy}"
     # ``load.file_size`` is a key too, of whatever kind of load.
     below = [name for branch in _items(found) if branch.model for name in field_names(branch.model)]
     if new := new_name(part, [*names, *below], parent):

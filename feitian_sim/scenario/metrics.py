@@ -19,7 +19,7 @@ from feitian_sim.kuafu import metrics as kuafu
 from feitian_sim.runtime.lint import nearest, shortened, suggestion
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, resource_types
 from feitian_sim.scenario.load_kinds import load_kinds, load_metrics
-from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS, renamed_metric
+from feitian_sim.scenario.renamed import renamed_metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
@@ -51,8 +51,8 @@ class MetricTable:
         return tuple(self._by_id)
 
     def find(self, name: str) -> Metric | None:
-        """The metric with this id, or with this deprecated id. Any id that a plug-in could record has one."""
-        return self._by_id.get(METRICS[name] if name in DEPRECATED_METRICS else name) or find_plugin_metric(name)
+        """The metric with this id. Any id that a plug-in could record has one."""
+        return self._by_id.get(name) or find_plugin_metric(name)
 
     def split(self, name: str) -> tuple[Metric, str | None]:
         """Split a name such as ``pangu.read_latency_s.p95`` into its metric and its statistic (``"p95"``).

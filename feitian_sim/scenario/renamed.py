@@ -174,8 +174,6 @@ METRICS: Mapping[str, str] = MappingProxyType(
         "shennong.named_ratio": "shennong.root_cause_top1_ratio",
     }
 )
-#: Old metric ids that are still accepted, with a warning.
-DEPRECATED_METRICS = ("pangu.restored_s",)
 
 
 def new_name(name: str, allowed: Collection[str], parent: str = "") -> str | None:

@@ -16,9 +16,8 @@ from feitian_sim.scenario.source.schema_walk import field_names, locate
 
 def upgrade(data: dict[str, Any], model: type[BaseModel]) -> None:
     """Rename old keys, policy options, scripted operations and metric ids in ``data``, in place; drop removed keys."""
-    for name, _, key in (path.partition(".") for path in REMOVED):
-        for section in _mappings([data.get(name)]):
-            section.pop(key, None)
+    for path in REMOVED:
+        _drop_key(data, path)
     for key in ("expect", "expected_failures", "show", "validation"):
         if key in data:
             data[key] = _with_new_metrics(data[key])
@@ -43,6 +42,15 @@ def upgrade(data: dict[str, Any], model: type[BaseModel]) -> None:
             allowed = [name for branch in place.parents if branch.model for name in field_names(branch.model)]
             if (new := new_name(old, allowed)) and not place.rest and old in parent and new not in parent:
                 parent[new] = parent.pop(old)
+
+
+def _drop_key(data: dict[str, Any], path: str) -> None:
+    """Delete the key at a dotted path, if it is there."""
+    key, _, rest = path.partition(".")
+    if not rest:
+        data.pop(key, None)
+    elif isinstance(data.get(key), dict):
+        _drop_key(data[key], rest)
 
 
 def _mappings(items: Any) -> list[dict[str, Any]]:

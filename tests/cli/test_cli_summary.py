@@ -221,12 +221,6 @@ expect: [workloads.request_response_s.max < 1m]
     assert 'Load "requests" is not keeping up: 20' in shown
 
 
-@pytest.mark.slow
-def test_a_former_metric_id_runs_with_a_warning(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert _run(incident, "--no-figures", "--set", "expect=[pangu.restored_s < 1h]") == ExitCode.DONE
-    assert "pangu.restored_s is now pangu.restore_after_detection_s" in capsys.readouterr().err
-
-
 def test_a_share_above_one_is_rejected(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert _run(incident, "--set", "expect=[pangu.fill_ratio < 50]") == ExitCode.REJECTED
     assert "write 50% or 0.5" in capsys.readouterr().err

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -13,11 +15,14 @@ from feitian_sim.experiments.results.stored_scenario import load_stored
 from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.lint import ScenarioProblems
+from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.explain import explain, keys
 from feitian_sim.scenario.glossary import meanings
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.renamed import DEPRECATED_METRICS, KEYS, METRICS, VALUES
+from feitian_sim.scenario.renamed import KEYS, METRICS, POLICY_OPTIONS, REMOVED, VALUES
+from tests.support.paths import TESTS
+from tests.tools.released_names import list_keys, list_metrics
 
 BASE = "name: old\nquestion: Why?\nduration: 1m\ncluster: {racks: 3, machines_per_rack: 3}\npangu: {}\n"
 
@@ -44,9 +49,39 @@ def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
     ids = {*library().ids(), *(metric.name for metric in DURABILITY_METRICS)}
     assert new in ids
     assert old not in ids
-    if old not in DEPRECATED_METRICS:
-        with pytest.raises(ScenarioError, match=f"was renamed to '{new}'$"):
-            meanings(old)
+    with pytest.raises(ScenarioError, match=f"was renamed to '{new}'$"):
+        meanings(old)
+    with pytest.raises(ValueError, match=f"was renamed to '{new}'$"):
+        parse_expectation(f"{old} == 0", library())
+
+
+def test_every_name_of_the_last_release_exists_or_has_a_replacement() -> None:
+    released = set((TESTS / "released_names.txt").read_text(encoding="utf-8").split())
+    for name in sorted(released - list_keys() - list_metrics() - {*KEYS, *REMOVED, *METRICS}):
+        # A key that several sections share may now be listed under another path.
+        assert name.endswith(tuple(POLICY_OPTIONS)) or meanings(name)
+
+
+@pytest.mark.parametrize("key", REMOVED)
+def test_a_removed_key_is_an_error_with_its_remedy_except_in_a_stored_scenario(key: str, tmp_path: Path) -> None:
+    data: Any = 1
+    for part in reversed(key.split(".")):
+        data = {part: data}
+    cluster = {"racks": 3, "machines_per_rack": 3}
+    text = json.dumps({"name": "old", "duration": "1m", "cluster": cluster, "pangu": {}, **data})
+    remedy = re.escape(f"was removed: {REMOVED[key]}")
+    with pytest.raises(ScenarioProblems, match=remedy):
+        load_text(text)
+    with pytest.raises(ScenarioProblems, match=remedy):
+        load_text(BASE, overrides=[f"{key}=1"])
+    with pytest.raises(ScenarioProblems, match=remedy):
+        load_text(BASE + f"sweep: {{{key}: [1, 2]}}")
+    with pytest.raises(ScenarioError, match=f"{remedy}$"):
+        meanings(key)
+    file = tmp_path / "scenario.resolved.yaml"
+    file.write_text(text, encoding="utf-8")
+    (stored,) = load_stored(file, [()], None, (), ())
+    assert stored.scenario.name == "old"
 
 
 @pytest.mark.parametrize(
@@ -63,6 +98,8 @@ def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
         ("faults: [{kind: disk-fail, rate: 1/year, together: true, target: {rack: r0}}]", "correlated"),
         ("check: {sometimes: {}}", "load_probability"),
         ("expect: [pangu.chunks_unavailable_max == 0]", "pangu.chunks_unavailable_max_count"),
+        ("show: [pangu.restored_s]", "pangu.restore_after_detection_s"),
+        ("show: [fuxi.instance_read_ratio]", "fuxi.task_read_ratio"),
         ("show: [nuwa.failed_count]", "nuwa.operations_failed_count"),
         ("check: {profile: duels}", "leader-conflicts"),
         ("sweep: {kuafu.largest: [32MiB, 64MiB]}", "max_message_size"),

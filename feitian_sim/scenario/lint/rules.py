@@ -51,7 +51,7 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.policy_choice import policies_are_known
 from feitian_sim.scenario.quorums import quorums_intersect, tolerated_members
-from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS, new_operation
+from feitian_sim.scenario.renamed import new_operation
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, bare_machines, find_fault_places, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -402,14 +402,6 @@ def shown_metrics_exist(partial_scenario: PartialScenario) -> Iterator[Problem]:
             yield from (partial_scenario.problem(path, message) for message in _unmeasurable(partial_scenario, name))
 
 
-def renamed_metrics(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Warn if ``expect`` or ``show`` uses a deprecated metric id."""
-    for path, text in (*partial_scenario.items("expect"), *partial_scenario.items("show")):
-        for old in DEPRECATED_METRICS:
-            if text.lstrip().startswith(old):
-                yield partial_scenario.problem(path, f"{old} is now {METRICS[old]}: see `feitian explain {METRICS[old]}`")
-
-
 def _unmeasurable(partial_scenario: PartialScenario, name: str) -> Iterator[str]:
     """Yield the reasons why this scenario can never produce a value for the metric ``name``."""
     scenario = partial_scenario.scenario
@@ -584,7 +576,6 @@ CHECKS: tuple[Check, ...] = (
     published_metrics_exist,
 )
 WARNINGS: tuple[Check, ...] = (
-    renamed_metrics,
     faults_start_in_time,
     loads_start_in_time,
     ramps_end_in_time,

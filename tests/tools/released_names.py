@@ -1,0 +1,31 @@
+"""Prints the keys and metrics of this version: ``python -m tests.tools.released_names > tests/released_names.txt``.
+
+``tests/scenario/test_renamed.py`` checks that each name of the last release still exists, or names its replacement.
+"""
+
+from __future__ import annotations
+
+from feitian_sim.scenario.expectations import STUDY_UNITS
+from feitian_sim.scenario.explain import described_keys
+from feitian_sim.scenario.glossary import CHOICES
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.source.schema_walk import field_names
+
+
+def list_keys() -> set[str]:
+    """Return the keys, kinds and policy options. A key that several sections share has only its shortest path."""
+    keys = {key for key, _ in described_keys()}
+    for key, policies in CHOICES.items():
+        for kind, policy in policies.items():
+            keys.add(f"{key}.{kind}")
+            keys.update(f"{key}.{kind}.{option}" for option in field_names(policy) if option != "kind")
+    return keys
+
+
+def list_metrics() -> set[str]:
+    """Return the ids of the metrics of runs and studies."""
+    return {*library().ids(), *STUDY_UNITS}
+
+
+if __name__ == "__main__":
+    print("\n".join(sorted(list_keys() | list_metrics())))
