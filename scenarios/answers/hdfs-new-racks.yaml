@@ -14,7 +14,7 @@ cluster:
   network: {kind: tree, core: 10Gbit/s}
 pangu:
   model: batched
-  max_pieces: 100000   # as lint advises for a long rebalancing
+  max_pieces: 100000   # a coarser table, for a quicker run
   dataset: {bytes: 366.7TB}
   rebalance: {kind: threshold, threshold: 1%, bandwidth: 500Mbit/s}
 operations:

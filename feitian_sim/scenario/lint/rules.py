@@ -34,7 +34,7 @@ from feitian_sim.scenario.lint.loads import check_load, missing_files
 from feitian_sim.scenario.lint.locations import clients_have_machines, first_leaders_have_machines
 from feitian_sim.scenario.lint.members import members_can_change
 from feitian_sim.scenario.lint.model_support import models_run_everything
-from feitian_sim.scenario.lint.run_time import fewer_rows_would_rebalance_faster, runs_end_soon
+from feitian_sim.scenario.lint.run_time import runs_end_soon
 from feitian_sim.scenario.lint.sizes import (
     drawn_sizes_are_within_limits,
     requests_fit_their_files,
@@ -594,7 +594,6 @@ WARNINGS: tuple[Check, ...] = (
     options_have_an_effect,
     files_are_there,
     runs_end_soon,
-    fewer_rows_would_rebalance_faster,
 )
 
 

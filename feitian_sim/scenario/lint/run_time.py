@@ -10,7 +10,6 @@ from typing import Any
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.problem import Problem
-from feitian_sim.pangu.batched.table.weights import choose_weight
 from feitian_sim.pangu.loads.config import ReadLoad, WriteLoad
 from feitian_sim.runtime.lint import KeyPath, dotted
 from feitian_sim.runtime.subsystem import resolved
@@ -19,7 +18,6 @@ from feitian_sim.scenario.lint.batched_limits import left_out, list_driven_loads
 from feitian_sim.scenario.lint.expected_repairs import PER_PLACEMENT_S, PER_REPAIR_S, foreseen_repairs, piece_count
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import PartialScenario
-from feitian_sim.scenario.roles import machines_added_later
 from feitian_sim.workloads.custom import is_controller
 
 _SLOW_S = 600
@@ -28,10 +26,6 @@ _PER_READ_S, _PER_WRITE_S, _PER_SERVER_S = 0.15e-3, 1e-3, 1e-3
 #: At least: a request of any other load, and the default metrics of one machine for Shennong.
 _PER_REQUEST_S = 0.1e-3
 _PER_INSPECTION_S = 0.1e-3
-#: CPU seconds to plan the move of a row in the batched model. Measured on 100 servers with 1.6 million pieces.
-_PER_MOVE_S = 2e-3
-#: With fewer rows on a server, a row is a noticeable part of the imbalance.
-_ROWS_PER_SERVER = 1_000
 
 
 def runs_end_soon(partial_scenario: PartialScenario) -> Iterator[Problem]:
@@ -92,24 +86,6 @@ def _list_faster_models(partial_scenario: PartialScenario) -> list[str]:
     if "fuxi" in sections and any(resolved("feitian_sim.fuxi.batched.lint:list_omitted")(partial_scenario)):
         return []
     return [f"{name}.model" for name, config in sections.items() if config.model != "batched"]
-
-
-def fewer_rows_would_rebalance_faster(partial_scenario: PartialScenario) -> Iterator[Problem]:
-    """Warn if the batched model needs over five minutes to plan the moves that fill added machines."""
-    scenario, pangu = partial_scenario.scenario, partial_scenario.scenario.pangu
-    if pangu is None or not scenario.is_batched or pangu.max_pieces or not scenario.operations:
-        return
-    rebalancer = partial_scenario.create_policy("pangu.rebalance")
-    servers = scenario.cluster.server_count
-    pieces = piece_count(scenario) / choose_weight(pangu, scenario.cluster)
-    run_s = pieces * len(machines_added_later(scenario)) / servers * _PER_MOVE_S
-    if rebalancer and rebalancer.active and run_s > _SLOW_S / 2 and pieces > 2 * _ROWS_PER_SERVER * servers:
-        yield partial_scenario.problem(
-            ("pangu",),
-            f"rebalancing is planned move by move, which may take about {float(f'{run_s / 60:.1g}'):,.0f} CPU minutes a "
-            f"run: set pangu.max_pieces: {_ROWS_PER_SERVER * servers}, so that a move stands for more chunks",
-            at_key=True,
-        )
 
 
 def _count_requests(load: Any, duration_ns: int) -> float:
