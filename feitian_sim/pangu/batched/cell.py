@@ -571,6 +571,7 @@ class BatchedCell:
         if server in self.silent:
             self.silent.pop(server)[1].cancel()
         elif server not in self._out:
+            self.scheduler.cancel_delays(server)
             self._reported_missing -= self.table.held_by(server)
             if self.respreading:
                 self.respreading.note(self.table.on_server(server))

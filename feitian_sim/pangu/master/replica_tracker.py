@@ -342,7 +342,9 @@ class ReplicaTracker:
         context.missing_balance -= int(context.state.chunks.complete(chunks).sum())
         if context.settled:
             # Until then the other replicas may just not be reported yet. ``take_stock`` queues what is missing.
-            context.repair.add(chunks[context.missing(chunks) > 0].tolist(), now_ns)
+            is_short = context.missing(chunks) > 0
+            context.repair.add(chunks[is_short].tolist(), now_ns)
+            context.repair.queue.cancel_delays(chunks[~is_short].tolist())
         return self._available(chunks.tolist() if self._unavailable else ()) + self._evaluate_stripes(chunks, now_ns)
 
     def _take_back(self, surplus: Ints, server: int) -> dict[int, int]:

@@ -234,6 +234,13 @@ class Scheduler:
         states[delayed] |= STARTED
         self._queue(delayed, BACK)
 
+    def cancel_delays(self, server: int) -> None:
+        """End the delays of the rows that the return of ``server`` has made whole. Call :meth:`interrupt` first."""
+        arrays = self._table.arrays
+        if arrays.by_place[DELAYED]:
+            groups = self._table.on_server(server)
+            self._queue(groups[arrays.states[groups] & PLACE_BITS == DELAYED], BACK)
+
     def ticket(self) -> int:
         """Record the current time in ``ticket_ns`` and return its index, the ticket."""
         self._make_room()

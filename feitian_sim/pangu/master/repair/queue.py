@@ -135,6 +135,14 @@ class RepairQueue:
                 self._delayed.append((due_ns, chunk))
         self._note_burst(earlier_count, now_ns)
 
+    def cancel_delays(self, restored: Iterable[int]) -> None:
+        """End the delays of chunks whose copies have returned, so that their next loss waits for a whole delay."""
+        if not self._delayed or not (chunks := self.waiting.keys() & restored):
+            return
+        self._delayed = deque(
+            (due_ns, chunk) for due_ns, chunk in self._delayed if chunk not in chunks or self.revalidate(chunk)
+        )
+
     def advance(self, now_ns: int) -> None:
         """Queue the chunks whose delay has ended, and the blocked ones if a server has gained room."""
         if self._delayed and self._delayed[0][0] <= now_ns:
