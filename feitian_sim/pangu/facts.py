@@ -125,6 +125,7 @@ class RepairConditions(Fact):
     min_servers: int
     timeout_ns: int
     scan_ns: int
+    delay_ns: int
 
 
 @fact("pangu.repair_failed")

@@ -131,7 +131,11 @@ def emit_limits(sim: Simulation, config: PanguConfig, durations_s: Iterable[floa
     """Emit a fact for each of ``LIMITS`` that was ever a bottleneck of repair, with the time for which it was."""
     per_machine = config.spread.machine if config.spread is not None and config.scheme.is_code else 1
     min_servers = math.ceil(config.scheme.width / per_machine)
-    sim.emit(RepairConditions(min_servers, timeout_ns=config.heartbeat.timeout, scan_ns=config.heartbeat.scan))
+    sim.emit(
+        RepairConditions(
+            min_servers, timeout_ns=config.heartbeat.timeout, scan_ns=config.heartbeat.scan, delay_ns=config.repair.delay
+        )
+    )
     for limit, duration_s in zip(LIMITS, durations_s, strict=True):
         if duration_s > 0:
             sim.emit(RepairLimited(limit.name, round(duration_s * SECOND)))

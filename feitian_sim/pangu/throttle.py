@@ -59,7 +59,8 @@ class ThrottleConfig(StrictModel):
         description="Copies that a server may send at once, and receive at once (count); default: one for each disk. The "
         "rebuild of a coded piece counts on each source, and the default grows if the target's NIC keeps these below "
         "their rate. Where servers differ, it holds for the mean number of disks, and for others in proportion. Under "
-        "crush it counts placement groups. Moves inherit the value of repair. Source: osd_max_backfills of Ceph.",
+        "crush it counts placement groups. Moves inherit the value of repair. Source: osd_max_backfills of Ceph, "
+        "which is for one disk: multiply it by the disks of a server.",
     )
     per_cluster: Annotated[int | None, OneOf(4, 32), Acts.THROTTLE] = Field(
         default=None,

@@ -107,7 +107,7 @@ def test_re_replication_that_ends_because_the_servers_return_says_so() -> None:
         return link.event
 
     assert cause(0) == "copies 3 replicas"
-    assert cause(7) == "copies 3 replicas, with 7 chunks left when the fault ends"
+    assert cause(7) == "copies 3 replicas, with 7 chunks still at risk when the fault ends"
 
 
 def test_a_repair_from_before_the_fault_is_no_link() -> None:

@@ -290,7 +290,7 @@ def _pangu(incident: Incident) -> Iterator[Span]:
     if repairs and (started := repairs["started_s"] >= incident.start_s).any():
         event = f"copies {counted(int(repairs['chunks'][started].sum()), 'replica')}"
         if missing := _under_replicated_at_end(incident):
-            event += f", with {counted(missing, 'chunk')} left when the fault ends"
+            event += f", with {counted(missing, 'chunk')} still at risk when the fault ends"
         end_s = None if incident.run.last("pangu.at_risk", "groups") and not has_only_losses else last_time(repairs)
         start_s = float(repairs["started_s"][started].min())
         yield Span("re-replication", start_s, end_s, event, metrics=("pangu.restore_after_detection_s",))

@@ -35,7 +35,7 @@ from feitian_sim.kernel.shortfall import mark_shortened
 from feitian_sim.pangu.facts import SERVICES
 from feitian_sim.pangu.metrics.recovery import (
     critical_group_s,
-    find_repair_periods_s,
+    find_copy_periods_s,
     repair_bytes_per_s,
     restored_s,
     time_at_risk_s,
@@ -158,7 +158,7 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
 
     While chunks are still being repaired, the open operations count too.
     """
-    periods_s = find_repair_periods_s(tables)
+    periods_s = find_copy_periods_s(tables)
     if not len(periods_s):
         return None
     ended = with_bins(tables, periods_s.ravel()).settled(_OPERATION)
@@ -334,9 +334,9 @@ METRICS: tuple[Metric, ...] = (
         Metric(
             f"pangu.repair_{_named(op)}_latency_s",
             "s",
-            f"pangu.{_named(op)}_latency_s of the operations that ended while chunks were being repaired: from the first "
-            "entry of a chunk into the repair queue (pangu.repair: queued_s) to the end of the last repair (time_s), or "
-            "to the end of the run if repairs were still open.",
+            f"pangu.{_named(op)}_latency_s of the operations that ended while chunks were being repaired: from each "
+            "detection of a loss, plus pangu.repair.delay, to the end of its last repair (pangu.repair), or to the end "
+            "of the run if repairs were still open.",
             _of_clients(partial(repair_latency_s, op)),
             label=f"{op.replace('-', ' ')} latency under repair",
             category="duration",
@@ -481,8 +481,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.repair_bytes_per_s",
         "B/s",
-        "Bytes copied by repairs, unfinished ones included, over pangu.restore_after_detection_s. If nothing that "
-        "is still missing can be repaired, that time ends with the last repair.",
+        "Bytes copied by repairs, unfinished ones included, over pangu.restore_after_detection_s without the wait for "
+        "pangu.repair.delay. If nothing that is still missing can be repaired, that time ends with the last repair.",
         repair_bytes_per_s,
         label="repair throughput",
         category="rate",

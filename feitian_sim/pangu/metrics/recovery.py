@@ -9,7 +9,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Column, Tables, rows
-from feitian_sim.pangu.facts import REPAIR, AtRisk, MasterReady, Repair, ServerDead, Survival
+from feitian_sim.pangu.facts import REPAIR, AtRisk, MasterReady, Repair, RepairConditions, ServerDead, Survival
 
 #: The facts by which a master detects a loss.
 DETECTIONS = (ServerDead.kind, "pangu.replicas_lost", "pangu.corruption_found", "pangu.missing_replicas_found")
@@ -45,27 +45,38 @@ def has_only_losses(tables: Tables) -> bool:
 
 
 def find_repair_periods_s(tables: Tables) -> Column:
-    """Return the periods from each detection of a loss until no repair waits or runs.
+    """Return the periods from each detection of a loss until no repair waits or runs."""
+    return _find_periods_s(tables, delay_s=0.0)
+
+
+def find_copy_periods_s(tables: Tables) -> Column:
+    """Return the periods of repair without the times in which all repairs wait for ``pangu.repair.delay``."""
+    return _find_periods_s(tables, delay_s=tables.last(RepairConditions.kind, "delay_s") or 0.0)
+
+
+def _find_periods_s(tables: Tables, delay_s: float) -> Column:
+    """Return the periods in which a repair runs, or has waited for more than ``delay_s`` since its detection.
 
     A new master queues the repairs again. Its election does not interrupt a period in which data stays at risk.
     """
-    queued_s = tables.column(Repair.kind, "queued_s")
+    due_s = np.minimum(tables.column(Repair.kind, "queued_s") + delay_s, tables.column(Repair.kind, "started_s"))
     ended_s = tables.column(Repair.kind, "time_s")
-    if (unfinished := tables.durations(None, Repair.kind)) is not None and not has_only_losses(tables):
-        queued_s = np.append(queued_s, tables.duration_s - unfinished.open.max())
+    unfinished = tables.durations(None, Repair.kind)
+    if unfinished is not None and unfinished.open.max() >= delay_s and not has_only_losses(tables):
+        due_s = np.append(due_s, tables.duration_s - unfinished.open.max() + delay_s)
         ended_s = np.append(ended_s, np.inf)
-    if not len(queued_s):
+    if not len(due_s):
         return np.zeros((0, 2))
-    order = np.argsort(queued_s, kind="stable")
-    queued_s = queued_s[order]
+    order = np.argsort(due_s, kind="stable")
+    due_s = due_s[order]
     ended_s = np.maximum.accumulate(ended_s[order])
     idle_since_s = np.r_[-np.inf, ended_s[:-1]]
     risks_s = find_risk_periods_s(tables)
-    at_risk_since_s = np.append(risks_s[:, 0], np.inf)[np.searchsorted(risks_s[:, 1], queued_s)]
-    has_failover = _find_next_s(tables.column(MasterReady.kind, "time_s"), idle_since_s) <= queued_s
-    is_first = (queued_s > idle_since_s) & ~(has_failover & (at_risk_since_s < idle_since_s))
+    at_risk_since_s = np.append(risks_s[:, 0], np.inf)[np.searchsorted(risks_s[:, 1], due_s)]
+    has_failover = _find_next_s(tables.column(MasterReady.kind, "time_s"), idle_since_s) <= due_s
+    is_first = (due_s > idle_since_s) & ~(has_failover & (at_risk_since_s < idle_since_s))
     detected_s = _find_next_s(list_detections_s(tables), np.maximum(at_risk_since_s, idle_since_s))
-    return np.column_stack([np.minimum(detected_s, queued_s)[is_first], ended_s[np.r_[is_first[1:], True]]])
+    return np.column_stack([np.minimum(detected_s + delay_s, due_s)[is_first], ended_s[np.r_[is_first[1:], True]]])
 
 
 def _sum_periods_s(periods_s: Column, tables: Tables) -> float:
@@ -110,8 +121,8 @@ def restored_s(tables: Tables) -> float | None:
 
 
 def repair_bytes_per_s(tables: Tables) -> float | None:
-    """Return the throughput in the periods of repair, unfinished copies included; None without repairs."""
-    periods_s = find_repair_periods_s(tables)
+    """Return the throughput of repair after its delay, unfinished copies included; None without repairs."""
+    periods_s = find_copy_periods_s(tables)
     copied_bytes = tables.total(Repair.kind, "size_bytes")
     if _is_unfinished(periods_s):
         samples = rows(tables.columns("hardware.transferred"), purpose=REPAIR)

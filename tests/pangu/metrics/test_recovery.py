@@ -102,3 +102,34 @@ def test_a_failed_copy_of_a_last_replica_does_not_wait_for_the_whole_repair():
     )
     repairs = build(load(CASES / "time-with-one-copy-not-measured.yaml", settings)).run().tables.columns("pangu.repair")
     assert repairs["time_s"][repairs["copies_left"] == 1].max() < 0.5 * repairs["time_s"].max()
+
+
+PLACEMENTS = pytest.mark.parametrize("placement", ["pangu.placement=pangu", "pangu.placement=crush"])
+
+
+def measure_delayed(*settings: str) -> dict[str, float]:
+    """Return the metrics of a cluster that detects a failure after 20 s, and then waits for 600 s."""
+    timers = ("pangu.heartbeat.timeout=20s", "pangu.repair={delay: 10m, delays_last_copy: true}")
+    return measure("repair-time-counts-idle-hours", "pangu.dataset.bytes=4GB", "duration=30m", *timers, *settings)
+
+
+@MODELS
+@PLACEMENTS
+def test_a_delay_is_not_counted_in_the_throughput_or_the_latency_of_repair(model, placement):
+    loss = "faults=[{kind: machine-loss, at: 1m, target: {machine: r5/m2}}]"
+    reads = "load=[{kind: read, read_size: 4KiB, start: 5m, limit: 5, arrival: {kind: poisson, rate: 1/s}}]"
+    metrics = measure_delayed(model, placement, loss, reads)
+    copying_s = metrics["pangu.repaired_bytes"] / metrics["pangu.repair_bytes_per_s"]
+    assert copying_s == pytest.approx(metrics[REPAIR_S] - 600, abs=0.1)
+    assert not metrics.get("pangu.repair_read_latency_s.count")
+
+
+@MODELS
+@PLACEMENTS
+def test_the_return_of_a_server_ends_its_delay(model, placement):
+    faults = (
+        "faults=[{kind: process-kill, at: 1m, restart_after: 3m, target: {machine: r5/m2, role: pangu.chunkserver}}, "
+        "{kind: machine-loss, at: 8m, target: {machine: r5/m2}}]"
+    )
+    metrics = measure_delayed(model, placement, faults)
+    assert metrics["pangu.time_at_risk_s"] == pytest.approx(180 + 20 + 600, abs=15)

@@ -15,7 +15,7 @@ from feitian_sim.pangu.batched.shortfalls import REQUEST_BUDGET, REQUEST_TOTALS
 from feitian_sim.pangu.facts import Operation
 from feitian_sim.pangu.loads.batched.request_loads import RequestSource
 from feitian_sim.pangu.metrics.core import METRICS
-from feitian_sim.pangu.metrics.recovery import find_repair_periods_s
+from feitian_sim.pangu.metrics.recovery import find_copy_periods_s
 
 #: With fewer requests, a count has a standard error above 10 %.
 _MIN_SAMPLE = 100
@@ -49,7 +49,7 @@ def find_small_samples(tables: Tables, loads: Sequence[RequestSource]) -> Iterat
 
     if (size := measure(loads)) < _MIN_SAMPLE:
         yield Shortfall(key=REQUEST_BUDGET, reason=_describe(size, "requests", _MIN_SAMPLE), metrics=REQUEST_TOTALS)
-    repairs_s = find_repair_periods_s(tables)
+    repairs_s = find_copy_periods_s(tables)
     for op in dict.fromkeys(load.config.kind for load in loads):
         own = [load for load in loads if load.config.kind == op]
         size = measure(own, op=op)
