@@ -118,3 +118,33 @@ def test_cephs_preset_pauses_after_each_small_object(model: str):
     pauses_s = metrics["pangu.replicas_repaired_count"] * 0.1 / 5
     assert pauses_s > 2
     assert pauses_s <= metrics["pangu.restore_after_detection_s"] - 30 <= 3 * pauses_s
+
+
+SLOW_LINKS = """
+name: slow-links
+duration: 2m
+cluster: {racks: 1, machines_per_rack: 6, machine: {disks: 1, nic: 8Mbit/s, disk: nvme-8tb}}
+pangu:
+  placement: {kind: crush, groups: 32, balancer: false}
+  spread: {machine: 1}
+  heartbeat: {timeout: 10s}
+  dataset: {bytes: 60MiB, file_size: 256KiB}
+  repair: {dispatch_cost: 100ms}
+faults:
+  - {kind: machine-loss, at: 5s, target: {machine: r0/m5}}
+"""
+
+
+def test_the_messages_of_a_backfill_wait_for_other_backfills():
+    """A quantum of 64 KiB takes 66 ms, and a copy 362 ms. Batched backfills without these waits are too fast."""
+    metric = "pangu.restore_after_detection_s"
+    explicit_s = measure(SLOW_LINKS, "explicit")[metric]
+    batched_s = measure(SLOW_LINKS, "batched")[metric]
+    assert batched_s == pytest.approx(explicit_s, rel=0.06)
+    assert batched_s > 1.06 * measure(SLOW_LINKS, "batched", "cluster.sharing.nic_quantum=1KiB")[metric]
+
+
+def test_the_messages_of_a_single_backfill_do_not_wait():
+    metrics = measure(SLOW_LINKS, "batched", "pangu.repair.per_cluster=1", "pangu.repair.dispatch_spread=0")
+    copy_s = metrics["pangu.restore_after_detection_s"] / metrics["pangu.replicas_repaired_count"]
+    assert copy_s == pytest.approx(0.1 + 256 * 1024 / 1e6, rel=0.01)

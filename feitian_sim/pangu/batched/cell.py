@@ -126,6 +126,7 @@ class BatchedCell:
             has_log=on_log is not None,
             merges_log=merges,
         )
+        copies.progress.leader = self.leader.index
         group_map = layout.policy.create_group_map()
         backfills = None if group_map is None else Backfills(sim, config.repair, group_map, table, view)
         self.scheduler = Scheduler(datacenter, config.repair, copies, table, view, targets, on_log, backfills)
@@ -483,6 +484,7 @@ class BatchedCell:
             self._election_count += 1
             self._sim.timer(self._election_ns, self._later, self._end_election)
         self._candidates = working + [master for master in self._candidates if master not in working]
+        self.scheduler.copies.progress.leader = self.leader.index
 
     def _end_election(self) -> None:
         self._election_count -= 1

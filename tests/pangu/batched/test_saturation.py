@@ -53,7 +53,7 @@ def test_backfills_beside_writes_take_as_long_in_both_models():
     batched_s = measure_mean(REPAIR_S, "ceph-repair-beside-writes", "pangu.model=batched") - delay_s
     assert batched_s == pytest.approx(explicit_s, rel=0.1)
     # Measured once on Ceph, with a map of groups that was not kept.
-    assert explicit_s == pytest.approx(397, rel=0.25)
+    assert [explicit_s, batched_s] == pytest.approx([397, 397], rel=0.25)
 
 
 def test_repair_on_loaded_disks_takes_as_long_in_both_models():

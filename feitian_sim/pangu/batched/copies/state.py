@@ -59,6 +59,8 @@ class CopySettings(Record):
     #: The speed of decoding on one core.
     coding_bps: int
     core_link: int
+    #: The bytes of a transfer that a link of the network sends without interruption; 0 if messages never wait for them.
+    quantum_bytes: int
     #: The limit that links between switches count as (:mod:`feitian_sim.pangu.repair_limits`).
     uplink_limit: int
     #: The rows of ``Copies.legs`` that each copy has.
@@ -87,6 +89,8 @@ class CopyProgress(Record):
     start_count: int
     #: Whether no copy may start, because a new master waits for the report of a silent server.
     is_paused: bool
+    #: The server on whose machine the master leads.
+    leader: int
     #: The group of the repair that has failed last, and its server that did not answer, or -1.
     failed_group: int
     failed_server: int

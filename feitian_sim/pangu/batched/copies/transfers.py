@@ -22,6 +22,7 @@ from feitian_sim.pangu.batched.copies.shares import (
     compute_duration_ns,
     estimate_end_ns,
     measure_served_ratio,
+    serve_link,
     stretch_leg,
 )
 from feitian_sim.pangu.batched.copies.stalls import compute_stretch, estimate_message_wait_ns
@@ -327,6 +328,51 @@ def _compute_write_ns(copies: Copies, copy: Copy, rounds: float) -> int:
     return write_ns
 
 
+# Messages
+
+
+def _estimate_link_wait_ns(copies: Copies, copy: Copy, link_number: int) -> int:
+    """Return the mean rest of the quantum that another copy is sending on a link now; 0 if there is none."""
+    link = copies.links[link_number]
+    serve_link(link, copies.legs, copy.transfer_start_ns)
+    if not link.leg_count or link.capacity <= 0:
+        return 0
+    return compute_duration_ns(min(copies.settings.quantum_bytes, copy.written_bytes // copy.weight) / 2, link.capacity)
+
+
+def _estimate_call_wait_ns(copies: Copies, copy: Copy, caller: int, callee: int) -> int:
+    """Return how long a request between two servers and its reply wait for other copies."""
+    if caller == callee:
+        return 0
+    total_ns = 0
+    for end in range(2):
+        server = callee if end else caller
+        for direction in range(UP, DOWN + 1):
+            wait_ns = _estimate_link_wait_ns(copies, copy, int(copies.nic_links[server, direction]))
+            if copies.rack[caller] != copies.rack[callee]:
+                # A message that has waited for a transfer travels between its quanta from then on.
+                uplink = _choose_uplink(copies, copy, server, direction)
+                wait_ns = max(wait_ns, _estimate_link_wait_ns(copies, copy, uplink))
+            total_ns += wait_ns
+    return total_ns
+
+
+@inlined
+def _add_wait(copy: Copy, wait_ns: float) -> None:
+    """Let each round of a copy hold its slots for ``wait_ns`` more, without moving bytes."""
+    copy.idle_ns += int(wait_ns)
+    copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
+
+
+def _add_backfill_calls(table: Table, copies: Copies, copy: Copy) -> None:
+    """Add the waits of the master's call to the target, and of the target's to the primary. The step has no legs yet."""
+    target = int(table.server_of[copy.target_disk])
+    primary = int(table.server_of[copies.steps[copy.step].primary_disk])
+    wait_ns = _estimate_call_wait_ns(copies, copy, copies.progress.leader, target)
+    wait_ns += _estimate_call_wait_ns(copies, copy, target, primary)
+    _add_wait(copy, float(wait_ns))
+
+
 # The life of a transfer
 
 
@@ -418,9 +464,7 @@ def _apply_stalls(copies: Copies, copy: Copy) -> None:
     copy.late_ratio = 0.0
     if len(copies.clients):
         copy.stretch = compute_stretch(copies, copy)
-        wait_ns = estimate_message_wait_ns(copies, copy)
-        copy.idle_ns += int(wait_ns)
-        copy.between_ns += int(max(0.0, copy.rounds - 1) * wait_ns)
+        _add_wait(copy, estimate_message_wait_ns(copies, copy))
     for number in range(first, first + copy.leg_count if copy.stretch > 1 else first):
         leg = copies.legs[number]
         leg.alone_ns = _stretch(copy, leg.alone_ns)
@@ -457,6 +501,8 @@ def start_transfer(table: Table, copies: Copies, copy: Copy) -> None:
         copy.decode_ns = int(unwritten_rounds * read_bytes * 8e9 / copies.settings.coding_bps)
         copy.write_ns = _compute_write_ns(copies, copy, unwritten_rounds)
     _set_dispatch_costs(copies, copy)
+    if copy.step >= 0 and copy.has_network_legs:
+        _add_backfill_calls(table, copies, copy)
     for piece in range(group_width(table)):
         if copy.source_mask >> piece & 1:
             earlier_legs = copy.leg_count
