@@ -13,7 +13,7 @@ from functools import cached_property
 import numpy as np
 
 from feitian_sim.kernel import Stream
-from feitian_sim.pangu.config import RepairConfig
+from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.group_map import GroupMap
 from feitian_sim.pangu.placement.policy import Ints, Mask, PlacementPolicy, Servers, chosen_many, obeying
@@ -42,7 +42,7 @@ class Rebuilder:
         view: ClusterView,
         policy: PlacementPolicy,
         rebalancer: Rebalancer,
-        config: RepairConfig,
+        config: PanguConfig,
         width: int,
         full: Capacity,
         stream: Stream,
@@ -51,7 +51,8 @@ class Rebuilder:
         self.intact = full.curve
         self._view = view
         self._rebalancer = rebalancer
-        self._config = config
+        self._config = config.repair
+        self._limits_receivers = not config.repair.senders_only or config.scheme.data_count > 1
         self._width = width
         self._stream = stream
         self._group_map = policy.create_group_map()
@@ -188,7 +189,8 @@ class Rebuilder:
             for step in np.array_split(waiting, min(_STEPS, len(waiting))) if len(waiting) else ():
                 holders = rows[step, :piece]
                 sizes = np.full(len(step), size_bytes)
-                survivors.accepting[:] = accepting & (received < max_shares * (received.sum() + len(step)))
+                if self._limits_receivers:
+                    survivors.accepting[:] = accepting & (received < max_shares * (received.sum() + len(step)))
                 servers = targets.plan(holders, sizes)
                 survivors.accepting[:] = accepting
                 waits = (servers < 0) | ~obeying(self._policy, survivors, np.column_stack([holders, servers.clip(0)]))

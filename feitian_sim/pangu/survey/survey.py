@@ -228,7 +228,7 @@ def survey_levels(
         disks=disks,
         policy=policy,
         service=service or Service(policy, config.min_pieces or layout.replicas, {}),
-        rebuilder=Rebuilder(layout.view, policy, rebalancer, config.repair, layout.replicas, full, stream),
+        rebuilder=Rebuilder(layout.view, policy, rebalancer, config, layout.replicas, full, stream),
         data_bytes=data_bytes or int(layout.lengths.sum(dtype=np.int64)),
         fill_limit=fill_limit,
         active_pieces=find_active_pieces(policy, config),

@@ -126,6 +126,26 @@ def test_growth_of_balanced_groups_is_the_same_whether_or_not_the_rack_is_planne
     assert surveys[0].grown.moved_ratio == pytest.approx(surveys[1].grown.moved_ratio, abs=0.01)
 
 
+@pytest.mark.parametrize("senders_only", [True, False])
+def test_small_servers_fill_further_if_only_senders_are_limited(senders_only: bool) -> None:
+    machines = [
+        {"name": "small", "racks": 3, "machine": {"disks": 1}},
+        {"name": "large", "racks": 3, "machine": {"disks": 4}},
+    ]
+    scenario = {
+        "extends": "hdfs",
+        "name": "receivers",
+        "duration": "1d",
+        "sample_every": "12h",
+        "cluster": {"racks": 6, "machines_per_rack": 1, "machine": {"disk": {"capacity": "200GB"}}, "machines": machines},
+        "pangu": {"model": "batched"},
+        "faults": [{"kind": "machine-loss", "at": "1m", "target": {"machine": "r5/m0"}}],
+    }
+    loaded = load_filled(scenario, 0.2, repair={"senders_only": senders_only})
+    fill_ratio = build(loaded).run().metrics["pangu.used_max_disk_ratio"]
+    assert survey_of(loaded).levels["machine"].rebuilt_fill_ratio == pytest.approx(fill_ratio, abs=0.02)
+
+
 def test_repair_skips_full_servers() -> None:
     loaded = load(CASES / "no-room-but-rebuilt.yaml", ["sample_every=1h"])
     for rack in (survey_of(loaded).levels["rack"], assess_risks(loaded).levels[-1]):
