@@ -25,6 +25,7 @@ from feitian_sim.kernel.units import bytes_per_s
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.lint import chunk_count
 from feitian_sim.pangu.loads.batched.request_loads import disk_work
+from feitian_sim.pangu.map_changes import estimate_group_wait_s
 from feitian_sim.pangu.throttle import Throttle
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.batched_limits import simulated_loads
@@ -180,9 +181,21 @@ class Formulas:
         if self._backfilling and (groups := self._backfilling.count_groups(int(size.disks.sum()), self._scheme.width)):
             # The primary sends a rebuilt piece on.
             copy_s += (sources > 1) * piece / bytes_per_s(throttle.mean_rate_bps)
-            group_s = copy_s * self.data_bytes(years) / (groups * self._scheme.data_count * piece)
+            pieces = self.data_bytes(years) / (groups * self._scheme.data_count * piece)
             lost_groups = groups * self._scheme.width * size.largest_bytes / size.raw_bytes
             slots = min(config.count_cluster_slots(live), _estimate_backfills(config, live, lost_groups))
+            # Empty groups need no backfill.
+            filled_ratio = min(1.0, pieces)
+            wait_s = estimate_group_wait_s(
+                config,
+                # The queue of a primary shrinks evenly.
+                waiting_groups=max(0.0, filled_ratio * lost_groups - slots) / max(1, int(live.sum())) / 2,
+                running_groups=slots,
+                objects=objects * max(1.0, pieces),
+                group_s=copy_s * max(1.0, pieces),
+            )
+            copy_s += wait_s / max(1.0, pieces)
+            group_s = copy_s * pieces
         accesses = sources + (not self._peers)
         disks_rate = share * int(size.disks.sum()) * piece / (disk_s + commit_s / accesses) / accesses
         network_rate = min(self._list_link_rates(size).values())

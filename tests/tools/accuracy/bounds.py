@@ -11,6 +11,7 @@ from feitian_sim.kernel.metric import AtLeast, rows
 from feitian_sim.kernel.units import parse_duration
 from feitian_sim.pangu.backfill import count_disk_slots
 from feitian_sim.pangu.lint import chunk_count
+from feitian_sim.pangu.map_changes import EMPTY_TURNS
 from feitian_sim.pangu.throttle import Throttle
 from tests.tools.accuracy.differential import models_of
 from tests.tools.accuracy.meter import rack_uplink_bps
@@ -204,6 +205,8 @@ def _limits_s(run: Run, kind: str) -> tuple[dict[str, float], float, float]:
         limits_s["starts"] = count / starts * pangu.heartbeat.every / 1e9
     if policy.backfills:
         limits_s["disk slots"] = _count_rounds(run, count, disks) * copy_s
+        for name in ("cluster slots", "server slots", "disk slots"):
+            limits_s[name] += _estimate_empty_turns_s(run, count, disks, limits_s[name] / copy_s)
     return limits_s, copy_s, count * size_bytes
 
 
@@ -214,7 +217,24 @@ def _count_rounds(run: Run, copies: int, disks: np.ndarray) -> float:
     if any(fault.unit == "disk" and getattr(fault, "replace_after", None) for fault in scenario.faults):
         # All groups return to the new disk.
         return copies / slots
-    groups = run.loaded.create_policy("pangu.placement").count_groups(int(disks.sum()), pangu.scheme.width)
-    each = max(1.0, pangu.scheme.groups_for(chunk_count(pangu)) / groups)
+    each = _count_copies_per_group(run, disks)
     mean = copies / each / disks.sum()
     return float(each * ((mean + (2 * mean * np.log(disks.sum())) ** 0.5) / slots + 1))
+
+
+def _count_copies_per_group(run: Run, disks: np.ndarray) -> float:
+    pangu = pangu_of(run.loaded.scenario)
+    groups = run.loaded.create_policy("pangu.placement").count_groups(int(disks.sum()), pangu.scheme.width)
+    return float(max(1.0, pangu.scheme.groups_for(chunk_count(pangu)) / groups))
+
+
+def _estimate_empty_turns_s(run: Run, copies: int, disks: np.ndarray, rounds: float) -> float:
+    """Return the time that a slot which makes ``rounds`` of all ``copies`` loses to ``pangu.repair.map_interval``."""
+    repair = pangu_of(run.loaded.scenario).repair
+    if not repair.map_interval:
+        return 0.0
+    each = _count_copies_per_group(run, disks)
+    groups = copies / each
+    # Each group causes up to two maps, and each map a turn for half of a primary's groups on average.
+    turns = EMPTY_TURNS * rounds / each + groups * groups / int(disks.sum())
+    return turns * repair.dispatch_cost / 1e9
