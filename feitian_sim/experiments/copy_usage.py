@@ -132,7 +132,9 @@ def _select_usages(activity: str, run: MeasuredRun, *, copies: float, size_bytes
         # The user's class may ignore the keys.
         set_by = ("components.repair_planner",) if has_own_planner else keys
         usages.append(
-            Usage(name=name, label=label, mean_ratio=means.get(name, 0.0), measure="of the time all taken", keys=set_by)
+            Usage(
+                name=name, label=label, mean_ratio=means.get(name, 0.0), measure="of the time copies waited", keys=set_by
+            )
         )
     costs = list(_list_copy_costs(activity, run, sections, copy_bytes=round(size_bytes / copies))) if copies else []
     shown = select_most_used([*usages, *costs])

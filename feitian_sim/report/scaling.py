@@ -27,7 +27,7 @@ from feitian_sim.report.style import (
     paper_style,
 )
 
-_SIZES = ("cluster.racks", "cluster.machines_per_rack")
+SIZE_KEYS = ("cluster.racks", "cluster.machines_per_rack")
 _RATES = {"read": "pangu.read_bytes_per_s", "write": "pangu.write_bytes_per_s"}
 
 
@@ -38,9 +38,10 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
         points, axes = summary["points"], summary["axes"]
     except (OSError, ValueError, KeyError):
         raise EnvironmentFailure(f"{folder} is not the folder of a sweep") from None
-    if not axes or any(axis not in _SIZES for axis in axes):
+    if not axes or any(axis not in SIZE_KEYS for axis in axes):
         return Omitted("the axes are not the size of the cluster")
-    servers = np.array([_servers(folder, point["axes"]) for point in points], dtype=np.float64)
+    cluster = read_cluster(folder)
+    servers = np.array([count_servers(cluster, point["axes"]) for point in points], dtype=np.float64)
     order = np.argsort(servers, kind="stable")
     shown = {
         operation: Series(
@@ -105,13 +106,19 @@ def _servers_axis(panel: Panel, servers: Floats) -> None:
     panel.axes.xaxis.set_major_formatter(PLAIN)
 
 
-def _servers(folder: Path, axes: Mapping[str, str]) -> int:
+def read_cluster(folder: Path) -> Mapping[str, Any]:
+    """Return the section ``cluster`` of a study's resolved scenario, before the values of its axes."""
     from ruamel.yaml import YAML
 
     text = (folder / "scenario.resolved.yaml").read_text(encoding="utf-8")
-    cluster = YAML(typ="safe", pure=True).load(text)["cluster"]
-    sizes = [int(axes.get(key, cluster[key.removeprefix("cluster.")])) for key in _SIZES]
-    return sizes[0] * sizes[1]
+    cluster: Mapping[str, Any] = YAML(typ="safe", pure=True).load(text)["cluster"]
+    return cluster
+
+
+def count_servers(cluster: Mapping[str, Any], axes: Mapping[str, str]) -> int:
+    """Return the servers of a cluster of full racks, at the point of a sweep with these values."""
+    racks, machines_per_rack = (int(axes.get(key, cluster[key.removeprefix("cluster.")])) for key in SIZE_KEYS)
+    return racks * machines_per_rack
 
 
 def _column(points: Sequence[Mapping[str, Any]], metric: str, what: str) -> Floats:

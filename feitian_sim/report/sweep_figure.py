@@ -6,6 +6,7 @@ The metrics are those of the scenario's ``show``; without it, those of the sweep
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from textwrap import fill, wrap
 from typing import Any
 
@@ -16,6 +17,7 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, NullFormatter, NullLo
 from feitian_sim.report.axis_units import scale_of
 from feitian_sim.report.figure_builder import PLAIN, Drawing, FigureBuilder, Layout, Omitted, Panel, short_count
 from feitian_sim.report.run_data import read_document
+from feitian_sim.report.scaling import SIZE_KEYS, count_servers, read_cluster
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import SeriesStyle, paper_style, variant_style
 from feitian_sim.report.variants import SweepAxis, Variants, parse_axes
@@ -50,9 +52,10 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
     # A numeric axis is the x axis; of two, the one with more values, which gives fewer lines.
     across = max(varied, key=lambda axis: (bool(axis.numbers), len(axis.values)))
     other = next((axis for axis in varied if axis is not across), None)
-    builder = layout.create_builder(
-        len(measured), 1.5 if across.numbers else 1.75, 1 if len(measured) <= _ONE_COLUMN else 2
-    )
+    servers_per_unit = _count_servers_per_unit(variants.folder, across.key, list(summary["axes"]))
+    # Names below the axis, or a second axis above it, need room.
+    height_in = 1.5 if across.numbers and servers_per_unit <= 1 else 1.75
+    builder = layout.create_builder(len(measured), height_in, 1 if len(measured) <= _ONE_COLUMN else 2)
     builder.legend_title = other.name if other else ""
     with paper_style():
         panels = [_panel(builder, rows, (across, other), name) for name, rows in measured.items()]
@@ -61,12 +64,35 @@ def draw(variants: Variants, layout: Layout) -> Drawing | Omitted:
             builder.leave_empty()
         for panel in panels if layout.axes else panels[-columns:]:
             panel.axes.set_xlabel(f"{across.name} ({across.scale.unit})" if across.scale.unit else across.name)
+        if servers_per_unit > 1:
+            for panel in panels if layout.axes else panels[:columns]:
+                _add_server_axis(panel, servers_per_unit)
     named = "; ".join(f"{_label(rows[0][1])}: {name}".replace("\n", " ") for name, rows in measured.items())
     several = ", with the 95 % interval of the mean over runs" if summary["runs"] > 1 else ""
     caption = f"{named}, at each value of {' and '.join(axes)}{several} (feitian explain METRIC defines each)."
     if any(row["at_least"] for rows in measured.values() for _, row in rows):
         caption += " Hollow marks are lower bounds: something had not ended when the run did."
     return builder.finish("sweep", f"Metrics over {' and '.join(axis.name for axis in varied)}", caption)
+
+
+def _count_servers_per_unit(folder: Path, key: str, swept_keys: Sequence[str]) -> int:
+    """Return the servers that one unit of ``key`` adds; 0 unless it alone sets the size of a cluster of equal racks."""
+    resizing_keys = [swept for swept in swept_keys if swept.startswith(("cluster", "variant", "condition"))]
+    if key not in SIZE_KEYS or resizing_keys != [key]:
+        return 0
+    cluster = read_cluster(folder)
+    if any(cluster.get(name) for name in ("machines", "machine_list", "added")):
+        return 0
+    return count_servers(cluster, {key: "1"})
+
+
+def _add_server_axis(panel: Panel, servers_per_unit: int) -> None:
+    """Repeat the ticks of the x axis along the top, as numbers of servers."""
+    top = panel.axes.secondary_xaxis("top")
+    top.xaxis.set_major_locator(FixedLocator(panel.axes.get_xticks().tolist()))
+    top.xaxis.set_minor_locator(NullLocator())
+    top.xaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{servers_per_unit * value:,g}"))
+    top.set_xlabel("servers")
 
 
 def _rows(points: Sequence[Mapping[str, Any]], metric: str) -> list[tuple[Mapping[str, str], Mapping[str, Any]]]:

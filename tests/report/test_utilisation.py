@@ -51,7 +51,7 @@ def test_slots_and_the_rate_limit_follow_the_closed_form(model):
     waiting_ratio = 1 - 1 / result.tables.total("pangu.repair", "chunks")
     assert (slots.name, slots.mean_ratio) == ("cluster_slots", pytest.approx(waiting_ratio, abs=0.02))
     assert (rate.name, rate.mean_ratio) == ("rate", pytest.approx(0.8, abs=0.03))
-    assert "of the time all taken: pangu.repair.per_cluster = 1\n" in format_utilisation(result)
+    assert "of the time copies waited: pangu.repair.per_cluster = 1\n" in format_utilisation(result)
 
 
 @pytest.mark.slow

@@ -121,3 +121,6 @@ def test_linked_points_are_drawn_as_one_line(file: Path) -> None:
     table = feitian_sim.sweep(file, points, overrides=["pangu.survey={bursts: [1]}", "show=[pangu.fill_ratio]"])
     (axes,) = feitian_sim.Results(table.attrs["directory"]).plot("sweep").axes
     assert list(axes.lines[0].get_xdata()) == [4, 6, 8]
+    (top,) = axes.child_axes
+    assert top.get_xlabel() == "servers"
+    assert top.xaxis.get_major_formatter()(8) == str(load(file, ["cluster.racks=8"]).scenario.cluster.server_count)
