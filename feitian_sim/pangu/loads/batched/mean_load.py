@@ -2,7 +2,7 @@
 
 The load of a link is the *pace* of all requests, which is their work on all links in a unit of time, multiplied by the
 link's part of that work. The pace is known after a few requests, so it follows a closed load at once. The parts start
-from an even spread, and each is learned as fast as requests reach its kind of link.
+from the spread of the data, and each is learned as fast as requests reach its kind of link.
 """
 
 from __future__ import annotations
@@ -67,6 +67,11 @@ class MeanLoad:
         self._writes = np.where(copies.disk_links[:, HEAD] == NO_LINK, copies.disk_links[:, WRITE], self.heads)
         self._seek_ns = np.array([config.seek for config in configs], dtype=np.float64)
         self._byte_ns = np.array([8e9 / config.read_bandwidth for config in configs])
+        self._server_of = cell.table.arrays.server_of[:-1]
+        self._disk_counts = np.bincount(self._server_of, minlength=cell.view.count)
+        # Disks are of one kind if they have the same capacity, and their servers as many disks.
+        traits = np.column_stack([[config.capacity for config in configs], self._disk_counts[self._server_of]])
+        self._disk_kinds: Ints = np.unique(traits, axis=0, return_inverse=True)[1].ravel()
         clients = ClientLoad.allocate(count)
         # By link: the time of a piece of a bulk transfer; 0 in the network.
         self._piece_ns = np.zeros(count)
@@ -109,8 +114,8 @@ class MeanLoad:
         cell.scheduler.before_run.append(self._prepare_copies)
 
     def expect(self, active: Sequence[Demand]) -> float:
-        """Restart from loads that are spread evenly over the servers in service; return the disks' mean utilisation."""
-        work = self._spread_evenly(active)
+        """Restart from loads that follow the data on the servers in service; return the disks' mean utilisation."""
+        work = self._spread_by_data(active)
         rate = plain_sum(demand.rate for demand in active)
         self._span_ns = _PRIOR * SECOND / rate if rate else 1.0
         self._pace_memory_ns = self._span_ns
@@ -131,12 +136,26 @@ class MeanLoad:
         self._cell.scheduler.set_available(self._update_shares())
         return _sum_in_order(work[BUSY_NS, self.heads]) / len(self.heads)
 
-    def _spread_evenly(self, active: Sequence[Demand]) -> Floats:
+    def _weigh_disks(self) -> Floats:
+        """Return the mean data on each disk's kind, relative to the mean of all disks in service."""
+        is_alive = self._cell.view.alive[self._server_of]
+        kind_bytes = np.bincount(self._disk_kinds, self._cell.table.arrays.used_bytes[:-1] * is_alive)
+        kind_disks = np.bincount(self._disk_kinds, is_alive)
+        weights = np.ones(len(kind_disks))
+        if kind_bytes.any():
+            mean_bytes = _sum_in_order(kind_bytes) / int(is_alive.sum())
+            in_service = kind_disks > 0
+            weights[in_service] = kind_bytes[in_service] / kind_disks[in_service] / mean_bytes
+        return weights[self._disk_kinds]
+
+    def _spread_by_data(self, active: Sequence[Demand]) -> Floats:
         """Return the work of the loads in a nanosecond, [WORK_ROWS, links]."""
         view = self._cell.view
         copies = self._cell.scheduler.copies
         capacity = self._network.links.capacity
         disks = view.disks * view.alive
+        disk_weights = self._weigh_disks()
+        server_weights = disks * np.bincount(self._server_of, disk_weights, view.count) / self._disk_counts.clip(1)
         work = np.zeros_like(self._work)
         on_disks = np.zeros((len(WORK_ROWS), len(self.heads)))
         bytes_per_s = np.zeros(len(capacity))
@@ -149,13 +168,13 @@ class MeanLoad:
             on_disks[ACCESSES] += rate * demand.accesses
             on_disks[SMALL_ACCESSES] += rate * demand.small
             for direction, size_bytes in ((UP, demand.sent_bytes), (DOWN, demand.received_bytes)):
-                bytes_per_s[copies.nic_links[:, direction]] += rate * size_bytes * disks
+                bytes_per_s[copies.nic_links[:, direction]] += rate * size_bytes * server_weights
                 uplinks = copies.rack_links[..., direction]
-                by_rack = rate * size_bytes * np.bincount(view.rack, disks, len(uplinks))
+                by_rack = rate * size_bytes * np.bincount(view.rack, server_weights, len(uplinks))
                 bytes_per_s[uplinks] += by_rack[:, np.newaxis] / uplinks.shape[1]
         np.divide(bytes_per_s, capacity, out=work[BUSY_NS], where=capacity > 0)
         for links in (self.heads, self._writes):
-            work[:, links] = on_disks / SECOND
+            work[:, links] = on_disks * disk_weights / SECOND
         return work
 
     def note_change(self) -> None:
