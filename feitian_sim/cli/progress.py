@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 #: Shortest time between two lines without a terminal, so that logs of CI systems stay short.
 _LINE_EVERY_S = 15.0
-_COMPILING_NOTE = "note: compiling the loops that this run needs, each once for this installation; up to half a minute"
+_COMPILING_NOTE = "note: compiling the loops that this run needs, each once for this installation; about a minute"
 _P = TypeVar("_P")
 
 

@@ -12,7 +12,7 @@ from feitian_sim.experiments.compare.incident_scenarios import SAMPLES, refuse, 
 from feitian_sim.experiments.results.confinement import confined, remove
 from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.experiments.runs.run_folder import run_folder
-from feitian_sim.experiments.runs.single_run import run_once
+from feitian_sim.experiments.runs.single_run import Done, run_once
 from feitian_sim.experiments.runs.task import DocumentTask, ScenarioSpec
 from feitian_sim.experiments.studies.incidents import (
     AT_RISK,
@@ -29,24 +29,26 @@ from feitian_sim.experiments.studies.incidents import (
 from feitian_sim.experiments.studies.result import Context, Steps
 from feitian_sim.experiments.studies.study import Incident, Point, Study
 from feitian_sim.experiments.sweep.sweep import Outcomes, run_points
+from feitian_sim.hardware.facts import Transferred
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
+from feitian_sim.pangu.facts import MOVE, REPAIR
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.roles import machines_added_later
 
-_PROBE_SETTINGS = (
-    "load=[]",
-    "expect=[]",
-    "show=[]",
-    "pangu.scrub=null",
-    "pangu.survey=null",
-    *list_time_settings(PROBE_S, samples=2),
-)
+_PROBE_SETTINGS = ("expect=[]", "show=[]", "pangu.scrub=null", "pangu.survey=null")
+_WITHOUT_LOAD = "load=[]"
+#: The pilot covers this share of the copies' time without load, and simulates this share of the requests of a run.
+_PILOT_TIME_RATIO = 0.25
+_PILOT_REQUESTS_RATIO = 0.1
+_MIN_PILOT_REQUESTS = 1000
+#: Copies that a load stops altogether must not make the runs endless.
+_MAX_SLOWDOWN = 16
 
 
 @dataclass(frozen=True, slots=True)
 class Probe:
-    """An incident without load: the seconds until its last copy, and whether work is left that can never be done."""
+    """The expected seconds from an incident to its last copy, and whether work is left that can never be done."""
 
     copying_s: float
     is_endless: bool
@@ -86,17 +88,43 @@ def probe_incidents(study: Study, context: Context) -> Steps[tuple[Study, dict[P
 
 
 def _run_probe(loaded: Loaded, _folder: Path, _notify: Callable[[str], None]) -> dict[str, Any]:
-    done = run_once(loaded, 0, ProgressReporter(None, 1, PROBE_S), may_refine=False)
+    done = _simulate(loaded, PROBE_S, _WITHOUT_LOAD)
     metrics = done.record.metrics
     is_growth = bool(loaded.scenario.operations)
     # The facts give the time even if a small sample withholds the metric.
-    copied_s = done.tables.column("pangu.move_batch" if is_growth else "pangu.repair", "time_s")
+    kind = "pangu.move_batch" if is_growth else "pangu.repair"
+    last_s = float(done.tables.column(kind, "time_s").max(initial=START_S))
+    first_s = float(done.tables.column(kind, "started_s").min(initial=last_s))
+    waiting_s = max(0.0, first_s - START_S)
+    copying_s = last_s - START_S - waiting_s
+    if loaded.scenario.load and copying_s:
+        copying_s *= _measure_slowdown(loaded, waiting_s + _PILOT_TIME_RATIO * copying_s)
     probe = Probe(
-        copying_s=float(copied_s.max(initial=START_S)) - START_S,
+        copying_s=waiting_s + copying_s,
         is_endless=is_unfinished(metrics, "pangu.balance_moved_bytes" if is_growth else AT_RISK)
         or bool(metrics.get("pangu.under_replicated_chunks_count")),
     )
     return asdict(probe)
+
+
+def _measure_slowdown(loaded: Loaded, window_s: float) -> float:
+    """Return by what factor the loads slow the copies down in the first ``window_s`` seconds of the incident."""
+    assert loaded.scenario.pangu is not None
+    requests = max(_MIN_PILOT_REQUESTS, round(_PILOT_REQUESTS_RATIO * loaded.scenario.pangu.request_budget))
+    idle_bytes = _count_copied_bytes(loaded, window_s, _WITHOUT_LOAD)
+    busy_bytes = _count_copied_bytes(loaded, window_s, f"pangu.request_budget={requests}")
+    return min(max(1.0, idle_bytes / max(1.0, busy_bytes)), _MAX_SLOWDOWN)
+
+
+def _count_copied_bytes(loaded: Loaded, window_s: float, setting: str) -> float:
+    tables = _simulate(loaded, window_s, setting).tables
+    copied_bytes = tables.lookup(Transferred.kind, "purpose", "bytes")
+    return float(copied_bytes.get(MOVE if loaded.scenario.operations else REPAIR, 0))
+
+
+def _simulate(loaded: Loaded, window_s: float, setting: str) -> Done:
+    changed = reload(loaded, setting, *list_time_settings(window_s, samples=2), lint=False)
+    return run_once(changed, 0, ProgressReporter(None, 1, window_s), may_refine=False)
 
 
 def run_to_end(study: Study, probes: Mapping[Point, Probe], context: Context) -> Steps[tuple[Study, Outcomes]]:

@@ -11,8 +11,10 @@ from feitian_sim.experiments.studies.incidents import (
     START_S,
     count_overwritten_files,
     create_loss,
+    find_rarest_share,
     list_rebalancer_settings,
     list_time_settings,
+    sum_arrival_rates,
 )
 from feitian_sim.experiments.studies.labels import is_event_key
 from feitian_sim.experiments.studies.request import StudyRequest
@@ -23,6 +25,7 @@ from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.kernel.problem import Position
 from feitian_sim.pangu.batched.shortfalls import count_incident_pieces
 from feitian_sim.pangu.batched.table.weights import choose_weight
+from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.pangu.throttle import ThrottleConfig
 from feitian_sim.scenario import Loaded, ScenarioProblems, load
@@ -37,6 +40,11 @@ from feitian_sim.scenario.source.overrides import format_replacement, locate_ove
 SAMPLES = 60
 #: The keys of a load that refer to the scenario's own timeline.
 _SCHEDULE_KEYS = ("start", "stop", "limit", "ramp", "stages", "crowds")
+#: The least requests of a run: in all; for each disk and each client of a closed load; and of the rarer operation. About
+#: a fifth of the last fall into the repair, which is enough for its p99.9.
+_REQUESTS = 200_000
+_REQUESTS_PER_UNIT = 1_000
+_RARE_REQUESTS = 25_000
 
 
 def prepare_incidents(request: StudyRequest, incidents: Sequence[Incident]) -> Study:
@@ -135,6 +143,7 @@ def _derive(variant: Loaded, incident: Incident, *, is_surveyed: bool) -> Loaded
         "pangu.model=batched",
         "pangu.survey={}" if is_surveyed else "pangu.survey=null",
         *_list_table_settings(scenario, incident),
+        *_list_request_settings(scenario),
         "faults=[]",
         "operations=[]",
         format_replacement("load", _list_steady_loads(variant, scenario.pangu.dataset.bytes)),
@@ -158,6 +167,22 @@ def _list_table_settings(scenario: Scenario, incident: Incident) -> list[str]:
     if pangu.max_pieces or weight <= choose_weight(pangu, cluster):
         return []
     return [f"pangu.max_pieces={-(-piece_count(scenario) // weight)}"]
+
+
+def _list_request_settings(scenario: Scenario) -> list[str]:
+    """Return the override for only the requests that one incident needs. The default budget suits any run."""
+    assert scenario.pangu is not None
+    default = PanguConfig.model_fields["request_budget"].default
+    loads = simulated_loads(scenario).values()
+    if not loads or scenario.pangu.request_budget != default:
+        return []
+    clients = sum(config.client_count(scenario.cluster.server_count) or 1 for config in loads if config.arrival is None)
+    requests = max(
+        _REQUESTS,
+        _REQUESTS_PER_UNIT * max(scenario.cluster.disk_count, clients),
+        round(_RARE_REQUESTS / find_rarest_share(sum_arrival_rates(scenario))),
+    )
+    return [f"pangu.request_budget={min(requests, default)}"]
 
 
 def _needs_survey(variant: Loaded) -> bool:

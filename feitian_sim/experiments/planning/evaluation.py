@@ -44,9 +44,11 @@ from feitian_sim.experiments.studies.incidents import (
     START_S,
     choose_window_s,
     create_loss,
+    find_rarest_share,
     is_unfinished,
     list_time_settings,
     run_until_finished,
+    sum_arrival_rates,
 )
 from feitian_sim.experiments.studies.result import Steps
 from feitian_sim.experiments.studies.study import Incident
@@ -570,10 +572,8 @@ class Evaluator:
 
     def _count_requests(self, grown: Loaded) -> int:
         """Return enough requests for the percentiles of the rarer kind, but no more than a plain run has."""
-        rates = dict.fromkeys(("read", "write"), 0.0)
-        for client in simulated_loads(grown.scenario).values():
-            rates[client.kind] += client.arrival.rate if client.arrival else 0.0
-        rarest = min((rate / sum(rates.values()) for rate in rates.values() if rate), default=1.0)
+        rates = sum_arrival_rates(grown.scenario)
+        rarest = find_rarest_share(rates)
         tail = 0.001 if any(line.metric.endswith("p999") for line in self._requirements) else 0.01
         count = max(
             _REQUESTS, _REQUESTS_PER_DISK * grown.scenario.cluster.disk_count, round(_TAIL_REQUESTS / tail / rarest)

@@ -21,6 +21,7 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.pangu.loads.config import WriteLoad
 from feitian_sim.pangu.rebalance.none import NoRebalance
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.lint.batched_limits import simulated_loads
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.overrides import format_replacement
 
@@ -77,7 +78,7 @@ def list_rebalancer_settings(loaded: Loaded) -> list[str]:
 
 
 def choose_window_s(probed_s: float) -> float:
-    """Return the seconds to simulate under load after an incident whose copies take ``probed_s`` without load."""
+    """Return the seconds to simulate under load after an incident whose copies are expected to take ``probed_s``."""
     return max(_MIN_WINDOW_S, _SLACK * probed_s)
 
 
@@ -118,3 +119,16 @@ def count_overwritten_files(scenario: Scenario, writer: WriteLoad, data_bytes: i
     files = math.ceil(_OVERWRITTEN * data_bytes / writer.file_size.expected())
     is_unread = all(getattr(other, "over", "dataset") == "dataset" for other in scenario.load)
     return min(files, _MAX_UNREAD_FILES) if is_unread else files
+
+
+def sum_arrival_rates(scenario: Scenario) -> dict[str, float]:
+    """Return the requests per second of the open loads, for ``read`` and for ``write``."""
+    rates = dict.fromkeys(("read", "write"), 0.0)
+    for client in simulated_loads(scenario).values():
+        rates[client.kind] += client.arrival.rate if client.arrival else 0.0
+    return rates
+
+
+def find_rarest_share(rates: Mapping[str, float]) -> float:
+    """Return the smallest positive rate as a share of all; 1 if there is none."""
+    return min((rate / sum(rates.values()) for rate in rates.values() if rate), default=1.0)

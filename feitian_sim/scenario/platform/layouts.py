@@ -50,9 +50,9 @@ def compute_layout_key(loaded: Loaded, run: int) -> str:
         return ""
     if any(part.key in _POLICY_KEYS for part in loaded.policies):
         return ""
-    sections = scenario.model_dump(
-        mode="json", include={"seed", "cluster", "pangu"}, exclude={"pangu": {"request_budget", "max_pieces"}}
-    )
+    sections = scenario.model_dump(mode="json", include={"seed", "cluster"})
+    # By itself, because a nested ``exclude`` does not reach into a subsystem's section.
+    sections["pangu"] = scenario.pangu.model_dump(mode="json", exclude={"request_budget", "max_pieces"})
     inputs = [sections, sorted(loaded.inputs.items()), 0 if scenario.shares_layout else run]
     return sha256(json.dumps(inputs).encode()).hexdigest()
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +26,7 @@ from feitian_sim.experiments.studies.study import Incident, Study, points_of
 from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.pangu.survey import bundles
 from feitian_sim.scenario import load
+from feitian_sim.scenario.platform import layouts
 from feitian_sim.scenario.platform.wiring import build
 
 SCENARIO = {
@@ -243,3 +245,56 @@ def test_a_repair_onto_two_racks_starts_after_detection_and_breaks_only_a_rule_o
 def test_a_spread_rule_that_hides_the_compared_policies_is_named(tmp_path: Path, spread, sweep, warning_count) -> None:
     study = _prepare(tmp_path, pangu={"dataset": {"bytes": "6GB"}, "spread": spread}, sweep=sweep)
     assert len(list(incident_runs.warn_of_shared_rule(study))) == warning_count
+
+
+def _create_reads(rate: str) -> dict[str, Any]:
+    return {"kind": "read", "read_size": "4KiB", "arrival": {"kind": "poisson", "rate": rate}}
+
+
+@pytest.mark.parametrize(
+    ("loads", "stated", "budget"),
+    [
+        ([_create_reads("99/s")], {}, 200_000),
+        ([_create_reads("99/s")], {"request_budget": 7000}, 7000),
+        ([{"kind": "read", "clients": 300}], {}, 300_000),
+        (
+            [
+                _create_reads("49/s"),
+                {"kind": "write", "file_size": "4KiB", "arrival": {"kind": "poisson", "rate": "1/s"}},
+            ],
+            {},
+            1_250_000,
+        ),
+    ],
+)
+def test_an_incident_simulates_only_the_requests_that_it_needs(tmp_path: Path, loads, stated, budget) -> None:
+    study = _prepare(tmp_path, "disk,rack", pangu={"dataset": {"bytes": "6GB"}, **stated}, load=loads)
+    variant, _ = study.variants.values()
+    assert variant.scenario.pangu.request_budget == budget
+
+
+@pytest.mark.slow
+def test_a_probe_foresees_that_a_load_slows_the_repair(tmp_path: Path) -> None:
+    """The reads keep the five disks 50 % busy, and interrupt each piece of a copy."""
+    cluster = {"racks": 6, "machines_per_rack": 1, "machine": {"disks": 1}}
+    pangu = {"dataset": {"bytes": "100GB"}, "request_budget": 20_000}
+    study = _prepare(tmp_path, "disk,rack", cluster=cluster, pangu=pangu, load=[_create_reads("200/s")])
+    variant, _ = study.variants.values()
+    idle_s = incident_runs._run_probe(reload(variant, "load=[]"), tmp_path, print)["copying_s"]
+    foreseen_s = incident_runs._run_probe(variant, tmp_path, print)["copying_s"]
+    actual_s = build(reload(variant, "duration=40m", "sample_every=2m")).run(may_refine=False).metrics[AT_RISK]
+    assert actual_s > 2 * idle_s
+    assert foreseen_s == pytest.approx(actual_s, rel=0.3)
+
+
+def test_tables_of_different_sizes_share_one_survey(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    pangu = {"model": "batched", "dataset": {"bytes": "6GB", "file_size": "4MB"}, "survey": {"bursts": [3]}}
+    path = _create_request(tmp_path, pangu=pangu).scenario
+    fine = load(path, ["pangu.max_pieces=3000"])
+    coarse = load(path, ["pangu.max_pieces=1000", "pangu.request_budget=9000"])
+    alone = build(coarse).run(may_refine=False)
+    build(replace(fine, reuses_layout=True)).run(may_refine=False)
+    monkeypatch.setattr(layouts, "surveyed", lambda *_: pytest.fail("surveyed again"))
+    shared = build(replace(coarse, reuses_layout=True)).run(may_refine=False)
+    layouts.release_layout()
+    assert (shared.digest, shared.metrics) == (alone.digest, alone.metrics)
