@@ -164,3 +164,8 @@ def test_a_stored_scenario_with_old_names_loads_as_with_the_new_ones(tmp_path: P
     file.write_text(old, encoding="utf-8")
     (stored,) = load_stored(file, [()], None, (), ())
     assert stored.scenario == load_text(new).scenario
+
+
+def test_a_kind_that_is_written_as_a_key_is_explained() -> None:
+    with pytest.raises(ScenarioProblems, match="write `kind: tree`, and its keys beside that"):
+        load_text(BASE, overrides=["cluster.network.tree.uplink=1Gbit/s"])

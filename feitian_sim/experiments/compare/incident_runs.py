@@ -34,6 +34,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.diagnostic import Diagnostic, create_warning
 from feitian_sim.pangu.facts import MOVE, REPAIR
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.lint.expected_repairs import piece_count
 from feitian_sim.scenario.roles import machines_added_later
 
 _PROBE_SETTINGS = ("expect=[]", "show=[]", "pangu.scrub=null", "pangu.survey=null")
@@ -44,6 +45,8 @@ _PILOT_REQUESTS_RATIO = 0.1
 _MIN_PILOT_REQUESTS = 1000
 #: Copies that a load stops altogether must not make the runs endless.
 _MAX_SLOWDOWN = 16
+#: A variant that loses less than this share of what another loses has an easier incident.
+_EQUAL_LOSS_RATIO = 0.85
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,6 +55,8 @@ class Probe:
 
     copying_s: float
     is_endless: bool
+    #: The share of all replicas or pieces that the incident destroys.
+    destroyed_ratio: float
 
     @property
     def window_s(self) -> float:
@@ -103,6 +108,7 @@ def _run_probe(loaded: Loaded, _folder: Path, _notify: Callable[[str], None]) ->
         copying_s=waiting_s + copying_s,
         is_endless=is_unfinished(metrics, "pangu.balance_moved_bytes" if is_growth else AT_RISK)
         or bool(metrics.get("pangu.under_replicated_chunks_count")),
+        destroyed_ratio=metrics.get("pangu.replicas_affected_count", 0.0) / max(1, piece_count(loaded.scenario)),
     )
     return asdict(probe)
 
@@ -189,6 +195,27 @@ def warn_of_shared_rule(study: Study) -> Iterator[Diagnostic]:
         yield create_warning("shared-spread-rule", message)
 
 
+def _warn_of_unequal_losses(study: Study, probes: Mapping[Point, Probe]) -> Iterator[Diagnostic]:
+    """Yield a warning if some variants store clearly less than others on the same lost hardware."""
+    ratios: dict[str, float] = {}
+    for point, probe in probes.items():
+        cluster = study.variants[point].scenario.cluster
+        max_ratio = max(
+            probes[other].destroyed_ratio
+            for other in probes
+            if other.condition == point.condition and study.variants[other].scenario.cluster == cluster
+        )
+        if probe.destroyed_ratio < _EQUAL_LOSS_RATIO * max_ratio:
+            ratios[point.variant] = min(ratios.get(point.variant, 1.0), probe.destroyed_ratio / max_ratio)
+    if ratios:
+        message = (
+            f"with {', '.join(ratios)}, the lost hardware holds up to {100 * (1 - min(ratios.values())):.0f} % less "
+            "of the data than with another variant, which shortens the repair. The loss of other hardware may reverse "
+            "the order: state it under conditions, without --incidents"
+        )
+        yield create_warning("unequal-losses", message)
+
+
 def warn_of_incidents(study: Study, probes: Mapping[Point, Probe]) -> Iterator[Diagnostic]:
     """Yield why variants were refused, which ones leave added machines empty, and which incidents never end."""
     unbalanced = dict.fromkeys(
@@ -203,6 +230,7 @@ def warn_of_incidents(study: Study, probes: Mapping[Point, Probe]) -> Iterator[D
     if unbalanced and "pangu.rebalance" not in study.axes:
         message = f"with {', '.join(unbalanced)}, no rebalancer moves data to the added machines: set pangu.rebalance"
         yield create_warning("no-rebalancer", message)
+    yield from _warn_of_unequal_losses(study, probes)
     simulated = {point.variant for point in study.points}
     reasons: dict[str, str] = {}
     for point, reason in study.rejected.items():

@@ -114,6 +114,9 @@ def _unknown_key(place: Place) -> str:
         own = [name for name in _ENDING_KEYS if name in names]
         hint = f"did you mean {own[0]!r}?" if own else "this kind of fault has no duration"
         return f"unknown key {key!r} in {parent}; {hint} (allowed: {shortened(sorted(names))})"
+    if any(branch.tag == key for branch in place.parents):
+        # `feitian explain` lists the keys of each kind under its name.
+        return f"unknown key {key!r} in {parent}; it is a kind: write `kind: {key}`, and its keys beside that"
     near = rename_or_suggestion(key, names, parent)
     if not _intended(key, names) and (home := _home(key, place.parents)):
         near = f"; did you mean {parent + '.' if parent else ''}{home}.{key}?{near}"

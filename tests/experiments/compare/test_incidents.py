@@ -298,3 +298,26 @@ def test_tables_of_different_sizes_share_one_survey(tmp_path: Path, monkeypatch:
     shared = build(replace(coarse, reuses_layout=True)).run(may_refine=False)
     layouts.release_layout()
     assert (shared.digest, shared.metrics) == (alone.digest, alone.metrics)
+
+
+@pytest.mark.slow
+def test_a_policy_that_underfills_the_lost_hardware_is_named(tmp_path: Path) -> None:
+    """A large disk holds 3/16 of the data if all are equally full, and 1/8 under ``random``: a third less."""
+    kinds = [
+        {"name": "small", "racks": 4, "machine": {"disks": 1, "disk": {"capacity": "30GB"}}},
+        {"name": "large", "racks": 4, "machine": {"disks": 1, "disk": {"capacity": "90GB"}}},
+    ]
+    study = _prepare(
+        tmp_path,
+        "disk",
+        cluster={"racks": 8, "machines_per_rack": 1, "machines": kinds},
+        pangu={"dataset": {"fill": "30%"}},
+        sweep={"pangu.placement": ["pangu", "random", "crush"]},
+    )
+    probes = {
+        point: incident_runs.Probe(**incident_runs._run_probe(variant, tmp_path, print))
+        for point, variant in study.variants.items()
+    }
+    assert [probe.destroyed_ratio for probe in probes.values()] == pytest.approx([3 / 16, 1 / 8, 3 / 16], rel=0.1)
+    (warning,) = incident_runs.warn_of_incidents(study, probes)
+    assert warning.message.startswith("with random, the lost hardware holds up to 3")

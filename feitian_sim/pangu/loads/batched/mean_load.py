@@ -143,7 +143,7 @@ class MeanLoad:
         kind_disks = np.bincount(self._disk_kinds, is_alive)
         weights = np.ones(len(kind_disks))
         if kind_bytes.any():
-            mean_bytes = _sum_in_order(kind_bytes) / int(is_alive.sum())
+            mean_bytes = plain_sum(kind_bytes.tolist()) / int(is_alive.sum())
             in_service = kind_disks > 0
             weights[in_service] = kind_bytes[in_service] / kind_disks[in_service] / mean_bytes
         return weights[self._disk_kinds]
