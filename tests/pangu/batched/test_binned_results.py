@@ -51,7 +51,7 @@ def test_weighted_statistics_are_those_of_the_expanded_sample(seed, finite, recu
 
 
 def test_metrics_count_the_requests_that_bins_stand_for():
-    repair = {"time_s": [70.0], "queued_s": [50.0]}
+    repair = {"time_s": [70.0], "queued_s": [50.0], "started_s": [50.0]}
     tables = request_tables(warmup_s=10.0, pangu__repair=repair)
     found = _measured(tables, "pangu.read_", "pangu.repair_read_lat", "pangu.operations", "pangu.degraded_read")
     # The 400 failures count with the 2 s that they took.
