@@ -32,6 +32,9 @@ validation:
     recording: {file: testbed-ceph-1-4.csv, quantity: repair-start}
     tolerance: {absolute: 3s}
     source: ceph version 16.2.15
+    known_gap:
+      simulated: 2.67s
+      reason: "this recording includes the start of the OSD's process, and Ceph reports progress a few seconds late"
   - quantity: repair rate
     class: recorded
     recording: {file: testbed-ceph-1-4.csv, quantity: repair-rate}

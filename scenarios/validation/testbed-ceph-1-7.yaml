@@ -38,9 +38,6 @@ validation:
     recording: {file: testbed-ceph-1-7.csv, quantity: repair-rate}
     tolerance: 25%
     source: ceph version 16.2.15
-    known_gap:
-      simulated: 682kB/s
-      reason: "probably because the eight clients of this recording shared their connections, and left more of the links to repair"
   - quantity: client throughput before the event
     class: recorded
     recording: {file: testbed-ceph-1-7.csv, quantity: clients-before}
