@@ -51,3 +51,26 @@ def test_a_machine_that_returns_under_the_next_master_is_reported():
     tables = build(load_text(LOST_IN_A_FAILOVER, overrides=[faults])).run().tables
     (back_s,) = tables.column("fuxi.machine_back", "time_s")
     assert 70 <= back_s < 75
+
+
+BACK_AFTER_TWO_FAILOVERS = """
+name: machine-back-after-two-failovers
+duration: 60s
+cluster: {racks: 4, machines_per_rack: 2}
+pangu: {}
+fuxi: {heartbeat: {every: 2s, timeout: 60s}}
+ecs: {}
+faults:
+  - {kind: link-loss, at: 10s, duration: 35s, target: {machine: r3/m1}}
+  - {kind: process-kill, at: 10s, restart_after: 1s, target: {leader: fuxi.master}}
+  - {kind: process-kill, at: 10s, target: {role: fuxi.jobmaster, mode: all}}
+"""
+
+
+def test_a_worker_that_a_restarted_application_master_never_saw_does_not_block_its_replacement():
+    """Its machine reports to the new FuxiMaster only after the application's new master has registered."""
+    tables = build(load_text(BACK_AFTER_TWO_FAILOVERS)).run().tables
+    assert tables.column("fuxi.service_started", "adopted").tolist() == [0, 7]
+    assert not tables.count("fuxi.units_wanted")
+    (restored_s,) = [time_s for time_s in tables.column("fuxi.quota_restored", "time_s") if time_s > 10]
+    assert 45 < restored_s < 55

@@ -78,7 +78,7 @@ class AppState:
     units: dict[int, UnitState] = field(default_factory=dict)
     #: Machines on which it says that it holds units, and which have not reported to this FuxiMaster yet.
     claims: dict[int, None] = field(default_factory=dict)
-    #: All machines on which it said so, if it had registered with an earlier FuxiMaster; else None.
+    #: All machines on which its master knew of units once it had registered; None until then.
     claimed_machines: Collection[str] | None = None
     grants: GrantBox = field(default_factory=GrantBox)
     #: Sequence number of the last :class:`Demand` that was applied.
@@ -245,7 +245,8 @@ class MasterContext:
     def check_unclaimed(self, app: AppState, machine: MachineState) -> None:
         """Notify an application that has units on a machine without having claimed any there.
 
-        The earlier FuxiMaster declared the machine lost, and was deposed before the machine learned of it.
+        The earlier FuxiMaster declared the machine lost, and was deposed before the machine learned of it. Or the
+        application's master was restarted before the machine reported to this FuxiMaster.
         """
         if app.claimed_machines is not None and machine.name not in app.claimed_machines:
             app.grants.report_unclaimed(machine.name)

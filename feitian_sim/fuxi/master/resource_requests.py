@@ -74,8 +74,13 @@ class ResourceRequests:
 
     def _check_claims(self, app: AppState, message: Register, now_ns: int) -> None:
         """Verify the resources that an application was granted by an earlier FuxiMaster; some may be gone."""
-        app.claimed_machines = {holding.machine for holding in message.holdings} if message.epoch else None
-        for _, machine, _ in self._context.holdings(app.name):
+        machines = [machine for _, machine, _ in self._context.holdings(app.name)]
+        if message.epoch:
+            app.claimed_machines = {holding.machine for holding in message.holdings}
+        else:
+            # A master that has just started knows only the machines that have reported so far.
+            app.claimed_machines = {machine.name for machine in machines}
+        for machine in machines:
             self._context.check_unclaimed(app, machine)
         for name in dict.fromkeys(holding.machine for holding in message.holdings):
             index = self._context.index.get(name)
