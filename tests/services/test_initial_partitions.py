@@ -6,11 +6,17 @@ from collections import Counter
 
 import pytest
 
+from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
+from feitian_sim.services.oss.index import OBJECTS
+from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.services.ots.config import OtsConfig
+from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.partition.initial_rows import InitialRows
 from feitian_sim.services.ots.partition.partition import TablePartition
+from feitian_sim.services.ots.partition.program import TableProgram
 from feitian_sim.services.ots.records import Records
+from feitian_sim.services.ots.wiring import OtsCell
 
 TEXT = """
 name: split
@@ -70,3 +76,27 @@ def test_partitions_that_share_a_file_read_their_own_parts_of_it():
     files = [file for low in bounds for file in rows.files(low)]
     places = [(file.path, file.is_shared, rows.index(rows.meta(file, "")).place(0)) for file in files]
     assert places == [("/a", True, 0), ("/a", True, 3000), ("/b", False, 0)]
+
+
+@pytest.mark.parametrize(
+    ("cell", "load", "partitions"),
+    [(OtsCell, "kind: ycsb", 1), (OtsCell, "kind: ycsb", 2), (OssCell, "kind: objects, objects: 100, size: 1kB", 1)],
+)
+def test_a_store_is_not_ready_before_the_first_partition_of_a_table(cell, load: str, partitions: int, monkeypatch):
+    first_key = table_prefix("usertable" if cell is OtsCell else OBJECTS)
+    load_partition = TableProgram.load
+    events = []
+
+    def load_slowly(self, context):
+        partition = yield from load_partition(self, context)
+        if context.low == first_key:
+            yield context.sim.timeout(2 * SECOND)
+            events.append("loaded")
+        return partition
+
+    monkeypatch.setattr(TableProgram, "load", load_slowly)
+    settings = [f"ots.tables[0].partitions={partitions}", "pangu.dataset.bytes=8MiB", "load[0].arrival.rate=1/s"]
+    platform = build(load_text(TEXT.replace("LOAD", load), overrides=settings))
+    platform.context.cell(cell).when_ready(lambda: events.append("ready"))
+    platform.run()
+    assert events == ["loaded", "ready"]

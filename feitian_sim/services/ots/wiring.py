@@ -10,7 +10,7 @@ from typing import Any
 from feitian_sim.fuxi.messages import Submitted
 from feitian_sim.fuxi.service.client import ServiceClient
 from feitian_sim.fuxi.service.description import ServiceDescription
-from feitian_sim.fuxi.service.facts import PartitionPreloaded
+from feitian_sim.fuxi.service.facts import PartitionLoaded, PartitionPreloaded
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.kernel import ScenarioError, Simulation, Steps
 from feitian_sim.kernel.units import format_size
@@ -85,6 +85,9 @@ class OtsCell:
         policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
         self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)
         self._service = _service_description(config, bounds)
+        # The tables whose first partition has not been loaded yet, each with the event of that load.
+        self._first_loads = {table: self._sim.event() for table in self._splits}
+        self._sim.facts.subscribe(PartitionLoaded, self._record_load)
         self._ready = Latch()
         #: Calls its callback as soon as the tables of the scenario exist and are served.
         self.when_ready = self._ready.when_open
@@ -138,11 +141,22 @@ class OtsCell:
         self._ready.open()
 
     def await_partitions(self, tables: TableClient, table: str) -> Steps:
-        """During a set-up, wait until the initial partitions of an existing table answer reads."""
+        """During a set-up, wait until the initial partitions of an existing table are served."""
         keys = self._splits.get(table, ())
         for first in range(0, len(keys), MAX_ROWS_READ):
             read = partial(tables.get_batch, table, keys[first : first + MAX_ROWS_READ])
             yield from retry_setup(self._sim, read, OtsError, TRANSIENT)
+        # No split key lies in the first partition, so none of these reads has reached it.
+        if table in self._first_loads:
+            yield self._first_loads[table]
+
+    def _record_load(self, _: int, loaded: PartitionLoaded) -> None:
+        if loaded.app != self._service.name:
+            return
+        for table in list(self._first_loads):
+            first_key = table_prefix(table).hex()
+            if loaded.low <= first_key and (not loaded.high or first_key < loaded.high):
+                self._first_loads.pop(table).succeed()
 
 
 def ensure_table(sim: Simulation, client: TableClient, name: str, key: Mapping[str, KeyType]) -> Steps:
