@@ -80,8 +80,8 @@ class ReplicaTracker:
         certain = quiet & (context.state.chunks.sealed[doubtful] | np.isin(doubtful, stale))
         # A replica whose version is just being agreed on is not counted yet, and is reported again, too.
         opening = np.array([context.is_opening(chunk) for chunk in stale.tolist()], dtype=np.bool_)
-        # So is one that seems too short for a chunk that was just sealed: it may have grown since the report.
-        opening |= self._may_have_grown(report, good, now_ns)[~good]
+        # So is one that seems too short or too old for a chunk that has just changed: the report may be older.
+        opening |= self._may_have_caught_up(report, good, now_ns)[~good]
         changing, read = doubtful[~certain], report.changes if certain.all() and not opening.any() else 0
         stale = stale[~opening & ~np.isin(stale, changing)]
         if report.first:
@@ -128,18 +128,22 @@ class ReplicaTracker:
         """Return the chunks that are being copied to a server, and its orphans, which include unanswered copies."""
         return [*self._context.repair.slots.list_incoming(server), *self._context.orphans.list_on(server)]
 
-    def _may_have_grown(self, report: Holdings, good: npt.NDArray[np.bool_], now_ns: int) -> npt.NDArray[np.bool_]:
-        """Return a mask of the reported replicas that are too short but may have grown since the report.
+    def _may_have_caught_up(self, report: Holdings, good: npt.NDArray[np.bool_], now_ns: int) -> npt.NDArray[np.bool_]:
+        """Return a mask of the reported replicas that are too short or too old, but may be good since the report.
 
-        These are the replicas with a current version whose chunk changed within the last call deadline.
+        Their chunk changed within the last call deadline. They have its version, or the log says that they took it.
         """
-        context, found = self._context, np.zeros(len(good), dtype=np.bool_)
-        table, since_ns = context.state.chunks, now_ns - context.config.client.call_deadline
+        context = self._context
+        table = context.state.chunks
+        since_ns = now_ns - context.config.client.call_deadline
+        may_be_good = np.zeros(len(good), dtype=np.bool_)
         places = np.flatnonzero(~good)
         for place in places[~context.locations.untouched_since(report.chunks[places], since_ns)].tolist():
             chunk = int(report.chunks[place])
-            found[place] = table.knows(chunk) and table.versions[chunk] <= report.versions[place]
-        return found
+            if table.knows(chunk):
+                is_logged = chunk in table.blocks and table.counts_on(chunk, report.server)
+                may_be_good[place] = is_logged or table.versions[chunk] <= report.versions[place]
+        return may_be_good
 
     def _without_coming(self, report: Holdings) -> Holdings:
         """Return the chunk report without the copies that the master has requested but not yet seen confirmed.

@@ -173,6 +173,20 @@ def test_a_new_replica_of_a_random_access_file_is_not_stale_while_the_others_are
     assert (answer().drop.tolist(), answer().changes) == ([], 7)
 
 
+def test_a_late_registration_does_not_cost_a_replica_that_has_taken_the_new_version():
+    """The server was declared dead while its report was on its way, and has acknowledged a newer version since."""
+    harness = CellHarness()
+    harness.do(harness.client().create_blocks("/volume", MIB))
+    (chunk,) = harness.chunks("/volume")
+    server = harness.holders(chunk)[0]
+    chunks, versions, lengths = harness.cell.local_replicas[server].holdings()
+    harness.core._replicas.dead(server, harness.sim.now)
+    report = Holdings(server, True, 1 << 40, 0, chunks, versions - 1, lengths, np.zeros(0, dtype=np.int64), 7)
+    effects = harness.core.handle(0, report, harness.sim.now)
+    answer = next(effect.message for effect in effects if isinstance(effect, Reply))
+    assert (answer.drop.tolist(), answer.changes) == ([], 0)
+
+
 def test_a_damaged_replica_has_one_retry_loop_while_no_master_answers(monkeypatch: pytest.MonkeyPatch):
     servers: list[ChunkServer] = []
     start = ChunkServer._start
