@@ -264,6 +264,9 @@ class SharedNetworkLink(SharedLink):
     bucket compares the bytes of both with the capacity, after each piece's worth of messages. Any excess is taken back
     from the transfers, down to the share of their classes, and the next messages wait for the rest. The bucket reads the
     transfers' actual progress, so a stall on one link counts on all others.
+
+    On a slow link a piece takes longer than the burst that the bucket allows. A link between switches then compares after
+    each burst's worth of messages. A NIC does not, so it can be ahead of its capacity by a piece.
     """
 
     __slots__ = ("_excess_bytes", "_is_new", "_message_bytes", "_offset_bytes", "_repeated", "_settled_ns", "is_metered")
@@ -317,10 +320,11 @@ class SharedNetworkLink(SharedLink):
             return 0
         return self.predict_wait_ns(arrival_ns, start_ns)
 
-    def charge(self, size_bytes: int, now_ns: int, capacity: float) -> int:
+    def charge(self, size_bytes: int, now_ns: int, capacity: float, *, is_nic: bool) -> int:
         """Record a message that has crossed at ``capacity`` (bytes per second); return the next one's wait, in ns."""
         self._message_bytes += size_bytes
-        if self._message_bytes < self._piece_bytes or not capacity:
+        is_due = self._message_bytes >= self._piece_bytes or (not is_nic and self._message_bytes >= capacity * _BURST_S)
+        if not is_due or not capacity:
             return 0
         engine, room_bytes = self._engine, capacity * (now_ns - self._settled_ns) / SECOND
         if self._is_new:

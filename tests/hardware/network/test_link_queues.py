@@ -196,3 +196,23 @@ def test_online_reads_are_limited_by_the_uplinks(tmp_path: Path) -> None:
     assert 350 * MB < metrics["pangu.read_bytes_per_s"] < 505 * MB
     assert metrics["hardware.uplink_bytes"] == pytest.approx(2 * 0.3 * metrics["pangu.read_bytes_per_s"], rel=0.02)
     assert metrics["hardware.busiest_uplink_ratio"] > 0.85 > metrics["hardware.busiest_client_nic_ratio"]
+
+
+@pytest.mark.parametrize(
+    "narrow",
+    [
+        {"network": {"kind": "tree", "uplink": "2Mbit/s"}},
+        {"network": {"kind": "tree", "core": "2Mbit/s"}},
+        {"zones": {"count": 2, "bandwidth": "2Mbit/s"}},
+    ],
+    ids=["uplink", "core", "zones"],
+)
+def test_less_than_a_piece_of_messages_delays_a_flow_between_switches(sim: Simulation, narrow: dict[str, Any]) -> None:
+    """The flow's 250 kB and the messages' 50 kB take 1.2 s at 250 kB/s."""
+    center = DataCenter(sim, ClusterConfig.model_validate({"racks": 4, "machines_per_rack": 2, **narrow}))
+    transfers = Transfers(center)
+    transfers.start("bulk", 0, 7, 250 * KB)
+    for at_ms in range(10, 510, 10):
+        sim.call_at(at_ms * MILLISECOND, send, center, 1, 6, KB, [])
+    sim.run()
+    assert transfers.ended["bulk"][0] == pytest.approx(1.2, abs=0.02)
