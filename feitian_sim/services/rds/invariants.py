@@ -201,7 +201,7 @@ class SerializableBank(_AllowsDataLoss):
             balances, _, lag_ns = text.partition(" lag_ns=")
             from_ns -= int(lag_ns or 0)
             op, result = "read", tuple([int(account.partition(":")[2]) for account in balances.split()])
-            if database in self._restored:
+            while database in self._restored:
                 database, from_ns = self._restored[database]
                 to_ns = from_ns
         elif op == "open":
@@ -209,6 +209,8 @@ class SerializableBank(_AllowsDataLoss):
                 # Another load of the same bank.
                 return
             self._opened[database] = None
+            # The dataset precedes every load, and a restore point may lie before the start of the first.
+            from_ns = to_ns = 0
             argument, result = tuple(map(int, requested.argument.split())), None
         else:
             ends, _, amount = requested.argument.partition(":")
@@ -261,7 +263,7 @@ class SerializableRows(SerializableBank):
         results, _, lag_ns = text.partition(" lag_ns=")
         from_ns -= int(lag_ns or 0)
         result = UNKNOWN if to_ns is None else tuple(json.loads(results))
-        if database in self._restored:
+        while database in self._restored:
             database, from_ns = self._restored[database]
             to_ns = from_ns
         self._seen.append(_Seen(from_ns, to_ns, requested.client, f"{database}.{requested.op}", "steps", steps, result))
@@ -451,6 +453,12 @@ class DatabasesAreServedAgain(AnsweredAgain):
         self._lost_disks: set[str] = set()
         # By database: the members that were found not to be in sync since it last got a primary.
         self._not_in_sync: dict[str, set[str]] = {}
+
+    @on("history.invoked")
+    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
+        # An open only reports the initial balances: no database serves it.
+        if fact.op != "open":
+            super()._invoked(now_ns, fact)
 
     @on("rds.member_pinned")
     def _was_pinned(self, now_ns: int, fact: facts.MemberPinned) -> None:

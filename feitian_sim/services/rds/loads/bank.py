@@ -96,11 +96,11 @@ class BankClients(HistoryClients[RdsBankLoad]):
         self._accounts, self._first_rows = dataset.accounts, BankAccounts(dataset)
 
     def _start(self) -> None:
-        if self._origin.name == self.config.database and self._sim.facts.wants(Invoked):
-            # The balances before the first transfer.
+        if self._sim.facts.wants(Invoked):
+            # The balances of the dataset. The source of a restored database may have no load to report them.
             balances = [self._first_rows.row((number,))["balance"] for number in range(self._accounts)]
             name = f"{self.name}-open"
-            self._sim.emit(Invoked("rds", self.name, name, 0, self.config.database, "open", " ".join(map(str, balances))))
+            self._sim.emit(Invoked("rds", self.name, name, 0, self._origin.name, "open", " ".join(map(str, balances))))
             self._sim.emit(Returned(self.name, name, 0, "ok", ""))
         super()._start()
 
