@@ -46,6 +46,7 @@ expect:
 
 expected_failures:
   - {metric: pangu.chunks_lost, variant: {pangu.placement: random}}
+expected_warnings: ['with random, "time at risk" was still growing']
 
 show:
   - pangu.time_at_risk_s
