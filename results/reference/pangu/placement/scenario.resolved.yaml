@@ -88,7 +88,8 @@ zhongkui:
   check_cpu: 1us
 pangu:
   model: batched
-  request_budget: 5000000
+  request_budget: 1500000
+  max_pieces: 2000000
   masters: 3
   log:
     heartbeat: 30ms
@@ -129,6 +130,7 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -140,22 +142,26 @@ pangu:
     detector: fixed-timeout
     scan: 1s
     detects_exit: false
+    avoids_stale: true
     elide: true
   report_every: 1h
   repair:
     order: priority
-    rate: 400Mbit/s
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
     dispatch_spread: 0.5
+    periodic_dispatch: false
     delay: 0s
     delays_last_copy: false
+    rack_needs_operator: false
     source: least-busy
     target: policy
-    spread: even
     weight: 1.0
     retry_after: 30s
   rebalance: none
+  rebalance_defaults: {}
   drain:
-    per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
@@ -239,7 +245,8 @@ expected_failures:
 - variant:
     pangu.placement: random
   metric: pangu.chunks_lost
-expected_warnings: []
+expected_warnings:
+- with random, "time at risk" was still growing
 sweep:
   pangu.placement:
   - rack-spread
@@ -247,6 +254,8 @@ sweep:
   - hdfs
   - pangu
   - copyset
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []
