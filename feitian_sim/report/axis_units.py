@@ -59,7 +59,7 @@ def latency(typical_s: float) -> Scale:
 def scale_of(unit: str, largest: float) -> Scale:
     """Return the axis scale for a metric that is measured in ``unit`` and has values up to ``largest``."""
     if unit == "s":
-        return latency(largest) if largest < 300 else run_time(10 * largest)
+        return latency(largest) if largest < 300 else run_time(largest)
     if unit == "B":
         return amount(largest)
     if unit == "B/s":

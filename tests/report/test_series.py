@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.axis_units import amount, latency, rate, round_window_s, run_time
+from feitian_sim.report.axis_units import amount, latency, rate, round_window_s, run_time, scale_of
 from feitian_sim.report.series import counts, edges, held, over_runs, peaks, thinned, window_percentiles
 
 
@@ -60,5 +60,6 @@ def test_axes_get_units_with_few_digits() -> None:
     assert amount(2e15).unit == "PB"
     assert latency(0.0031).unit == "ms"
     assert [run_time(seconds).unit for seconds in (60, 1800, 7200, 86_400, 31e6)] == ["s", "min", "min", "h", "d"]
+    assert [scale_of("s", seconds).format(seconds) for seconds in (2400, 54_000)] == ["40 min", "15 h"]
     assert round_window_s(3600, 120) == 30.0
     assert round_window_s(31_557_600, 120) == 4 * 86_400.0
