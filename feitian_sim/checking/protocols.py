@@ -157,3 +157,4 @@ class RoleStatus(Protocol):
     is_elected: bool
     leader: str
     is_quorum: bool
+    is_pinned: bool

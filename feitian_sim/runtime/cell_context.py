@@ -59,6 +59,8 @@ class CellContext:
         self.on_installed: list[Callable[[Daemon], object]] = []
         #: For each role that elects a leader: the name of the leader's machine, or None while there is no leader.
         self.leaders: dict[str, Callable[[], str | None]] = {}
+        #: The roles whose leader needs data on particular machines, so that not every process can take over.
+        self.pinned_roles: list[str] = []
         #: For roles whose followers are not simply their other processes: the names of the followers' machines.
         self.standbys: dict[str, Callable[[], Sequence[str]]] = {}
         #: By the key and role of a fault's target: returns those processes in VMs now, of one database or of any.

@@ -13,6 +13,7 @@ class RoleStatus(Fact):
     """The machines on which a role is ``placed``, is ``installed``, is ``running``, and is ``serving``.
 
     ``leader``: the machine of its leader, empty while it has none. ``is_quorum``: whether a majority of it must run.
+    ``is_pinned``: whether only the machines that hold its data can lead.
     """
 
     role: str
@@ -23,6 +24,7 @@ class RoleStatus(Fact):
     is_elected: bool
     leader: str
     is_quorum: bool
+    is_pinned: bool = False
 
 
 @fact("runtime.workers_status", canonical=False, detail=True)

@@ -75,7 +75,10 @@ class WorkersRegister(EventualInvariant):
 
 
 class LeadersServe(EventualInvariant):
-    """RG2: every service eventually completes leader election and recovery."""
+    """RG2: every service eventually completes leader election and recovery.
+
+    A process of a pinned role cannot take over without the data. Only its service knows where that is (RD5).
+    """
 
     id = "RG2"
     name = "runtime.leaders-elected"
@@ -93,7 +96,7 @@ class LeadersServe(EventualInvariant):
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield the roles that have no leader, and the quorum members that follow no leader."""
         for role, status in self.core.roles.items():
-            running = self.core.running(role) if status.is_elected else []
+            running = self.core.running(role) if status.is_elected and not status.is_pinned else []
             self.evaluated += bool(running)
             if running and not status.leader:
                 # A dead leader stays elected until its session ends.

@@ -91,11 +91,19 @@ class Inspections:
                 roles.setdefault(daemon.role, []).append(daemon)
         for role, daemons in roles.items():
             running = [process for process in daemons if process.alive]
-            installed = _machines(process for process in daemons if process.release is not None)
-            machines = _machines(daemons), installed, _machines(running), _machines(_serving(running))
-            leader = context.leaders.get(role)
-            leads = (leader() or "") if leader is not None else ""
-            context.sim.emit(RoleStatus(role, *machines, leader is not None, leads, role in context.quorums))
+            find_leader = context.leaders.get(role)
+            status = RoleStatus(
+                role=role,
+                placed=_machines(daemons),
+                installed=_machines(process for process in daemons if process.release is not None),
+                running=_machines(running),
+                serving=_machines(_serving(running)),
+                is_elected=find_leader is not None,
+                leader=(find_leader() or "") if find_leader is not None else "",
+                is_quorum=role in context.quorums,
+                is_pinned=role in context.pinned_roles,
+            )
+            context.sim.emit(status)
 
     def _emit_names(self, nuwa: NuwaCell) -> None:
         emit = self._context.sim.emit

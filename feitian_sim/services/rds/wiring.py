@@ -156,6 +156,8 @@ def build(context: CellContext, config: RdsConfig) -> RdsCell:
 
     context.servers(AGENT_ROLE, agent)
     context.leaders[AGENT_ROLE] = cell.primary_machine
+    if all(database.local_disk for database in config.databases if database.restore is None):
+        context.pinned_roles.append(AGENT_ROLE)
     context.standbys[AGENT_ROLE] = cell.standby_machines
     for role in (PRIMARY_ROLE, STANDBY_ROLE, REPLICA_ROLE):
         context.guest_finders["role", role] = partial(cell.find_processes, role)
