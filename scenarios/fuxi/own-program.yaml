@@ -33,7 +33,9 @@ expect:
   - fuxi.jobs_unaccounted_count == 0
   # 120 scans of 64 MiB and 8, 9 and 10 reduces; in each job one scan runs twice.
   - fuxi.instances_count == 387
-  - fuxi.instances_scheduled_count == 390
+  - fuxi.reruns_count == 3
+  # With skew, the largest reduce of each job gets a backup, which has the same work and cannot win.
+  - fuxi.backups_count <= 3
 
 sweep:
   load[0].jobs[0].skew: [0.0, 1.0]
