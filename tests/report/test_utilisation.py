@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from unittest.mock import patch
+
 import pytest
 
 from feitian_sim.experiments.results.utilisation import write_utilisation
+from feitian_sim.experiments.runs import utilisation
 from feitian_sim.kernel.metric import rows
 from feitian_sim.report.model import Priority
 from feitian_sim.report.utilisation import describe_shared_limit, describe_utilisation
@@ -111,3 +114,12 @@ def test_slots_that_bind_beside_heavy_traffic_come_first():
     narrow, wide = (build(load(case, [f"pangu.repair.per_cluster={slots}"])).run() for slots in (10, 20))
     assert list_shown_keys(narrow, "repair")[0] == "pangu.repair.per_cluster"
     assert narrow.metrics["pangu.restore_after_detection_s"] > 1.5 * wide.metrics["pangu.restore_after_detection_s"]
+
+
+def test_the_settings_of_each_variant_are_listed_once():
+    slow = run()
+    fast = run("pangu.repair.rate=50MB/s")
+    with patch.object(utilisation, "list_settings", wraps=utilisation.list_settings) as list_settings:
+        texts = [format_utilisation(result) for result in (slow, fast, slow, fast)]
+    assert list_settings.call_count == 2
+    assert ["50MB/s" in text for text in texts] == [False, True, False, True]

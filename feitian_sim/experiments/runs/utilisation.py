@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
@@ -25,6 +26,8 @@ from feitian_sim.scenario.source.yaml_nodes import index_values
 from feitian_sim.workloads.custom import is_controller
 
 _CLIENT_NIC = "cluster.clients.nic"
+#: The settings of the latest scenarios. The runs of a variant share them.
+_RECENT_SETTINGS: deque[_Settings] = deque(maxlen=8)
 
 
 def measure_utilisation(
@@ -41,7 +44,7 @@ def measure_utilisation(
     keys += (key for activity in activities for remark in activity.remarks for key in remark.keys)
     if not keys:
         return RunUtilisation(activities)
-    settings = _Settings(loaded)
+    settings = _get_settings(loaded)
     return RunUtilisation(activities, {key: settings.find(key) for key in keys})
 
 
@@ -57,11 +60,21 @@ def _list_activities(run: MeasuredRun, shortfalls: Sequence[Shortfall]) -> Itera
     yield replace(load, remarks=tuple(list_blocked_requests(run.tables)) or load.remarks)
 
 
+def _get_settings(loaded: Loaded) -> _Settings:
+    """Return the settings of a scenario. They are cached, since listing them takes half as long as a small run."""
+    for settings in _RECENT_SETTINGS:
+        if settings.loaded is loaded:
+            return settings
+    settings = _Settings(loaded)
+    _RECENT_SETTINGS.append(settings)
+    return settings
+
+
 class _Settings:
     """Looks up the effective values of a scenario."""
 
     def __init__(self, loaded: Loaded) -> None:
-        self._loaded = loaded
+        self.loaded = loaded
         client_nic = format_bandwidth(loaded.scenario.cluster.client_nic_bps)
         self._numbers = {_CLIENT_NIC: KeyValue(_CLIENT_NIC, client_nic, DEFAULT)}
         for setting in list_settings(loaded, loaded.preset_keys):
@@ -75,7 +88,7 @@ class _Settings:
         if key in self._numbers:
             return (self._numbers[key],)
         found = []
-        for path, value in _find_places(self._loaded.scenario, key.split("."), ()):
+        for path, value in _find_places(self.loaded.scenario, key.split("."), ()):
             full_key = dotted(path)
             if full_key in self._numbers:
                 found += [self._numbers[full_key]] if value else []
@@ -100,10 +113,10 @@ class _Settings:
         return ()
 
     def _find_origin(self, path: KeyPath) -> str:
-        if path not in index_values(dict(self._loaded.data)):
+        if path not in index_values(dict(self.loaded.data)):
             return DEFAULT
-        preset = self._loaded.preset_keys.get(dotted(path))
-        return "" if preset is None or path in index_overrides(self._loaded.overrides) else PRESET_FILE + preset
+        preset = self.loaded.preset_keys.get(dotted(path))
+        return "" if preset is None or path in index_overrides(self.loaded.overrides) else PRESET_FILE + preset
 
 
 def _find_places(node: object, names: Sequence[str], path: KeyPath) -> Iterator[tuple[KeyPath, object]]:
