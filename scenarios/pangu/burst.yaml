@@ -38,3 +38,5 @@ sweep:
 expected_warnings:
   # The dataset is small so that 48 layouts take little time.
   - the disks are less than
+  # The burst is meant to lose data, and a lost chunk stays at risk.
+  - Lost data is never restored
