@@ -262,7 +262,9 @@ def list_unmeasured(scenarios: Sequence[Scenario]) -> list[str]:
         missing = [] if all(pangu.survey for pangu in storage) else ["`pangu.survey: {}`"]
         missing += [] if all(pangu.dataset for pangu in storage) else ["a pangu.dataset"]
         unmeasured.append(f"the risk of loss and the cost of the layouts: add {' and '.join(missing)}")
-    if any(scenario.cluster != scenarios[0].cluster for scenario in scenarios):
+    # Traffic classes and sampling cost nothing.
+    hardware = [scenario.cluster.model_copy(update={"sharing": None, "sample_machines": None}) for scenario in scenarios]
+    if any(cluster != hardware[0] for cluster in hardware):
         unmeasured.append("the total price of the clusters, whose hardware differs")
     return unmeasured
 

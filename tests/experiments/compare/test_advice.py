@@ -115,7 +115,12 @@ def test_an_objective_chooses_but_hides_no_drawback():
 
 @pytest.mark.parametrize(
     ("setting", "is_chosen"),
-    [("pangu.placement=random", False), ("cluster.racks=20", False), ("pangu.heartbeat.timeout=1m", True)],
+    [
+        ("pangu.placement=random", False),
+        ("cluster.racks=20", False),
+        ("pangu.heartbeat.timeout=1m", True),
+        ("cluster.sharing={classes: false}", True),
+    ],
 )
 def test_no_choice_if_a_major_concern_was_not_measured(setting: str, is_chosen: bool):
     path = CASES / "price-omits-size-of-loss.yaml"
