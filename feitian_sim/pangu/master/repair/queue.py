@@ -11,7 +11,8 @@ from __future__ import annotations
 
 from bisect import insort
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from itertools import islice
 
 import numpy as np
 
@@ -162,16 +163,21 @@ class RepairQueue:
         else:
             queue.append(chunk)
 
-    def pop(self, rank: int) -> int | None:
-        """Remove and return the first entry of a rank, which may be out of date; None if there is none."""
+    def peek(self, rank: int) -> Iterator[int]:
+        """Iterate over the entries of a rank, which may be out of date."""
         if self._needs_sorting:
             self._needs_sorting = False
             self._by_rank = [deque(sorted(queue)) for queue in self._by_rank]
+        return iter(self._by_rank[rank])
+
+    def pop(self, rank: int, count: int) -> list[int]:
+        """Remove and return the first ``count`` entries of :meth:`peek`, or all if there are fewer."""
+        chunks = list(islice(self.peek(rank), count))
         queue = self._by_rank[rank]
-        if not queue:
-            return None
-        self._in_fifo.discard(queue[0])
-        return queue.popleft()
+        for _ in chunks:
+            queue.popleft()
+        self._in_fifo.difference_update(chunks)
+        return chunks
 
     def confirm(self, chunk: int, rank: int) -> bool:
         """Return whether a popped chunk still needs repair at this rank. If its rank has changed, it is queued there."""

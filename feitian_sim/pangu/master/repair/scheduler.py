@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from enum import Enum, auto
+from itertools import islice
 
 import numpy as np
 
@@ -212,12 +213,19 @@ class RepairScheduler:
         self._sources.start_rank(rank)
         skipped = []
         clone = None
-        while clone is None and len(waits) < self._max_checks and (chunk := self.queue.pop(rank)) is not None:
-            outcome: Clone | _Wait = _Wait.SOURCE
-            if not self._sources.keep_waiting(chunk):
-                if not self.queue.confirm(chunk, rank):
-                    continue
-                outcome = self._try_start(chunk, now_ns) if may_repair(chunk) else _Wait.WRITER
+        while clone is None and len(waits) < self._max_checks:
+            if count := self._sources.keep_waiting(islice(self.queue.peek(rank), self._max_checks - len(waits))):
+                self._last_wait = _Wait.SOURCE
+                waiting = [chunk for chunk in self.queue.pop(rank, count) if chunk not in self.queue.blocked.chunks]
+                waits += [_Wait.SOURCE] * len(waiting)
+                skipped += waiting
+                continue
+            if not (popped := self.queue.pop(rank, 1)):
+                break
+            (chunk,) = popped
+            if not self.queue.confirm(chunk, rank):
+                continue
+            outcome = self._try_start(chunk, now_ns) if may_repair(chunk) else _Wait.WRITER
             if isinstance(outcome, _Wait):
                 self._last_wait = outcome
                 if chunk not in self.queue.blocked.chunks:

@@ -48,20 +48,24 @@ class SourceChooser:
         if is_rebuild:
             self._awaited.update(holders)
 
-    def keep_waiting(self, chunk: int) -> bool:
-        """Renew the wait of a chunk whose holders are still busy, and return whether they are.
+    def keep_waiting(self, chunks: Iterable[int]) -> int:
+        """Renew the waits of ``chunks`` up to the first whose holders may be free, and return their number.
 
-        Most chunks of a search are such, and this is much cheaper than another attempt.
+        Most chunks of a search still wait, and this is much cheaper than another attempt.
         """
-        demand = self._demands.get(chunk)
-        if demand is None:
-            return False
-        if len(self._slots.busy_sources.intersection(demand.holders)) <= demand.max_busy:
-            del self._demands[chunk]
-            return False
-        if demand.is_rebuild:
-            self._awaited.update(demand.holders)
-        return True
+        busy_sources = self._slots.busy_sources
+        count = 0
+        for chunk in chunks:
+            demand = self._demands.get(chunk)
+            if demand is None:
+                break
+            if len(busy_sources.intersection(demand.holders)) <= demand.max_busy:
+                del self._demands[chunk]
+                break
+            if demand.is_rebuild:
+                self._awaited.update(demand.holders)
+            count += 1
+        return count
 
     def forget(self, chunks: Iterable[int] | None = None) -> None:
         """End the waits of chunks whose holders may have changed; by default of all."""
