@@ -13,10 +13,12 @@ import pyarrow.parquet as pq
 from tests.tools.benchmarks.line import Line
 
 # Not ru_maxrss, which a process inherits from a larger parent. Both runs keep the plain flow solver: numba takes 130 MB
-# once, and only the longer run might load it.
+# once, and only the longer run might load it. Neither caches columns: that cache is bounded, and long runs outgrow it.
 _MEASURED = """
 import atexit, os, runpy
 os.environ["FEITIAN_COMPILE"] = "never"
+from feitian_sim.kernel import columns
+columns._MAX_HELD_ROWS = columns.BLOCK_ROWS
 atexit.register(lambda: print(open("/proc/self/status").read()))
 runpy.run_module("feitian_sim", run_name="__main__")
 """
