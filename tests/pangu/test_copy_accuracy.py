@@ -103,6 +103,32 @@ def test_a_rebuild_takes_one_slot_of_a_server_that_holds_several_sources(model):
     assert metrics["pangu.restore_after_detection_s"] == pytest.approx(expected_s, rel=0.06)
 
 
+def test_long_lists_of_legs_stay_sorted_while_legs_end_and_change_links():
+    random = np.random.default_rng(1)
+    count = 200
+    links = Link.allocate(2, capacity=1.0, available_ratio=1.0, members=1)
+    legs = Leg.allocate(count, streams=1.0, stretch=1.0)
+    started: dict[int, None] = {}
+    for now_ns in range(100, 70_000, 100):
+        number = int(random.integers(count))
+        leg = legs[number]
+        if number in started:
+            copy_shares.cancel_leg(links[leg.link], legs, number, now_ns)
+            del started[number]
+        if random.random() < 0.8:
+            leg.link = int(random.integers(2))
+            leg.work_bytes = float(random.integers(1, 2000))
+            copy_shares.add_leg(links[leg.link], legs, number, now_ns)
+            started[number] = None
+    assert legs["shortcut"].any()
+    for link_number in range(2):
+        listed = [links[link_number].first]
+        while len(listed) < links[link_number].leg_count:
+            listed.append(legs[listed[-1]].after)
+        active = [number for number in started if legs[number].link == link_number and not legs[number].end_ns]
+        assert listed == sorted(active, key=lambda number: legs[number].virtual_end_bytes)
+
+
 @pytest.mark.parametrize("members", [1, 4])
 @pytest.mark.parametrize("seed", range(3))
 def test_legs_end_as_in_a_stepped_processor_sharing_queue(seed, members):

@@ -123,3 +123,14 @@ def test_the_settings_of_each_variant_are_listed_once():
         texts = [format_utilisation(result) for result in (slow, fast, slow, fast)]
     assert list_settings.call_count == 2
     assert ["50MB/s" in text for text in texts] == [False, True, False, True]
+
+
+def test_a_later_drain_does_not_change_the_utilisation_of_a_repair():
+    drain = "operations=[{kind: machine-decommission, at: 200s, target: {machine: r3/m0}}]"
+    alone = run()
+    with_drain = run(drain, "pangu.drain={per_cluster: 3, rate: 100MB/s}")
+    assert with_drain.metrics["pangu.moved_bytes"] > 0
+    expected, actual = (
+        rows(result.tables.columns("pangu.copy_usage"), activity="repair") for result in (alone, with_drain)
+    )
+    assert actual["busiest_ratio"] == pytest.approx(expected["busiest_ratio"])

@@ -45,8 +45,10 @@ class RiskSeries:
 
     def emit_levels(self) -> None:
         """Emit the groups by their number of missing pieces. Call it after each change of the cluster."""
-        if self._table.counts.tracks_risk and self._last.groups:
-            for missing, groups in enumerate(self._table.by_missing().tolist()):
+        counts = self._table.counts
+        if counts.tracks_risk and self._last.groups:
+            whole_groups = self._table.group_count - counts.deleted_groups - counts.degraded_groups
+            for missing, groups in enumerate([whole_groups, *self._table.arrays.by_unreadable[1:].tolist()]):
                 self._sim.emit(RedundancyChanged(self._sim.now, missing, groups))
 
     def _emit_step(self, since_ns: int, groups: int, critical_groups: int) -> None:

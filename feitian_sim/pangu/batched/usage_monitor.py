@@ -25,6 +25,9 @@ class UsageMonitor:
         self._requests = CopyMeter()
         # For each lane: whether it was in progress at the last sample, or else how long it had been.
         self._states: list[int | None] = [0] * len(cell.scheduler.lanes)
+        # Whether repairs have started or ended since the last sample, with no other work beside them.
+        self._is_sample_deferred = False
+        cell.scheduler.before_run.append(self._sample_before_moves)
         cell.scheduler.after_run.append(self._sample_if_changed)
         datacenter.sim.final_probes.append(self._emit)
 
@@ -42,11 +45,23 @@ class UsageMonitor:
 
     def _sample_if_changed(self) -> None:
         states = [None if lane.is_in_progress else lane.progress_ns for lane in self._scheduler.lanes]
-        if states != self._states:
-            self._states = states
+        if states == self._states:
+            return
+        has_moved = states[DRAIN:] != self._states[DRAIN:] or None in states[DRAIN:]
+        self._states = states
+        if has_moved or self._cell.jobs is not None:
+            self._sample()
+        else:
+            # A sample reads every link, and one covers any number of repairs.
+            self._is_sample_deferred = True
+
+    def _sample_before_moves(self) -> None:
+        lanes = self._scheduler.lanes[DRAIN:]
+        if self._is_sample_deferred and any(lane.wants_more or lane.end > lane.next or lane.open_steps for lane in lanes):
             self._sample()
 
     def _sample(self) -> None:
+        self._is_sample_deferred = False
         scheduler = self._scheduler
         active_ns = self._measure_active_ns()
         self._copies.sample(scheduler.speeds.sum_busy_ns() / SECOND, scheduler.active_ns, active_ns)

@@ -73,6 +73,7 @@ def test_the_batched_counts_equal_a_scan_of_the_table(redundancy, monkeypatch):
     def compare(table: GroupTable):
         counts = by_missing(table)
         assert table.counts.degraded_groups == counts[1:].sum()
+        assert table.arrays.by_unreadable[1:].tolist() == counts[1:].tolist()
         assert table.counts.critical_groups == counts[2:].sum()
         return counts
 

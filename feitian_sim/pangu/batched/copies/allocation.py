@@ -178,7 +178,6 @@ def allocate_copies(
         rack_links=uplinks.reshape(len(uplinks), -1, 2),
         zone_links=np.array(topology.zone_links or [(NO_LINK, NO_LINK)], dtype=np.int32),
         links=links,
-        earlier_busy_ns=np.zeros(len(links)),
         clients=ClientLoad.allocate(0),
         rebuilt=np.zeros((0, 3), dtype=np.int64),
     )

@@ -196,7 +196,7 @@ class Scheduler:
         self._progress.clock_ns = self.clock_ns
         if not self.open_count:
             if self._progress.ticket_count > 1:
-                self.copies.earlier_busy_ns[:] = self.copies.links["busy_ns"]
+                self._progress.busy_period += 1
                 self._earlier_active_ns = self.active_ns
                 self._progress.active_ns = 0
                 self.copies.rack_slots["has_sent"] = False

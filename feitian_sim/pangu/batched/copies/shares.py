@@ -20,6 +20,8 @@ from feitian_sim.pangu.batched.record import Rows
 
 #: Legs that are visited for the estimate of one leg's end.
 _MAX_WALK = 16
+#: Legs that a shortcut skips: about the square root of the legs on the busy uplink of a rack.
+_SHORTCUT_LEGS = 16
 #: The duration of work on a link without capacity: 9 years, so that sums of times stay within 64 bits.
 STALLED_NS = 1 << 58
 
@@ -93,6 +95,30 @@ def set_rate(link: Link, legs: Rows[Leg], now_ns: int) -> None:
         link.stream_rate = _compute_stream_rate(link, link.streams, link.seek_streams)
 
 
+def _find_successor(link: Link, legs: Rows[Leg], leg: Leg) -> int:
+    """Return the first active leg that ends after ``leg``, or -1. A long search leaves shortcuts for the next ones."""
+    end_bytes = leg.virtual_end_bytes
+    if not link.leg_count or legs[link.last].virtual_end_bytes <= end_bytes:
+        return -1
+    successor = link.last
+    anchor = successor
+    steps = 0
+    while successor != link.first and legs[legs[successor].before].virtual_end_bytes > end_bytes:
+        current = legs[successor]
+        far = legs[current.shortcut]
+        if far.link == leg.link and not far.end_ns and end_bytes < far.virtual_end_bytes < current.virtual_end_bytes:
+            successor = current.shortcut
+        else:
+            successor = current.before
+            steps += 1
+            if steps < _SHORTCUT_LEGS:
+                continue
+            legs[anchor].shortcut = successor
+        anchor = successor
+        steps = 0
+    return successor
+
+
 def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
     """Start leg ``number``, whose work and streams are set. Legs must be added in the order of their starts."""
     set_rate(link, legs, start_ns)
@@ -104,16 +130,11 @@ def add_leg(link: Link, legs: Rows[Leg], number: int, start_ns: int) -> None:
     leg = legs[number]
     leg.end_ns = 0
     leg.virtual_end_bytes = link.virtual_bytes + leg.stretch * leg.work_bytes
-    before = link.last
-    after = -1
-    ahead = link.leg_count
-    while ahead and legs[before].virtual_end_bytes > leg.virtual_end_bytes:
-        after = before
-        before = legs[before].before
-        ahead -= 1
+    after = _find_successor(link, legs, leg)
+    before = link.last if after < 0 else legs[after].before
     leg.before = before
     leg.after = after
-    if ahead:
+    if link.leg_count and after != link.first:
         legs[before].after = number
     else:
         link.first = number
@@ -144,6 +165,8 @@ def cancel_leg(link: Link, legs: Rows[Leg], number: int, now_ns: int) -> None:
     else:
         link.last = leg.before
     link.backlog_bytes -= (leg.virtual_end_bytes - link.virtual_bytes) * leg.streams
+    # No search takes a shortcut to it any more.
+    leg.virtual_end_bytes = 0.0
     _remove(link, leg)
 
 

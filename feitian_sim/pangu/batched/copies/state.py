@@ -105,7 +105,8 @@ class CopyProgress(Record):
     #: Until when ``Copies.limit_ns`` is up to date, and what groups have waited for since then.
     accounted_ns: int
     waits_for: int
-    #: The time in which some copy has run since ``Copies.earlier_busy_ns``.
+    #: The number of the busy period, which lasts while copies wait or run, and the time in it in which some have run.
+    busy_period: int
     active_ns: int
     #: What groups wait for while no repair runs.
     idle_waits_for: int
@@ -282,6 +283,9 @@ class Link(Record):
     time_ratio: float
     #: The time that copies have taken until ``updated_ns``. For a pool, the mean of its members.
     busy_ns: float
+    #: The last ``CopyProgress.busy_period`` in which it had a leg, and its ``busy_ns`` before that.
+    busy_period: int
+    earlier_busy_ns: float
     #: The hardware's bytes per ns, and the share that clients leave. The scheduler sets both.
     capacity: float
     available_ratio: float
@@ -307,6 +311,8 @@ class Leg(Record):
     #: Its neighbours in the link's list.
     before: int
     after: int
+    #: A leg that was some way before it. That one may since have ended, or moved to another link.
+    shortcut: int
     #: The bytes of each of its streams, and the link's ``virtual_bytes`` when they have been served.
     work_bytes: float
     virtual_end_bytes: float
@@ -509,8 +515,6 @@ class Copies(NamedTuple):
     zone_links: Numbers
     #: The links of the hardware, and then the pools.
     links: Rows[Link]
-    #: The ``busy_ns`` of each when no copy was last waiting or running.
-    earlier_busy_ns: Floats
     #: By link of the hardware; no rows without clients.
     clients: Rows[ClientLoad]
     #: The latest repairs as (group, piece, end), each in row ``group % rows``; no rows without clients.

@@ -127,6 +127,9 @@ def _start_leg(copies: Copies, copy: Copy, own_link: int, size_bytes: int, limit
             link = copies.links[link.pool]
         else:
             leg.streams = 1.0
+    if link.busy_period != copies.progress.busy_period:
+        link.busy_period = copies.progress.busy_period
+        link.earlier_busy_ns = link.busy_ns
     leg.seek_streams = leg.streams * weigh_stream(size_bytes)
     leg.commit_seeks = copy.commit_seeks if own_link == copies.disk_links[copy.target_disk, HEAD] else 0
     leg.work_bytes = copy.rounds * max(1, size_bytes + link.positioning_bytes * (1 + leg.commit_seeks))
@@ -422,7 +425,7 @@ def _find_saturated_limit(copies: Copies, copy: Copy, total_ns: float) -> int:
         link = copies.links[leg.link]
         if link.busy_ns + total_ns > max_busy_ns:
             pending_ns = min(total_ns, float(compute_duration_ns(link.backlog_bytes, link.capacity)))
-            busy_ns = link.busy_ns - copies.earlier_busy_ns[leg.link] + pending_ns
+            busy_ns = link.busy_ns - link.earlier_busy_ns + pending_ns
             if busy_ns > max_busy_ns:
                 limit = leg.limit
                 max_busy_ns = busy_ns
@@ -660,7 +663,7 @@ def estimate_latest_end_ns(copies: Copies, copy: Copy, open_ns: int) -> int:
         # The leg of a straggler carries only a part of the row.
         if link.capacity > 0 and leg.streams == copy.parallel and copy.rounds > 0:
             row_ns = compute_duration_ns((copy.weight - 1) * leg.work_bytes / copy.rounds, link.capacity)
-            busy_ns = min(link.busy_ns - copies.earlier_busy_ns[leg.link], float(open_ns))
+            busy_ns = min(link.busy_ns - link.earlier_busy_ns, float(open_ns))
             excess_rows = float(ROWS_PER_GROUP)
             if copies.lanes[REPAIR].is_scattered:
                 rows = max(1.0, busy_ns / max(1, row_ns))

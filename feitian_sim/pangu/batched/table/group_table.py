@@ -111,6 +111,7 @@ class GroupTable:
             next_page=np.zeros(pages, dtype=np.int32),
             free_pages=np.arange(pages, dtype=np.int32)[::-1].copy(),
             by_gone=np.zeros(scheme.width + 1, dtype=np.int64),
+            by_unreadable=np.zeros(scheme.width + 1, dtype=np.int64),
             by_place=np.zeros(PLACE_BITS + 1, dtype=np.int64),
             counts=TableCounts.allocate(1, global_parities=scheme.width - first_global, first_global_parity=first_global)[
                 0

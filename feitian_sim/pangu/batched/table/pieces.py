@@ -166,6 +166,9 @@ def tally_risk(table: Table, group: int, change: int) -> None:
     """Add a group to the counts of degraded and critical ones (``change`` 1), or remove it before it changes (-1)."""
     unreadable = missing_mask(table, group, SILENT) if table.counts.tracks_risk else 0
     if unreadable:
-        table.counts.degraded_groups += change * row_weight(table, group)
-        if loss_margin(table, unreadable) <= 0:
-            table.counts.critical_groups += change * row_weight(table, group)
+        groups = change * row_weight(table, group)
+        margin = loss_margin(table, unreadable)
+        table.counts.degraded_groups += groups
+        table.by_unreadable[count_bits(unreadable) if margin >= 0 else group_width(table)] += groups
+        if margin <= 0:
+            table.counts.critical_groups += groups

@@ -98,6 +98,8 @@ class Table(NamedTuple):
     free_pages: Numbers
     #: Groups that are not lost, by the number of their pieces that are gone.
     by_gone: Ints
+    #: With ``tracks_risk``: the degraded groups by their unreadable pieces. The last bin has those that cannot be read.
+    by_unreadable: Ints
     #: Rows by the place where they wait.
     by_place: Ints
     counts: TableCounts
