@@ -60,3 +60,7 @@ expect:
 sweep:
   cluster.sharing.classes: [true, false]
   fuxi.schedule.groups[1].maximum: [50%, 100%]
+
+expected_warnings:
+  # The sorts outlast the run, so that the pages never have the disks to themselves again.
+  - '"job completion time, mean" was still growing'
