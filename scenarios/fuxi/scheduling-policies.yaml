@@ -4,7 +4,7 @@ question: Which scheduling policy gets jobs through a peak soonest, on 5,000 mac
 description: >-
   The cluster of the Fuxi paper in the batched model. For 12 minutes, random task graphs (scheduling_jobs.py) request
   about 1.5 times its cores; then the queue drains. A rack loses power in the middle. Each policy gets the same jobs.
-  `feitian sweep` takes about four CPU minutes. To replay a trace instead:
+  `feitian sweep` takes about five CPU minutes. To replay a trace instead:
   --set 'load=[{kind: fuxi-trace, format: alibaba-2018, file: batch_task.csv}]'.
 seed: 42
 duration: 40m
