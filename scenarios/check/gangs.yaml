@@ -16,7 +16,7 @@ load:
     name: endless  # outlasts the faults, so it shows whether a gang continues without a member
     clients: 1
     limit: 1
-    time_limit: 6s
+    time_limit: 7s  # FX25 reports at the first inspection after faults_until + converge / 3, which is at 6.6 s
     jobs:
       - job: {name: train, tasks: {ranks: {gang: true, instances: 4, time: 1h, resources: &half {cpu: 0.5, memory: 1GB}}}}
   - kind: fuxi-jobs
