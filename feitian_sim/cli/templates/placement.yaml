@@ -4,7 +4,7 @@ question: A rack of a cluster that is 30% full has no power for 12 hours. Under 
 description: >-
   Run this with `feitian compare`. With random, about 60 chunks have all replicas in that rack and must wait for it to
   return. With copyset, fewer servers can take part in the repair; in return it loses data less often when machines of
-  several racks fail together, which `feitian place` evaluates. The fill is three replicas of 16 TB on 160 TB. Repair times
+  several racks fail together. The fill is three replicas of 16 TB on 160 TB. Repair times
   grow with the data, so set cluster, pangu.dataset and load to your own before you quote a number.
   `feitian init --example pangu/placement` is the same comparison on 400 servers.
 seed: 42
@@ -23,6 +23,7 @@ pangu:
   replicas: 3
   chunk_size: 256MiB
   dataset: {bytes: 16TB, file_size: 1GiB}
+  survey: {bursts: [3]}         # the risk of loss if three machines fail together
 
 load:
   # A read takes a disk for 12.7 ms + 1 MiB / (150 MB/s) = 19.7 ms, so 1,000 a second keep 80 disks 25 % busy.
