@@ -14,6 +14,8 @@ cluster:
       machine:
         disk: {write_bandwidth: 500MB/s, read_bandwidth: 40kB/s, seek: 1ms, sync_latency: 5ms, half_duplex: false}
     - {name: fast}
+# Cached rows would not wait for the slow disks.
+fuxi: {jobs: {shuffle: {page_cache: false}}}
 odps: {split: 4kB, exchange_split: 20kB}
 load:
   - kind: odps-queries
