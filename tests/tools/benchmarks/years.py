@@ -44,7 +44,8 @@ def lines() -> Iterator[Line]:
     with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
         built, ran, peak_bytes = pool.submit(full_size).result()
     yield Line("ten-petabytes-year: building", built, "x", TIMEOUT, at_most=10_000_000)
-    yield Line("ten-petabytes-year: the year and its metrics", ran, "x", TIMEOUT, at_most=55_000_000)
+    # 0.4.0 takes 95 million. The guard of 0.3.0 was 55 million, whose default limits let far fewer copies share a link.
+    yield Line("ten-petabytes-year: the year and its metrics", ran, "x", TIMEOUT, at_most=115_000_000)
     yield Line("ten-petabytes-year: memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=2.5)
 
 
