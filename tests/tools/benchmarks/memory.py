@@ -14,9 +14,11 @@ from tests.tools.benchmarks.line import Line
 
 # Not ru_maxrss, which a process inherits from a larger parent. Both runs keep the plain flow solver: numba takes 130 MB
 # once, and only the longer run might load it. Neither caches columns: that cache is bounded, and long runs outgrow it.
+# Arrow's default allocator keeps freed memory for a while, which moves the peak by more than the guard allows.
 _MEASURED = """
 import atexit, os, runpy
 os.environ["FEITIAN_COMPILE"] = "never"
+os.environ["ARROW_DEFAULT_MEMORY_POOL"] = "system"
 from feitian_sim.kernel import columns
 columns._MAX_HELD_ROWS = columns.BLOCK_ROWS
 atexit.register(lambda: print(open("/proc/self/status").read()))
