@@ -127,6 +127,7 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -138,22 +139,26 @@ pangu:
     detector: fixed-timeout
     scan: 1s
     detects_exit: false
+    avoids_stale: true
     elide: true
   report_every: 1h
   repair:
     order: priority
-    rate: 400Mbit/s
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
     dispatch_spread: 0.5
+    periodic_dispatch: false
     delay: 0s
     delays_last_copy: false
+    rack_needs_operator: false
     source: least-busy
     target: policy
-    spread: even
     weight: 1.0
     retry_after: 30s
   rebalance: none
+  rebalance_defaults: {}
   drain:
-    per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
@@ -347,6 +352,8 @@ sweep:
   dayu.strategy.batch:
   - 10%
   - 50%
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []

@@ -207,6 +207,8 @@ show: []
 expected_failures: []
 expected_warnings: []
 sweep: {}
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []

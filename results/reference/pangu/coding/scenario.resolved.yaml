@@ -2,7 +2,7 @@ name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to 
   readers?
 description: 'The same data, load and failure under four schemes: `feitian compare scenarios/pangu/coding.yaml -j
-  2`. 1 PB fills the 4.8 PB of 200 servers to 62.5 % with replicas-3, 31.3 % with rs-6-3, 29.2 % with rs-10-4 and
+  2`. 300 TB fill the 1.44 PB of 60 servers to 62.5 % with replicas-3, 31.3 % with rs-6-3, 29.2 % with rs-10-4 and
   27.8 % with lrc-12-2-2. A rack is lost for good, and the run lasts until every scheme has repaired. Reads of the
   missing pieces are decoded meanwhile. What a burst of four machines would destroy is counted from the layout (pangu.survey).'
 seed: 42
@@ -13,7 +13,7 @@ warmup_rule: given
 sample_every: 10m
 cluster:
   racks: 20
-  machines_per_rack: 10
+  machines_per_rack: 3
   machine:
     cores: 24
     memory: 96GiB
@@ -53,7 +53,7 @@ cluster:
     power_usage_effectiveness: 1.5
     moved_tb_usd: 0.0
   clients:
-    machines: 100
+    machines: 30
 kuafu:
   proxies: true
   cpu_per_message: 20us
@@ -129,6 +129,7 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -140,26 +141,30 @@ pangu:
     detector: fixed-timeout
     scan: 1s
     detects_exit: false
+    avoids_stale: true
     elide: true
   report_every: 1h
   repair:
     order: priority
-    rate: 400Mbit/s
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
     dispatch_spread: 0.5
+    periodic_dispatch: false
     delay: 0s
     delays_last_copy: false
+    rack_needs_operator: false
     source: least-busy
     target: policy
-    spread: even
     weight: 1.0
     retry_after: 30s
   rebalance: none
+  rebalance_defaults: {}
   drain:
-    per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
-    bytes: 1PB
+    bytes: 300TB
     file_size: 1GiB
   log_file:
     acknowledged_by: all
@@ -204,7 +209,7 @@ load:
   crowds: []
   arrival:
     kind: poisson
-    rate: 40000.0/s
+    rate: 12000.0/s
   ramp: 0s
   max_in_flight: 1000000
   class: normal
@@ -242,6 +247,8 @@ sweep:
   - rs-6-3
   - rs-10-4
   - lrc-12-2-2
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []

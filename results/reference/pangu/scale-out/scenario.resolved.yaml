@@ -1,7 +1,7 @@
 name: scale-out
-question: Does the throughput of all clients together grow with the cluster, from 20 to 1,000 servers?
-description: Feature P5. Each server brings a client machine that writes one file of a chunk after the other 
-  and another that reads, so that the offered load grows with the cluster. Run with `feitian sweep 
+question: Does the throughput of all clients together grow with the cluster, from 20 to 500 servers?
+description: Each server brings a client machine that writes one file of a chunk after the other and another 
+  that reads, so that the offered load grows with the cluster. Run with `feitian sweep 
   scenarios/pangu/scale-out.yaml`; `feitian run` takes the smallest cluster.
 seed: 42
 runs: 1
@@ -127,6 +127,7 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -138,22 +139,26 @@ pangu:
     detector: fixed-timeout
     scan: 1s
     detects_exit: false
+    avoids_stale: true
     elide: true
   report_every: 1h
   repair:
     order: priority
-    rate: 400Mbit/s
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
     dispatch_spread: 0.5
+    periodic_dispatch: false
     delay: 0s
     delays_last_copy: false
+    rack_needs_operator: false
     source: least-busy
     target: policy
-    spread: even
     weight: 1.0
     retry_after: 30s
   rebalance: none
+  rebalance_defaults: {}
   drain:
-    per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
@@ -222,7 +227,8 @@ sweep:
   - 20
   - 40
   - 100
-  - 200
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []

@@ -6,7 +6,7 @@ description: Run this with `feitian compare`. The disks are 60 % full, so the ra
   watches every machine.
 seed: 42
 runs: 1
-duration: 270m
+duration: 45m
 warmup: 0s
 warmup_rule: given
 sample_every: 1m
@@ -127,6 +127,7 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -138,14 +139,19 @@ pangu:
     detector: fixed-timeout
     scan: 1s
     detects_exit: false
+    avoids_stale: true
     elide: true
   report_every: 1h
   repair:
     order: priority
+    senders_only: false
     dispatch_cost: 0s
+    map_interval: 0s
     dispatch_spread: 0.5
+    periodic_dispatch: false
     delay: 0s
     delays_last_copy: false
+    rack_needs_operator: false
     source: least-busy
     target: policy
     weight: 1.0

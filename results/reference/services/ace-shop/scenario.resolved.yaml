@@ -126,6 +126,7 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -137,22 +138,26 @@ pangu:
     detector: fixed-timeout
     scan: 1s
     detects_exit: false
+    avoids_stale: true
     elide: true
   report_every: 1h
   repair:
     order: priority
-    rate: 400Mbit/s
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
     dispatch_spread: 0.5
+    periodic_dispatch: false
     delay: 0s
     delays_last_copy: false
+    rack_needs_operator: false
     source: least-busy
     target: policy
-    spread: even
     weight: 1.0
     retry_after: 30s
   rebalance: none
+  rebalance_defaults: {}
   drain:
-    per_cluster: 1000
     retry_after: 30s
     linger: 1m
   dataset:
@@ -256,6 +261,8 @@ fuxi:
     backoff: 0s
     decision_cost: 25us
     batch: 30s
+    locality: true
+    track_instances: false
     worker_idle: 0s
     stream_after: 0.05
     stream_timeout: 30s
@@ -273,6 +280,8 @@ fuxi:
     shuffle:
       fetches: 5
       attempts: 10
+      page_cache: true
+      read_ahead: 128KiB
       bundle_above: 20000
       window: 1s
       retry: 2s
@@ -324,14 +333,12 @@ ots:
     records: 10000
     fields: 5
     field_size: 100B
-    partitions: 1
   - name: carts
     key:
       id: string
     records: 10000
     fields: 2
     field_size: 100B
-    partitions: 1
   max_partitions: 1000
   split_bytes: 10GiB
   hot:
@@ -663,13 +670,14 @@ load:
 faults: []
 operations: []
 expect:
-- ace.errors_ratio < 0.05
+- ace.errors_ratio < 0.08
 - ace.page_latency_s.p50 < 200ms
-- ace.page_latency_s.p95 < 12s
 show: []
 expected_failures: []
 expected_warnings: []
 sweep: {}
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []

@@ -126,6 +126,7 @@ pangu:
     core_rate: 64Gbit/s
     repair_plan: direct
   allocation_unit: 1B
+  commit_seeks: 0
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -137,22 +138,26 @@ pangu:
     detector: fixed-timeout
     scan: 1s
     detects_exit: false
+    avoids_stale: true
     elide: true
   report_every: 1h
   repair:
     order: priority
-    rate: 400Mbit/s
+    senders_only: false
+    dispatch_cost: 0s
+    map_interval: 0s
     dispatch_spread: 0.5
+    periodic_dispatch: false
     delay: 0s
     delays_last_copy: false
+    rack_needs_operator: false
     source: least-busy
     target: policy
-    spread: even
     weight: 1.0
     retry_after: 30s
   rebalance: none
+  rebalance_defaults: {}
   drain:
-    per_cluster: 1000
     retry_after: 30s
     linger: 1m
   log_file:
@@ -253,6 +258,8 @@ fuxi:
     backoff: 0s
     decision_cost: 25us
     batch: 30s
+    locality: true
+    track_instances: false
     worker_idle: 0s
     stream_after: 0.05
     stream_timeout: 30s
@@ -270,6 +277,8 @@ fuxi:
     shuffle:
       fetches: 5
       attempts: 10
+      page_cache: true
+      read_ahead: 128KiB
       bundle_above: 20000
       window: 1s
       retry: 2s
@@ -437,6 +446,8 @@ expected_failures: []
 expected_warnings:
 - is still rising
 sweep: {}
+variants: {}
+conditions: {}
 variant_names: {}
 baseline: false
 calibrated: []
