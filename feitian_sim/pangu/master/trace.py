@@ -132,7 +132,7 @@ def clone_requested(context: MasterContext, command: CloneChunk | RebuildPiece, 
 
 
 def _instead(context: MasterContext, command: CloneChunk, copies: int, target: int) -> int:
-    """Return a waiting chunk with fewer copies that could have used this source and target, or -1 if none.
+    """Return a due chunk with fewer copies that could have used this source and target, or -1 if none.
 
     Chunks of random access files are ignored, because their version changes between planning a clone and sending its
     command. So are placement groups that backfill, since each has its own source and target.
@@ -152,7 +152,7 @@ def _instead(context: MasterContext, command: CloneChunk, copies: int, target: i
             continue
         if int(target) not in context.view.candidates(holders, int(table.lengths[chunk])).tolist():
             continue
-        if context.policy.satisfied(context.view, (*holders, target)):
+        if context.policy.satisfied(context.view, (*holders, target)) and not context.repair.queue.is_delayed(chunk):
             return chunk
     return -1
 
