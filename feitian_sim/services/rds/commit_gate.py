@@ -10,15 +10,20 @@ from collections.abc import Callable
 
 
 class CommitGate:
-    """The commits of a primary that wait for acknowledgement, in log order."""
+    """The commits of a primary that wait for acknowledgement, in log order.
 
-    def __init__(self, *, is_unreplicated: bool) -> None:
+    ``inherited_lsn``: the end of the log at the promotion. These records are committed without the standby: clients can
+    read their rows at once, and no member that lacks them is in the in-sync set.
+    """
+
+    def __init__(self, *, is_unreplicated: bool, inherited_lsn: int) -> None:
         #: Whether commits are acknowledged without the standby.
         self.is_unreplicated = is_unreplicated
         #: The last records that are durable here, and that the standby has.
-        self.durable_lsn = self.standby_lsn = 0
-        #: The last record that may have been acknowledged without the standby, as of :meth:`require_standby`.
-        self.unreplicated_lsn = 0
+        self.durable_lsn = inherited_lsn
+        self.standby_lsn = 0
+        #: The last record that clients may have seen. It stays committed, whatever the standby reports later.
+        self.released_lsn = inherited_lsn
         self._waiting: deque[tuple[int, int, Callable[[], object]]] = deque()
 
     @property
@@ -26,12 +31,13 @@ class CommitGate:
         """The highest LSN whose commit can be acknowledged."""
         if self.is_unreplicated:
             return self.durable_lsn
-        return min(self.durable_lsn, max(self.standby_lsn, self.unreplicated_lsn))
+        return min(self.durable_lsn, max(self.standby_lsn, self.released_lsn))
 
     def require_standby(self) -> None:
         """Make all later commits wait for the standby. What is committed stays so."""
         if self.is_unreplicated:
-            self.is_unreplicated, self.unreplicated_lsn = False, self.durable_lsn
+            self.is_unreplicated = False
+            self.released_lsn = self.durable_lsn
 
     def wait(self, lsn: int, now_ns: int, then: Callable[[], object]) -> None:
         """Call ``then()`` when the commit can be answered."""
@@ -40,8 +46,8 @@ class CommitGate:
 
     def advance(self) -> None:
         """Release the commits that can now be acknowledged."""
-        committed_lsn = self.committed_lsn
-        while self._waiting and self._waiting[0][0] <= committed_lsn:
+        self.released_lsn = self.committed_lsn
+        while self._waiting and self._waiting[0][0] <= self.released_lsn:
             self._waiting.popleft()[2]()
 
     def open(self) -> None:

@@ -109,8 +109,7 @@ class Primary:
         # By connection, the last transaction that has started or whose status was queried. Only later ones may start.
         self._denied: dict[str, int] = {}
         needs_standby = self._database.standby and self._database.on_standby_timeout == "wait"
-        self.gate = CommitGate(is_unreplicated=not needs_standby)
-        self.gate.durable_lsn = self._storage.log.durable_lsn
+        self.gate = CommitGate(is_unreplicated=not needs_standby, inherited_lsn=self._storage.log.durable_lsn)
         self._links: dict[str, _Link] = {}
         # A follower holds messages that overtake others. If they filled its inbox, the missing one could never enter.
         # The other half of the inbox is a margin.
@@ -409,7 +408,7 @@ class Primary:
         self.gate.standby_lsn = link.acked_lsn
         if link.name not in self._in_sync and link.acked_lsn >= link.catch_up_lsn:
             self.gate.require_standby()
-            if link.acked_lsn >= self.gate.unreplicated_lsn:
+            if link.acked_lsn >= self.gate.released_lsn:
                 self._in_sync = (self._member.name, link.name)
                 self._sim.emit(StandbyJoined(self._database.name, link.name, self.epoch, link.acked_lsn))
                 self._write_in_sync()

@@ -10,6 +10,7 @@ import pytest
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.client.retry import PanguError, PanguRejected
+from feitian_sim.services.rds.commit_gate import CommitGate
 from feitian_sim.services.rds.config import RdsClientConfig
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY
@@ -367,6 +368,31 @@ def test_a_replica_that_copies_pages_shows_no_transaction_that_has_not_committed
     harness.boot("db-2")
     harness.run(15)
     assert harness.do(harness.client().read(Select("t", (1,))))[0].results == ({"v": 99},)
+
+
+@pytest.mark.parametrize("keep_redo", ["0B", "1MiB"], ids=["by copy", "by log"])
+def test_a_replica_gets_what_a_new_primary_shows_while_commits_wait_for_the_standby(keep_redo: str):
+    storage = {"keep_redo": keep_redo, "log": "64KiB", "buffer": "1MiB"}
+    harness = RdsHarness(replicas=1, on_standby_timeout="wait", storage=storage)
+    client = harness.client()
+    harness.crash("db-replica-1")
+    for value in range(40):
+        harness.do(client.transaction(put(1, value)))
+    harness.crash("db-1")
+    harness.run(30)
+    harness.boot("db-replica-1")
+    harness.run(5)
+    assert harness.do(client.transaction(read_all)) == [{1: 39}]
+    assert harness.member("db-replica-1").applied_lsn == 40
+
+
+def test_commits_stay_committed_if_the_standby_returns_with_fewer_records():
+    gate = CommitGate(is_unreplicated=False, inherited_lsn=0)
+    gate.durable_lsn = 9
+    gate.standby_lsn = 7
+    gate.advance()
+    gate.standby_lsn = 5
+    assert gate.committed_lsn == 7
 
 
 def test_a_replica_rejects_a_read_if_a_copy_starts_while_the_read_waits_for_a_page(monkeypatch: pytest.MonkeyPatch):
