@@ -15,6 +15,7 @@ from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.checking.pinned_members import PinnedMembers
 
 
 class Open(NamedTuple):
@@ -49,6 +50,28 @@ class Core(Invariant):
         self.has_quorums = recoverable.has_quorums
         #: The files with a chunk that a fault has damaged, and of which no disk of the core holds a good replica.
         self.unreadable: list[str] = []
+        self.pinned = PinnedMembers(self.machines)
+
+    @on("rds.member_pinned")
+    def _was_pinned(self, now_ns: int, fact: protocols.MemberPinned) -> None:
+        self.pinned.members[fact.member] = fact
+
+    @on("rds.primary_ready")
+    def _promoted(self, now_ns: int, fact: protocols.TakeoverEnded) -> None:
+        self.pinned.not_in_sync.pop(fact.database, None)
+
+    @on("rds.takeover_rejected")
+    def _rejected(self, now_ns: int, fact: protocols.TakeoverEnded) -> None:
+        self.pinned.not_in_sync.setdefault(fact.database, set()).add(fact.member)
+
+    @on("hardware.disk_failed")
+    def _disk_failed(self, now_ns: int, fact: protocols.DiskFailed | protocols.DiskDamaged) -> None:
+        self.pinned.lost_disks.add(fact.disk.rpartition("/")[0])
+
+    @on("hardware.disk_damaged")
+    def _disk_damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
+        if fact.damage == "wiped":
+            self._disk_failed(now_ns, fact)
 
     @on("pangu.damage_surveyed")
     def _surveyed(self, now_ns: int, fact: protocols.DamageSurveyed) -> None:

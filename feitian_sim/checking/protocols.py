@@ -158,3 +158,20 @@ class RoleStatus(Protocol):
     leader: str
     is_quorum: bool
     is_pinned: bool
+
+
+class MemberPinned(Protocol):
+    """``rds.member_pinned``."""
+
+    database: str
+    member: str
+    machine: str
+    is_replica: bool
+    is_required: bool
+
+
+class TakeoverEnded(Protocol):
+    """``rds.primary_ready`` and ``rds.takeover_rejected``."""
+
+    database: str
+    member: str

@@ -3,11 +3,11 @@ name: check-nuwa
 question: Does coordination keep its guarantees, whatever goes wrong with two of five servers?
 description: >-
   For `feitian check`: five servers, five clients that keep a history, and two that contend for a lock. Timeouts are short,
-  so that a seed sees elections, expiries and reconnections in one and a half simulated seconds; it continues for two more
-  if needed, since servers that flap may win some elections in a row. Each seed draws knobs as well. A seed has few,
+  so that a seed sees elections, expiries and reconnections in one and a half simulated seconds; it continues if needed,
+  for three flaps of a server after the bound, each of which could depose a leader. Each seed draws knobs as well. A seed has few,
   closely spaced requests: for the same CPU time, that finds as many planted bugs as fewer, longer seeds do.
 seed: 1
-duration: 4s
+duration: 7s
 sample_every: 4s
 
 cluster:

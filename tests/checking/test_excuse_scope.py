@@ -37,6 +37,7 @@ from feitian_sim.services.ecs.paths import disk_path
 from feitian_sim.services.rds import facts as rds
 from feitian_sim.shennong.facts import AlarmFired, AlarmResolved, Watched
 from feitian_sim.workloads.facts import Invoked, Returned
+from feitian_sim.workloads.invalid_requests.facts import StepTried
 from tests.support.paths import REPOSITORY
 
 #: Three machines of the core, and one outside it. The core is healed at 2 s, and recovery is due at 6 s.
@@ -256,10 +257,18 @@ SCOPED: list[tuple[str, Callable[[Pick], list[Any]]]] = [
     ("RD7/data-loss-allowed", lambda hit: [
         *_transactions("rds-append", ("t", '[[1, "x"]]', '[[1, "x"]]'), ("t", "[[1, []]]", "[[1, []]]")),
         *_promoted(hit("db", "other")), END]),
+    ("RG2/local-disk-lost", lambda hit: [
+        rds.MemberPinned("db", "a", hit(OUT, A), False, False), rds.MemberPinned("db", "r", OUT, True, False),
+        RoleStatus("rds.agent", A, A, A, A, is_elected=True, leader="", is_quorum=False, is_pinned=True),
+        _fact(Inspected.kind, end_ns=20 * SECOND), 20, _fact(Inspected.kind, end_ns=20 * SECOND)]),
     ("SN2/out-of-service", lambda hit: [
         Watched("down", "machine.up", "", "absence", "rack", 1.0, SECOND, SECOND),
         _fact(AlarmFired.kind, rule="down", subject=A), Watched("down", "machine.up", "", "absence", "", 1.0, 1, 1),
         _fact("operations.requested", action="drain", machine=hit(A, B)), AlarmResolved("down", A, 0)]),
+    ("TN3/local-disk-lost", lambda hit: [
+        rds.MemberPinned(hit("db", "other"), "a", OUT, False, False), StepTried("l", "write", "", "db", False), 20, END]),
+    ("TN3/local-disk-lost", lambda hit: [
+        rds.MemberPinned("db", "r", OUT, True, False), StepTried("l", "read", "", "db", hit(True, False)), 20, END]),
     ("ZG7/may-be-revoked", lambda hit: _denied(hit("alice", "bob"))),
 ]  # fmt: skip
 

@@ -77,7 +77,7 @@ class WorkersRegister(EventualInvariant):
 class LeadersServe(EventualInvariant):
     """RG2: every service eventually completes leader election and recovery.
 
-    A process of a pinned role cannot take over without the data. Only its service knows where that is (RD5).
+    A process of a pinned role cannot take over without the data, so the loss of its local disks is an excuse.
     """
 
     id = "RG2"
@@ -96,7 +96,7 @@ class LeadersServe(EventualInvariant):
     def open(self, now_ns: int) -> Iterator[Open]:
         """Yield the roles that have no leader, and the quorum members that follow no leader."""
         for role, status in self.core.roles.items():
-            running = self.core.running(role) if status.is_elected and not status.is_pinned else []
+            running = self.core.running(role) if status.is_elected else []
             self.evaluated += bool(running)
             if running and not status.leader:
                 # A dead leader stays elected until its session ends.
@@ -105,6 +105,12 @@ class LeadersServe(EventualInvariant):
             for machine in running if status.is_quorum else ():
                 if machine not in status.serving.split():
                     yield Open((role, machine), f"{role} on {machine} runs and follows no leader")
+
+    def overdue(self, now_ns: int, promise: Open, text: str) -> None:
+        """Report the condition, unless the role cannot have a leader without a lost local disk."""
+        is_pinned = any(status.is_pinned and role == promise.key for role, status in self.core.roles.items())
+        if not self.excuse("local-disk-lost", is_pinned and self.core.pinned.prevent_all_elections()):
+            self.violate(now_ns, text)
 
 
 class NamesLeadToServers(EventualInvariant):

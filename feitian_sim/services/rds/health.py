@@ -8,11 +8,20 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.health import Condition
 from feitian_sim.services.rds.lease import replicas_of
+from feitian_sim.services.rds.member import Member
 from feitian_sim.services.rds.wiring import RdsCell
 
 #: A follower keeps up within this lag, or within this many heartbeats. Source: MySQL's Seconds_Behind_Source, which is
 #: zero below a second.
 _MAX_LAG_NS, _HEARTBEATS = SECOND, 3
+
+
+def _awaits_standby(primary: Member) -> bool:
+    """Whether the primary has applied records that cannot commit, because it must wait for a missing standby."""
+    database = primary.database
+    has_standby = any(primary.replicates_to(name) for name, role in database.members if role != "replica")
+    has_uncommitted = primary.committed_lsn < primary.storage.applied_lsn
+    return database.standby and database.on_standby_timeout == "wait" and has_uncommitted and not has_standby
 
 
 def inspect(cell: RdsCell) -> Iterator[Condition]:
@@ -37,6 +46,9 @@ def inspect(cell: RdsCell) -> Iterator[Condition]:
                 continue
             host = member.instance.machine.name
             machines = () if host in cell.drains.machines else (host, primary.instance.machine.name)
+            if member.is_replica and member.applied_lsn < 0 and _awaits_standby(primary):
+                # Copied pages hold changes that only the standby's return can commit, which is a condition of its own.
+                machines = ()
             is_in_sync = primary.replicates_to(name)
             # A copy of all pages takes as long as the database is large. One that starts again and again is no progress.
             yield Condition(

@@ -14,6 +14,7 @@ from feitian_sim.checking.isolation import Step, Transaction, find_anomaly
 from feitian_sim.checking.linearizability import check_all
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
 from feitian_sim.checking.models import Deterministic
+from feitian_sim.checking.pinned_members import PinnedMembers
 
 if TYPE_CHECKING:
     from feitian_sim.services.rds import facts
@@ -447,12 +448,9 @@ class DatabasesAreServedAgain(AnsweredAgain):
     claim = "with a healthy core, each transaction of a database ends, and its effect is known"
     service = "rds"
 
-    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+    def __init__(self, config: CheckConfig, recoverable: Recoverable, pinned: PinnedMembers) -> None:
         super().__init__(config, recoverable)
-        self._pinned: dict[str, facts.MemberPinned] = {}
-        self._lost_disks: set[str] = set()
-        # By database: the members that were found not to be in sync since it last got a primary.
-        self._not_in_sync: dict[str, set[str]] = {}
+        self._pinned = pinned
 
     @on("history.invoked")
     def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
@@ -460,36 +458,8 @@ class DatabasesAreServedAgain(AnsweredAgain):
         if fact.op != "open":
             super()._invoked(now_ns, fact)
 
-    @on("rds.member_pinned")
-    def _was_pinned(self, now_ns: int, fact: facts.MemberPinned) -> None:
-        self._pinned[fact.member] = fact
-
-    @on("hardware.disk_failed")
-    def _disk_failed(self, now_ns: int, fact: protocols.DiskFailed | protocols.DiskDamaged) -> None:
-        self._lost_disks.add(fact.disk.rpartition("/")[0])
-
-    @on("hardware.disk_damaged")
-    def _disk_damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
-        if fact.damage == "wiped":
-            self._disk_failed(now_ns, fact)
-
-    @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
-        self._not_in_sync.pop(fact.database, None)
-
-    @on("rds.takeover_rejected")
-    def _rejected(self, now_ns: int, fact: facts.TakeoverRejected) -> None:
-        self._not_in_sync.setdefault(fact.database, set()).add(fact.member)
-
     def _is_excused(self, requested: protocols.Invoked) -> bool:
-        members = [member for member in self._pinned.values() if member.database == requested.key]
-        lost = [member for member in members if member.machine not in self._core or member.machine in self._lost_disks]
-        candidates = {member.member for member in members if not member.is_replica and member not in lost}
-        has_candidate = bool(candidates - self._not_in_sync.get(requested.key, set()))
-        is_needed = any(
-            requested.op == "read-replica" if member.is_replica else member.is_required or not has_candidate
-            for member in lost
-        )
+        is_needed = self._pinned.prevent_request(requested.key, reads_replica=requested.op == "read-replica")
         return super()._is_excused(requested) or self.excuse("local-disk-lost", is_needed)
 
 
@@ -499,4 +469,4 @@ def invariants(context: InvariantContext) -> list[Invariant]:
     safety += [NoIsolationAnomalies(), SerializableRows()]
     if context.core is None:
         return safety
-    return [*safety, DatabasesAreServedAgain(context.config, context.recoverable)]
+    return [*safety, DatabasesAreServedAgain(context.config, context.recoverable, context.core.pinned)]

@@ -7,11 +7,16 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("invalid_requests.tried", canonical=False, detail=True)
 class StepTried(Fact):
-    """A test tenant has started or retried a step. ``before``: the previous attempt's error, if any."""
+    """A test tenant has started or retried a step. ``before``: the previous attempt's error, if any.
+
+    ``database``: the database of RDS that serves the step, if any. ``reads_replica``: whether its read replica does.
+    """
 
     load: str
     step: str
     before: str
+    database: str
+    reads_replica: bool
 
 
 @fact("invalid_requests.decided", canonical=False, detail=True)

@@ -8,6 +8,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.checking.pinned_members import PinnedMembers
 
 if TYPE_CHECKING:
     from feitian_sim.workloads.invalid_requests import facts as invalid_requests_facts
@@ -88,10 +89,14 @@ class EndsInTime(Invariant):
 
     def at_end(self, now_ns: int) -> None:
         """Report a violation for work that is still unfinished past the time bound."""
-        for started_ns, what in self._open.values():
+        for key, (started_ns, what) in self._open.items():
             waited_ns = now_ns - max(started_ns, self._healed_ns)
-            if waited_ns >= self._bound_ns and not self._recoverable.rejection_reason():
+            if waited_ns >= self._bound_ns and not self._is_excused(key):
                 self.violate(now_ns, f"{what} has not ended after {waited_ns / 1e9:.1f} s in a healthy core")
+
+    def _is_excused(self, key: str) -> bool:
+        """Return whether no protocol could finish this work."""
+        return bool(self._recoverable.rejection_reason())
 
 
 class RejectionsArrive(EndsInTime):
@@ -105,8 +110,19 @@ class RejectionsArrive(EndsInTime):
     needs = _WRONG
     claim = "with a healthy core, an invalid request is rejected, and valid requests after it are served"
 
+    def __init__(self, config: CheckConfig, recoverable: Recoverable, pinned: PinnedMembers) -> None:
+        super().__init__(config, recoverable)
+        self._pinned = pinned
+        self._last_steps: dict[str, invalid_requests_facts.StepTried] = {}
+
+    def _is_excused(self, key: str) -> bool:
+        step = self._last_steps[key]
+        is_needed = self._pinned.prevent_request(step.database, reads_replica=step.reads_replica)
+        return super()._is_excused(key) or self.excuse("local-disk-lost", is_needed)
+
     @on("invalid_requests.tried")
     def _tried(self, now_ns: int, fact: invalid_requests_facts.StepTried) -> None:
+        self._last_steps[fact.load] = fact
         started_ns, _ = self._open.get(fact.load, (now_ns, ""))
         self._open[fact.load] = started_ns, f"the step to {fact.step} (last error: {fact.before or 'none'})"
 
@@ -141,6 +157,6 @@ def invariants(context: InvariantContext) -> list[Invariant]:
         return safety
     return [
         *safety,
-        RejectionsArrive(context.config, context.recoverable),
+        RejectionsArrive(context.config, context.recoverable, context.core.pinned),
         VacatingEnds(context.config, context.recoverable),
     ]

@@ -61,16 +61,18 @@ class InvalidRequests:
         def decides(code: str) -> bool:
             return code in request.expected.split() or code not in (*self._tenant.undecided, *request.undecided)
 
-        answer = yield from self._decided(request.name, request.send, decides)
+        answer = yield from self._decided(request.name, request.send, decides, reads_replica=request.reads_replica)
         code, text = (answer.code, answer.text) if isinstance(answer, ServiceError) else ("", "")
         if code != OVERTAKEN:
             self._sim.trace(InvalidRequestAnswered, self.name, request.name, request.expected, code, text)
 
-    def _decided(self, step: str, steps: Callable[[], Steps], decides: Callable[[str], bool]) -> Generator[Any, Any, Any]:
+    def _decided(
+        self, step: str, steps: Callable[[], Steps], decides: Callable[[str], bool], *, reads_replica: bool = False
+    ) -> Generator[Any, Any, Any]:
         """Retry a step until it succeeds or fails with a conclusive code; returns its result or that error."""
         before = ""
         while True:
-            self._sim.trace(StepTried, self.name, step, before)
+            self._sim.trace(StepTried, self.name, step, before, self._tenant.database_name, reads_replica)
             try:
                 result = yield from steps()
                 break

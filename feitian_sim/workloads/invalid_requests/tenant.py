@@ -27,6 +27,8 @@ class InvalidRequest:
     send: Callable[[], Steps]
     #: Codes after which it is retried, in addition to those of its service.
     undecided: tuple[str, ...] = ()
+    #: Whether a read replica of the tenant's database serves it.
+    reads_replica: bool = False
 
 
 def wrong(
@@ -46,6 +48,8 @@ class Tenant(ABC):
         self.context = context
         self.sim = context.sim
         self.name = name
+        #: The database of RDS that holds the fixture; empty for other services.
+        self.database_name = ""
         self._names = 0
 
     @abstractmethod

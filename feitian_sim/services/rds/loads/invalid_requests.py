@@ -6,6 +6,7 @@ Each invalid statement follows a valid one in its transaction, which must be rol
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterator
+from functools import partial
 from typing import Any
 
 from feitian_sim.kernel import ScenarioError, Steps
@@ -35,6 +36,7 @@ class RdsTenant(Tenant):
         if database is None:
             raise ScenarioError(f"load {name}: a database of rds needs a table for it: add tables: [{{name: notes}}]")
         self._database, self._table = database, database.tables[0].name
+        self.database_name = database.name
         self._change = Update(self._table, _KEY, add={"value": 1})
         # The attempt timeout must exceed the lock wait timeout.
         policy = cell.config.client
@@ -72,7 +74,8 @@ class RdsTenant(Tenant):
             wrong("write a row that is locked", errors.LOCK_WAIT_TIMEOUT, self._write_what_is_locked),
         )
         if database.replicas:
-            yield wrong("read a missing table of a replica", errors.NO_SUCH_TABLE, self._client.read, Select("no", _KEY))
+            read = partial(self._client.read, Select("no", _KEY))
+            yield InvalidRequest("read a missing table of a replica", errors.NO_SUCH_TABLE, read, reads_replica=True)
         if database.transactions.idle < database.transactions.lock_wait:
             yield wrong("commit after the locks were taken away", errors.IDLE_TIMEOUT, self._commit_too_late)
         rows = database.storage.log // database.tables[0].row
