@@ -17,6 +17,7 @@ from feitian_sim.fuxi.master.hard_records import AppRecord, EndRecord
 from feitian_sim.fuxi.messages import (
     NOT_SERVING,
     Ack,
+    Allow,
     EndApp,
     Ended,
     EndMaster,
@@ -374,17 +375,28 @@ class Applications:
         for index in places:
             machine = context.machines[index]
             if machine.standing == "up":
-                machine.ends[record.app] = None
                 self.order_end(machine, record.app)
 
     def order_end(self, machine: MachineState, app: str) -> None:
         """Send a Tubo the command to end all processes of an application; retried until it is answered."""
         context = self._context
-        context.do(Send("end-app", tubo_at(machine.name), EndApp(context.epoch, app), machine.index, app))
+        command = EndApp(context.epoch, app)
+        machine.ends[app] = command
+        context.do(Send("end-app", tubo_at(machine.name), command, machine.index, app))
 
-    def end_answered(self, machine: MachineState, app: str, received: bool) -> None:
-        """Handle the Tubo's acknowledgement of the end command, or retry if there was none."""
-        if app in machine.ends:
+    def end_late_grants(self, machine: MachineState, applied: Allow) -> None:
+        """Repeat the end command for ended applications whose grants the Tubo has only now acknowledged.
+
+        The first command may have overtaken them. The Tubo forgets an ended application, and would keep such a grant.
+        """
+        for app in dict.fromkeys(change.app for change in applied.changes if change.delta > 0):
+            if app in self._context.outcomes:
+                self.order_end(machine, app)
+
+    def end_answered(self, machine: MachineState, command: EndApp, received: bool) -> None:
+        """Handle the Tubo's acknowledgement of the latest end command, or retry if there was none."""
+        app = command.app
+        if machine.ends.get(app) is command:
             if received:
                 del machine.ends[app]
             else:

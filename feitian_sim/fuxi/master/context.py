@@ -16,7 +16,7 @@ from feitian_sim.fuxi.facts import UnitsGranted, UnitsRecalled, UnitsRevoked
 from feitian_sim.fuxi.master.effects import Effect, Emit, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord
 from feitian_sim.fuxi.master.outbox import AllowBox, GrantBox
-from feitian_sim.fuxi.messages import UnitDemand
+from feitian_sim.fuxi.messages import EndApp, UnitDemand
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.scheduler import Move, Place, Scheduler
@@ -114,8 +114,8 @@ class MachineState:
     #: Applications that have marked it as bad, and when.
     marks: dict[str, int] = field(default_factory=dict)
     allow: AllowBox = field(default_factory=AllowBox)
-    #: Applications whose processes here are to be ended, until the Tubo acknowledges the command.
-    ends: dict[str, None] = field(default_factory=dict)
+    #: By application: the latest command to end its processes here, until the Tubo acknowledges it.
+    ends: dict[str, EndApp] = field(default_factory=dict)
     #: Applications whose units its Tubo has freed on its own. Its report to them may be lost with the machine.
     surprised: dict[str, None] = field(default_factory=dict)
 

@@ -182,6 +182,7 @@ class Master:
                 if reply is not None:
                     # A Tubo that must resync with Hello has applied nothing.
                     if not reply.resync and machine.allow.acknowledge(sent.message):
+                        self.applications.end_late_grants(machine, sent.message)
                         self.context.notify_machine(sent.machine)
                 elif machine.allow.in_flight is sent.message and machine.standing == "up":
                     self.context.do(sent)
@@ -191,7 +192,7 @@ class Master:
                 if not received:
                     self.applications.order_master_end(machine, sent.message)
             case "end-app":
-                self.applications.end_answered(machine, sent.app, received)
+                self.applications.end_answered(machine, sent.message, received)
         return self.context.take()
 
     def _grant_answered(self, sent: Send, reply: Ack | None) -> None:
