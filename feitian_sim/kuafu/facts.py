@@ -108,7 +108,8 @@ class EnvelopeLeft(Fact):
     """A request, response or one-way message was sent on a connection.
 
     ``used_bytes``: the credits in use according to its flow-control account. ``stream``: the ordered stream to which it
-    belongs; empty if it is unordered.
+    belongs; empty if it is unordered. ``at_handshake``: whether it left when the handshake ended, without a wait for
+    credit.
     """
 
     account: str
@@ -119,6 +120,7 @@ class EnvelopeLeft(Fact):
     number: int
     size_bytes: int
     used_bytes: int
+    at_handshake: bool
 
 
 @fact("kuafu.envelope_arrived", canonical=False, detail=True)

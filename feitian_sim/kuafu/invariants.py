@@ -208,6 +208,8 @@ class NoStarvation(Invariant):
 
     While a flow's first message waits, another flow may send one quantum per elapsed round-robin round, plus one message.
     See Shreedhar and Varghese, "Efficient fair queueing using deficit round robin", SIGCOMM 1995.
+
+    The first window after a handshake is not counted: until it is used up, no flow waits for credit.
     """
 
     id = "KF4"
@@ -237,6 +239,8 @@ class NoStarvation(Invariant):
         mine.popleft()
         if not mine:
             del flows[fact.flow]
+        if fact.at_handshake:
+            return
         for flow, waits in flows.items():
             if flow == fact.flow:
                 continue

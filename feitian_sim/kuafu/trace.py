@@ -32,12 +32,19 @@ if TYPE_CHECKING:
 class TracedConnectionEnd(ConnectionEnd):
     """A connection end that emits a fact for each message that is queued, sent or delivered."""
 
-    __slots__ = ("_unordered",)
+    __slots__ = ("_at_handshake", "_unordered")
 
     def __init__(self, kuafu: Kuafu, connection: Connection, near: Proxy, far: Proxy) -> None:
         super().__init__(kuafu, connection, near, far)
         # Envelopes in transit that left outside the ordered stream, such as those sent before faults are installed.
         self._unordered: set[Envelope] = set()
+        self._at_handshake = False
+
+    def send_waiting(self) -> None:
+        """See :class:`ConnectionEnd`."""
+        self._at_handshake = True
+        super().send_waiting()
+        self._at_handshake = False
 
     def query(self, request: Request) -> None:
         """See :class:`ConnectionEnd`."""
@@ -104,6 +111,7 @@ class TracedConnectionEnd(ConnectionEnd):
                     number=_number_of(envelope),
                     size_bytes=_credit_of(envelope),
                     used_bytes=account.used,
+                    at_handshake=self._at_handshake,
                 )
             )
         super()._send(envelope)
