@@ -3,9 +3,9 @@ name: read-write-mix
 question: How does Nuwa's throughput depend on the number of servers and on the share of reads?
 description: Clients with ten operations in flight each keep every server busy. Reads add up over servers; writes all go through one leader.
 seed: 42
-duration: 600ms
+duration: 450ms
 warmup: 300ms
-sample_every: 300ms
+sample_every: 150ms
 
 cluster:
   racks: 9

@@ -10,7 +10,7 @@ duration: 1year
 
 cluster:
   racks: 20
-  machines_per_rack: 10
+  machines_per_rack: 3
   machine: {cores: 24, memory: 96GiB, disks: 12, disk: hdd-2tb, nic: 10Gbit/s}
   network: {kind: tree, oversubscription: 4}
   # Assumptions of 2024; `feitian explain cluster.costs` has their sources. State your own.
@@ -20,7 +20,7 @@ pangu:
   model: batched
   placement: rack-spread
   scrub: {every: 14d}
-  dataset: {bytes: 600TB, file_size: 1GiB}
+  dataset: {bytes: 180TB, file_size: 1GiB}
 
 faults:
   # Schroeder and Gibson, FAST 2007: 2 to 4 % are common.

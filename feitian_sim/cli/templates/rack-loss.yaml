@@ -3,13 +3,13 @@ name: rack-loss
 question: Which placement brings the chunks of a lost rack back sooner? Try placement random, hdfs or copyset.
 seed: 42
 runs: 3               # replications: each draws from its own substream of the seed
-duration: 1h
-warmup: 2m            # left out of statistics
+duration: 6m
+warmup: 30s           # left out of statistics
 
 cluster:
   racks: 10
   machines_per_rack: 10
-  machine: {cores: 24, memory: 96GiB, disks: 12, disk: hdd-2tb, nic: 10Gbit/s}
+  machine: {cores: 24, memory: 96GiB, disks: 4, disk: hdd-2tb, nic: 10Gbit/s}
   network: {kind: tree, oversubscription: 4}
 
 pangu:
@@ -17,14 +17,14 @@ pangu:
   replicas: 3
   placement: rack-spread
   heartbeat: {every: 3s, timeout: 1m}
-  dataset: {bytes: 4TB, file_size: 1GiB}
+  dataset: {bytes: 2TB, file_size: 1GiB}
 
 load:
   - {kind: write, name: ingest, file_size: 256MiB, arrival: {kind: poisson, rate: 1/s}}
   - {kind: read, name: analysts, clients: 8, think: 1s, read_size: 64MiB, popularity: zipf}
 
 faults:
-  - {kind: rack-power-loss, at: 10m, target: {rack: r3}}      # no duration: power never returns
+  - {kind: rack-power-loss, at: 2m, target: {rack: r3}}       # no duration: power never returns
 
 expect:
   - pangu.chunks_lost == 0
