@@ -36,7 +36,9 @@ KNOWN_SEEDS = {
     "OWN-251": 1, "OWN-247": 6, "OWN-221": 8, "PB-10": 9, "NW-04": 11, "OWN-37": 11, "OWN-304": 9, "OWN-323": 11,
     "OWN-02": 13, "OWN-38": 14, "PB-05": 14, "CL-02": 14, "PB-01": 15, "OWN-01": 29, "NW-11": 19, "OWN-03": 19,
     "OWN-357": 12, "EC-08": 9, "OWN-204": 14, "OWN-354": 15, "OWN-359": 17, "OWN-225": 19, "RD-10": 13, "AC-04": 9,
-    "OWN-161": 16, "PB-22": 18, "OWN-233": 13, "PG-01": 32, "OWN-164": 32,
+    "OWN-161": 16, "PB-22": 18, "OWN-233": 13, "PG-01": 32, "OWN-164": 32, "NW-25": 13, "OWN-82": 109, "OWN-571": 96,
+    "OWN-264": 60, "NW-40": 61, "CL-01": 65, "OWN-570": 74, "PB-17": 79, "OWN-23": 81, "PB-04": 145, "NW-08": 245,
+    "NW-06": 518, "OWN-303": 13,
 }  # fmt: skip
 #: By check, profile and seed: the settings with which that seed found its bugs. They keep a known trial the same when
 #: the checks draw further options. A seed without an entry has the settings that it draws.

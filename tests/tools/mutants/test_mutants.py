@@ -10,7 +10,7 @@ from tests.tools.mutants.known_seeds import KNOWN_SEEDS, hunt_from_known_seed, r
 from tests.tools.mutants.mutant import Mutant, planted, shrunk
 from tests.tools.mutants.oracles import format_finder, idle, unjustified
 from tests.tools.mutants.replay import Replays, replays
-from tests.tools.mutants.row import Alone, Row
+from tests.tools.mutants.row import MAXIMUM, Alone, Row
 from tests.tools.mutants.table import BLIND, EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE, PUBLISHED
 
 #: The cheapest bugs of each system, by their recorded CPU times. The release check hunts all: ``make mutants``.
@@ -25,7 +25,7 @@ _CHEAPEST = {
     "oss": ("PB-25",),
     "ots": ("OWN-239",),
     "pangu": ("OWN-216", "OWN-31", "OWN-329"),
-    "paxos": ("OWN-25", "NW-13"),
+    "paxos": ("OWN-25", "NW-13", "NW-25"),
     "platform": ("OWN-451",),
     "rds": ("RD-21",),
     "shennong": ("OWN-252",),
@@ -42,7 +42,8 @@ def test_ids_are_unique_and_accounted_for():
     assert not set(NOT_HERE) & set(ids)
     assert set(EQUIVALENT) <= set(ids)
     assert {*KNOWN_SEEDS, *_QUICK} <= set(ids)
-    assert max(KNOWN_SEEDS.values()) < _SEEDS
+    assert max(KNOWN_SEEDS.get(mutant_id, 0) for mutant_id in _QUICK) < _SEEDS
+    assert max(KNOWN_SEEDS.values()) < MAXIMUM
     assert sum(mutant_id.startswith("OWN-") for mutant_id in ids) >= 15
 
 
