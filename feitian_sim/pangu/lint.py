@@ -269,13 +269,17 @@ def minimum_applies(scenario: LintContext) -> Iterator[Problem]:
             yield scenario.problem(path, f"{message}: pangu.min_pieces does not apply to them")
 
 
+def uses_blocks(load: object) -> bool:
+    """Return whether a load reads or writes random access files."""
+    if isinstance(load, OnlineLoad):
+        return not isinstance(load.mix, OnlineMix) or load.mix.read + load.mix.write > 0
+    return isinstance(load, BlockTraceLoad | BlockHistoryLoad)
+
+
 def code_applies(scenario: LintContext) -> Iterator[Problem]:
     """Warn of loads on random access files under an erasure code."""
     for path, load in scenario.items("load"):
-        has_blocks = isinstance(load, BlockTraceLoad | BlockHistoryLoad)
-        if isinstance(load, OnlineLoad):
-            has_blocks = not isinstance(load.mix, OnlineMix) or load.mix.read + load.mix.write > 0
-        if has_blocks:
+        if uses_blocks(load):
             yield from warn_of_uncoded_blocks(scenario, f"the block reads and writes of {dotted(path)}")
 
 

@@ -185,3 +185,13 @@ def test_clients_stay_in_the_core_when_a_zone_stays_out():
         if len(set(generator.targets.servers) - set(trial.core)) == 2:
             kinds.add(trial.faults[-1]["kind"])
     assert {"zone-loss", "network-partition"} <= kinds
+
+
+@pytest.mark.parametrize(
+    ("check", "replicas", "survives_a_loss"), [("blocks", 3, True), ("blocks", 2, False), ("chunks", 2, True)]
+)
+def test_disks_are_lost_only_within_the_drawn_redundancy(check: str, replicas: int, survives_a_loss: bool):
+    """A random access file with two replicas takes writes on one."""
+    generator = TrialGenerator(load(_CHECKS / f"{check}.yaml"))
+    trials = [generator.trial(seed, triggers=False, settings=(("pangu.replicas", replicas),)) for seed in range(15)]
+    assert any(line["kind"] in _LOSSES for trial in trials for line in trial.faults) == survives_a_loss

@@ -46,6 +46,7 @@ from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.subsystem import building_order, every_server
 from feitian_sim.scenario import Loaded, Scenario
+from feitian_sim.scenario.lint.check_section import limit_disk_losses
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.load import settings_written
 from feitian_sim.scenario.quorums import custom_logs
@@ -235,13 +236,13 @@ class TrialGenerator:
         if triggers and self.profile in TRIGGERED_PROFILES:
             triggered += draw_leadership_stalls(stream("leadership"), self.trigger_kinds)
             triggered += draw_reconnections(stream("reconnections"), self.trigger_kinds)
-        lost = budget.disks_lost if self.profile != "none" else 0
-        if lost and self.targets.has_disks:
-            faults += draw_losses(self.targets, stream("losses"), until_ns, lost)
         if settings is None:
             settings = self.knobs.draw(stream("knobs"), stream("declared knobs") if self.profile != "none" else None)
         knobs, scenario = self.knobs.applied(settings)
-        # What may stay faulty depends on the drawn redundancy.
+        # What may be lost or stay faulty depends on the drawn redundancy.
+        lost = limit_disk_losses(scenario, budget.disks_lost) if self.profile != "none" else 0
+        if lost and self.targets.has_disks:
+            faults += draw_losses(self.targets, stream("losses"), until_ns, lost)
         survives_a_zone = _survives_a_zone(scenario, self.check.budget)
         outside, core = draw_core(
             replace(self.targets, racks_needed=_racks_needed(scenario), survives_a_zone=survives_a_zone),

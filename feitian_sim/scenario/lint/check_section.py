@@ -10,8 +10,10 @@ from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.swarm.swarm import PROFILES
 from feitian_sim.kernel.number_format import counted
 from feitian_sim.kernel.problem import Problem
+from feitian_sim.pangu.lint import uses_blocks
 from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import PartialScenario
 from feitian_sim.scenario.quorums import tolerated_members
 from feitian_sim.scenario.renamed import new_name
@@ -80,13 +82,27 @@ def check_is_possible(partial_scenario: PartialScenario) -> Iterator[Problem]:
     if pangu.replicas < budget.replicas != BudgetConfig().replicas:
         yield partial_scenario.problem(("check", "budget", "replicas"), f"more than pangu.replicas, {pangu.replicas}")
     traded = min(map(budget.down_of, log_sizes(scenario).values()), default=0) if budget.disk_loss_probability else 0
-    if budget.disks_lost + traded > pangu.tolerated_losses:
-        key = "disks_lost" if budget.disks_lost > pangu.tolerated_losses else "disk_loss_probability"
+    survived = limit_disk_losses(scenario, budget.disks_lost + traded)
+    if budget.disks_lost + traded > survived:
+        key = "disks_lost" if budget.disks_lost > survived else "disk_loss_probability"
         yield partial_scenario.problem(
             ("check", "budget", key),
             f"the budget loses the disks of {counted(budget.disks_lost + traded, 'machine')}, and pangu.replicas and "
-            f"pangu.redundancy promise to survive {pangu.tolerated_losses}: lower it, or add redundancy",
+            f"pangu.redundancy promise to survive {survived}: lower it, or add redundancy",
         )
+
+
+def limit_disk_losses(scenario: Scenario, machines: int) -> int:
+    """Return ``machines``, or the fewer machines whose disks may be lost without a loss of acknowledged data.
+
+    A random access file, such as a disk of ECS, takes writes on half of its replicas while the others do not answer.
+    """
+    pangu = scenario.pangu
+    if pangu is None or not machines:
+        return machines
+    if "ecs" in scenario.configured() or any(map(uses_blocks, scenario.load)):
+        machines = min(machines, pangu.min_block_replicas - 1)
+    return min(machines, pangu.tolerated_losses)
 
 
 def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
