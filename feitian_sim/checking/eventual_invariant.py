@@ -57,11 +57,11 @@ class Core(Invariant):
         self.pinned.members[fact.member] = fact
 
     @on("rds.primary_ready")
-    def _promoted(self, now_ns: int, fact: protocols.TakeoverEnded) -> None:
+    def _promoted(self, now_ns: int, fact: protocols.PrimaryReady) -> None:
         self.pinned.not_in_sync.pop(fact.database, None)
 
     @on("rds.takeover_rejected")
-    def _rejected(self, now_ns: int, fact: protocols.TakeoverEnded) -> None:
+    def _rejected(self, now_ns: int, fact: protocols.TakeoverRejected) -> None:
         self.pinned.not_in_sync.setdefault(fact.database, set()).add(fact.member)
 
     @on("hardware.disk_failed")

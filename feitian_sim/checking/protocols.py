@@ -170,8 +170,14 @@ class MemberPinned(Protocol):
     is_required: bool
 
 
-class TakeoverEnded(Protocol):
-    """``rds.primary_ready`` and ``rds.takeover_rejected``."""
+class PrimaryReady(Protocol):
+    """``rds.primary_ready``."""
+
+    database: str
+
+
+class TakeoverRejected(Protocol):
+    """``rds.takeover_rejected``."""
 
     database: str
     member: str

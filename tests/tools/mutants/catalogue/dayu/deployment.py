@@ -230,7 +230,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-270", "a rollback takes back the last batch alone", "generic", ("DY3R",), _only_the_last_goes_back, _HERE),
     _m("OWN-271", "an old process that somebody has started is taken for the new one", "found here, unplanted",
        ("DY1", "DY3R", "DY5"), _what_runs_is_new, _HERE),
-    _m("OWN-272", "the next controller does not go on", "generic", ("DY1",), _nobody_continues, _HERE),
+    _m("OWN-272", "the next controller does not go on", "generic", ("DY1", "OP1"), _nobody_continues, _HERE),
     _m("OWN-273", "a machine leaves before its data lives elsewhere", "generic", ("PG10", "DY1"), _switched_off_at_once,
        _HERE),
     Mutant(
