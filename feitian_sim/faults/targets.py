@@ -229,7 +229,7 @@ def _guest_problems(fault: Fault, target: Target, role: str, where: Places) -> l
     databases = where.guest_roles[role]
     members = tuple(f"{role} of {database}" for database in databases if target.database in (None, database))
     if not databases:
-        return [f"no database has an {role}: set standby or replicas in rds.databases"]
+        return [f"no database has an {role}: add one in rds.databases, or choose another role"]
     if not members:
         return [unknown(f"database with an {role}", target.database or "", tuple(dict.fromkeys(databases)))]
     if target.busy:

@@ -124,15 +124,32 @@ def test_failover_and_outage_count_from_the_fault(fault: str) -> None:
 
 def test_replica_lag_is_that_of_commits() -> None:
     """Commits at 10 s and 50 s are applied 0.1 s and 0.3 s later; the idle time adds nothing. One at 80 s never is."""
-    commits = [(10.0, "d", 1), (50.0, "d", 2)]
-    applied = ("time_s database member lsn", [(1.0, "d", "r", 0), (10.1, "d", "r", 1), (50.3, "d", "r", 2)])
+    commits = [(10.0, "d", 1, 1), (50.0, "d", 1, 2)]
+    applied = (
+        "time_s database member epoch lsn",
+        [(1.0, "d", "r", 0, 0), (10.1, "d", "r", 1, 1), (50.3, "d", "r", 1, 2)],
+    )
     lag = [metric for metric in RDS if metric.id == "rds.replica_lag_s"]
-    found = measured(lag, {"rds.commit_answered": ("time_s database lsn", commits), "rds.replica_applied": applied})
+    found = measured(lag, {"rds.commit_answered": ("time_s database epoch lsn", commits), "rds.replica_applied": applied})
     assert found["rds.replica_lag_s.mean"] == pytest.approx(0.2)
-    commits.append((80.0, "d", 3))
-    found = measured(lag, {"rds.commit_answered": ("time_s database lsn", commits), "rds.replica_applied": applied})
+    commits.append((80.0, "d", 1, 3))
+    found = measured(lag, {"rds.commit_answered": ("time_s database epoch lsn", commits), "rds.replica_applied": applied})
     assert is_bound(found["rds.replica_lag_s.max"], 20)
     assert measured(lag, {"rds.replica_applied": applied}) == {}
+
+
+def test_replica_lag_tells_apart_the_records_that_a_lossy_failover_numbers_again() -> None:
+    """The replica has record 5 of the old primary after 1 s, and record 3 of the new one after 4 s.
+
+    It never gets the lost record 6, and stops waiting for it after 7 s, when it has joined the new history.
+    """
+    applied = [(1.0, "d", "r", 0, 0), (11.0, "d", "r", 1, 5), (24.0, "d", "r", 2, 3)]
+    facts: dict[str, Facts] = {
+        "rds.commit_answered": ("time_s database epoch lsn", [(10.0, "d", 1, 5), (17.0, "d", 1, 6), (20.0, "d", 2, 3)]),
+        "rds.replica_applied": ("time_s database member epoch lsn", applied),
+    }
+    values = measured([metric for metric in RDS if metric.id == "rds.replica_lag_s"], facts)
+    assert values["rds.replica_lag_s.mean"] == pytest.approx((1 + 7 + 4) / 3)
 
 
 def test_a_database_that_never_recovers_pauses_until_the_end() -> None:

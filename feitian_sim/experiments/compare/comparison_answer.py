@@ -431,19 +431,19 @@ def _diagnose(comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[st
         if (cell := comparison.cell(goal.metric, label)) and upper_bound(cell.estimate.value) > cell.estimate.value
     ]
     if unfinished:
-        who = _join_names(comparison, [label for label in finished if any(label == other for _, other in unfinished)])
+        labels = [label for label in finished if any(label == other for _, other in unfinished)]
+        who = _join_names(comparison, labels)
         goal = unfinished[0][0]
-        has_loss = any(
-            values.get(loss.metric, 0) > 0
-            for loss in goals
-            for _, label in unfinished
-            for values in comparison.runs[label].values()
-            if loss.category == "loss"
-        )
+        loss_metrics = [loss.metric for loss in goals if loss.category == "loss"]
+        lossy = [
+            label
+            for label in labels
+            if any(values.get(metric, 0) > 0 for values in comparison.runs[label].values() for metric in loss_metrics)
+        ]
         # No run has shown that a longer one would end it: a majority that is lost for good never returns.
         message = f'with {who}, "{goal.label}" was still growing when a run ended, so it is only a lower bound'
-        if has_loss:
-            message += ". Lost data is never restored, however long the run"
+        if lossy:
+            message += f". The data that {_join_names(comparison, lossy)} lost is never restored, however long the run"
         yield Diagnostic(
             code="unfinished-variant",
             severity=Severity.WARNING,

@@ -45,7 +45,7 @@ def _lag_panel(builder: FigureBuilder, data: RunData) -> None:
     found = [rows(run.columns(_LAG), is_replica=True) for run in data.runs]
     largest = [window_largest(samples["time_s"], samples["lag_s"], edges) for samples in found if samples]
     series = over_runs(sampled_s, largest)
-    panel = builder.panel("lag", time_scale(data), latency(series.largest), "lag")
+    panel = builder.panel("lag", time_scale(data), latency(series.largest), "replica lag")
     panel.line("of the replica furthest behind", series, CYCLE[0])
     panel.axes.set_ylim(bottom=0)
 

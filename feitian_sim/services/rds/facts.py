@@ -237,10 +237,11 @@ class LagSampled(Fact):
 
 @fact("rds.replica_applied", canonical=False)
 class ReplicaApplied(Fact):
-    """A read replica has applied all records up to ``lsn``."""
+    """A read replica has applied all records up to ``lsn``, which the primary of ``epoch`` wrote; both 0 at first."""
 
     database: str
     member: str
+    epoch: int
     lsn: int
 
 

@@ -21,6 +21,7 @@ from feitian_sim.runtime.fencing import Fence
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.applier import Applier
 from feitian_sim.services.rds.catch_up import CatchUpMeter
+from feitian_sim.services.rds.engine.epochs import find_epoch
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.errors import READ_ONLY
 from feitian_sim.services.rds.facts import Copied, Following, ReplicaApplied, Rewound, UnflushedAcknowledged
@@ -207,7 +208,8 @@ class Follower:
             self._copied_epoch = 0
             if self._member.is_replica and lsn != self._emitted_lsn:
                 self._emitted_lsn = lsn
-                self._sim.trace(ReplicaApplied, self._member.database.name, self._member.name, lsn)
+                epoch = find_epoch(self._storage.log.epochs, lsn)
+                self._sim.trace(ReplicaApplied, self._member.database.name, self._member.name, epoch, lsn)
 
     @property
     def lag_ns(self) -> int:
@@ -250,6 +252,7 @@ class Follower:
         self._copied_epoch = followed.epoch
         self.applier.taken_lsn = start_lsn
         self._marks.clear()
+        self._emitted_lsn = -1
         self._sim.emit(Copied(member.database.name, member.name, copied, start_ns))
 
     def _copy_run(self, address: str, epoch: int, first: int, pages: int) -> Generator[Any, Any, m.PagesCopied]:

@@ -509,10 +509,11 @@ class Member:
             self.storage.hits = self.storage.misses = 0
 
     def _emit_lag(self) -> None:
-        lag_ns = self.lag_ns
-        if lag_ns is not None:
+        follower = self._follower
+        # Until a follower has heard from a primary, its only bound is the time since the start of the run.
+        if follower is not None and (follower.complete_ns or self.is_applying):
             lsn = self.storage.applied_lsn
-            self.sim.emit(LagSampled(self.database.name, self.name, self.is_replica, lag_ns, lsn))
+            self.sim.emit(LagSampled(self.database.name, self.name, self.is_replica, follower.lag_ns, lsn))
 
 
 def _continued(steps: Steps, event: Any) -> Steps:

@@ -147,7 +147,11 @@ def _trace_commits(tables: Tables) -> Iterator[tuple[Floats, Floats]]:
             applied = rows(replicas, member=member)
             # A replica cannot be read before it has started.
             counts = commits["time_s"] >= applied["time_s"][0]
-            first = np.searchsorted(np.maximum.accumulate(applied["lsn"]), commits["lsn"][counts])
+            # A failover that loses commits reuses their LSNs, so records are ordered by their epochs first.
+            records = np.concatenate([np.column_stack((facts["epoch"], facts["lsn"])) for facts in (applied, commits)])
+            ranks = np.unique(records, axis=0, return_inverse=True)[1].ravel()
+            applied_ranks, commit_ranks = np.split(ranks, [len(applied["lsn"])])
+            first = np.searchsorted(np.maximum.accumulate(applied_ranks), commit_ranks[counts])
             yield commits["time_s"][counts], np.append(applied["time_s"], math.inf)[first]
 
 

@@ -257,4 +257,4 @@ def test_a_lower_bound_is_explained_without_untested_advice(lost: tuple[int, int
         "open": {READ: (AtLeast(40e9), AtLeast(40e9)), LOST: lost},
     }
     advice = comparison(values).answer.diagnostics[-1].message
-    assert ("duration" in advice, "never restored" in advice) == (False, any(lost))
+    assert ("duration" in advice, "data that open lost is never restored" in advice) == (False, any(lost))

@@ -386,6 +386,18 @@ def test_a_replica_gets_what_a_new_primary_shows_while_commits_wait_for_the_stan
     assert harness.member("db-replica-1").applied_lsn == 40
 
 
+def test_a_replica_reports_no_lag_before_it_has_reached_a_primary():
+    harness = RdsHarness(replicas=1)
+    for name in ("db-1", "db-2", "db-replica-1"):
+        harness.crash(name)
+    harness.boot("db-replica-1")
+    harness.run(2)
+    samples = len(harness.facts("rds.lag"))
+    for probe in harness.sim.probes:
+        probe()
+    assert len(harness.facts("rds.lag")) == samples
+
+
 def test_commits_stay_committed_if_the_standby_returns_with_fewer_records():
     gate = CommitGate(is_unreplicated=False, inherited_lsn=0)
     gate.durable_lsn = 9

@@ -22,5 +22,10 @@ def common_lsn(epochs: Sequence[Epoch], one_last: int, other: Sequence[Epoch], o
     return common
 
 
+def find_epoch(epochs: Sequence[Epoch], lsn: int) -> int:
+    """Return the epoch of the record ``lsn``, or 0 if it precedes all records."""
+    return next((epoch for epoch, first_lsn in reversed(epochs) if first_lsn <= lsn), 0)
+
+
 def _end(epochs: Sequence[Epoch], last: int, place: int) -> int:
     return epochs[place + 1][1] - 1 if place + 1 < len(epochs) else last
