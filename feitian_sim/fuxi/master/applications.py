@@ -390,7 +390,7 @@ class Applications:
         The first command may have overtaken them. The Tubo forgets an ended application, and would keep such a grant.
         """
         for app in dict.fromkeys(change.app for change in applied.changes if change.delta > 0):
-            if app in self._context.outcomes:
+            if app not in self._context.apps:
                 self.order_end(machine, app)
 
     def end_answered(self, machine: MachineState, command: EndApp, received: bool) -> None:
