@@ -138,7 +138,7 @@ def test_replica_lag_is_that_of_commits() -> None:
     assert measured(lag, {"rds.replica_applied": applied}) == {}
 
 
-def test_replica_lag_tells_apart_the_records_that_a_lossy_failover_numbers_again() -> None:
+def test_replica_lag_distinguishes_the_records_that_a_lossy_failover_numbers_again() -> None:
     """The replica has record 5 of the old primary after 1 s, and record 3 of the new one after 4 s.
 
     It never gets the lost record 6, and stops waiting for it after 7 s, when it has joined the new history.

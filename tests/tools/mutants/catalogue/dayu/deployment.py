@@ -168,7 +168,7 @@ def _what_runs_is_new(patch: Patch, hit: Hit) -> None:
     patch.setattr(node, "_restart", started)
 
 
-def _nobody_continues(patch: Patch, hit: Hit) -> None:
+def _never_resumed(patch: Patch, hit: Hit) -> None:
     def idle(self: Controller) -> None:
         if self._database.rollout is not None:
             hit()
@@ -230,7 +230,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-270", "a rollback takes back the last batch alone", "generic", ("DY3R",), _only_the_last_goes_back, _HERE),
     _m("OWN-271", "an old process that somebody has started is taken for the new one", "found here, unplanted",
        ("DY1", "DY3R", "DY5"), _what_runs_is_new, _HERE),
-    _m("OWN-272", "the next controller does not go on", "generic", ("DY1", "OP1"), _nobody_continues, _HERE),
+    _m("OWN-272", "the next controller does not resume", "generic", ("DY1", "OP1"), _never_resumed, _HERE),
     _m("OWN-273", "a machine leaves before its data lives elsewhere", "generic", ("PG10", "DY1"), _switched_off_at_once,
        _HERE),
     Mutant(
