@@ -118,7 +118,7 @@ def test_a_signal_in_the_middle_keeps_finished_runs_as_interrupted(queue: Path, 
         stderr=subprocess.PIPE,
         text=True,
     )
-    wait_until(lambda: list(out.glob(".queue-*.partial/runs/base/*/DONE")))
+    wait_until(lambda: list(out.glob(".queue-*.partial/runs/base/run=*/DONE")))
     os.kill(process.pid, number)
     _, words = process.communicate(timeout=HANG_TIMEOUT_S)
     assert process.returncode == code

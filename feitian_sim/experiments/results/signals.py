@@ -1,4 +1,4 @@
-"""Signal handling: Ctrl-C and SIGTERM end a run at once, except while a folder is moved into place.
+"""Signal handling: Ctrl-C and SIGTERM end a run at once, except while its results are written or moved into place.
 
 Both are raised as KeyboardInterrupt (SIGTERM as its subclass :class:`Terminated`), which no handler in this package
 swallows. A simulated process may still swallow an exception, so the signal is also remembered and checked between events.

@@ -27,6 +27,7 @@ from feitian_sim.experiments.runs.single_run import run_once
 from feitian_sim.experiments.runs.utilisation import measure_utilisation
 from feitian_sim.kernel import SECOND, EnvironmentFailure, ScenarioError, SimulatedError
 from feitian_sim.kernel.compiled_work import start_task
+from feitian_sim.kernel.signals import deferred
 from feitian_sim.process_lock import exclusive
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.key_reads import format_field, recording
@@ -173,7 +174,7 @@ def run_task(task: Task) -> Outcome:
                     may_refine=task.may_refine,
                 )
             utilisation = measure_utilisation(loaded, done.record.metrics, done.tables, done.record.shortfalls)
-            with wrapping_os_errors(task.folder):
+            with wrapping_os_errors(task.folder), deferred():
                 write_utilisation(make_folder(staged.parent, staged.name), utilisation)
                 if reads is not None:
                     fields = {format_field(type(model), name) for (_, name), model in reads.items()}
@@ -223,8 +224,9 @@ class DocumentTask:
             except (ScenarioError, SimulatedError) as error:
                 return str(error)
             text = json.dumps(document, indent=2)
-            write_file(staged, self.file_name, text + "\n")
-            publish(staged, self.folder, "", {"cpu_seconds": round(process_time() - started_s, 3)})
+            with deferred():
+                write_file(staged, self.file_name, text + "\n")
+                publish(staged, self.folder, "", {"cpu_seconds": round(process_time() - started_s, 3)})
         return dict(json.loads(text))
 
 

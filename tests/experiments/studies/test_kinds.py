@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import signal
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -23,7 +24,7 @@ from feitian_sim.experiments.planning.option import Option
 from feitian_sim.experiments.replay.verify import verify
 from feitian_sim.experiments.results.manifest import file_hashes
 from feitian_sim.experiments.results.ownership import list_user_files
-from feitian_sim.experiments.runs import executors
+from feitian_sim.experiments.runs import executors, run_folder
 from feitian_sim.experiments.runs.run_folder import finished_runs
 from feitian_sim.experiments.studies import reuse, runner
 from feitian_sim.experiments.studies.basis import Basis, group_diagnostics
@@ -196,6 +197,23 @@ def test_killed_and_resumed_equals_uninterrupted(kind: str, tmp_path: Path, caps
         assert _results(document) == _results(whole)
         assert kept.items() <= _done_times(Path(document["directory"])).items()
         assert len(list(Path(document["directory"]).parent.iterdir())) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", EVERY_KIND)
+def test_a_signal_while_a_result_is_written_keeps_it(
+    kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    move = run_folder.move
+
+    def interrupt_and_move(root: Path, name: str, new_name: str) -> None:
+        signal.raise_signal(signal.SIGINT)
+        move(root, name, new_name)
+
+    monkeypatch.setattr(run_folder, "move", interrupt_and_move)
+    assert invoke([*Site(kind, tmp_path, capsys).arguments("out"), "-j", "1"]) == ExitCode.INTERRUPTED
+    (kept,) = tmp_path.glob("out/*.interrupted")
+    assert [run_folder.is_intact(run) for run in finished_runs(kept)] == [True]
 
 
 @pytest.mark.slow

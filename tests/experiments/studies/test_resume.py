@@ -104,13 +104,15 @@ def test_killed_parents_are_taken_up(longer: Path, undisturbed: str, tmp_path: P
         process.kill()
         process.wait()
         (partial,) = output.glob(".queue-*.partial")
-        before = sorted(path.stat().st_mtime_ns for path in partial.rglob("DONE"))
+        # A worker may have died before it renamed its folder, or may rename it now.
+        before = {run.relative_to(partial): (run / "DONE").stat().st_mtime_ns for run in finished_runs(partial)}
+        assert before
         assert status_of(partial).state == "stopped"
         # As a user would name it, though it is not there yet.
         directory = output / partial.name.removesuffix(".partial")[1:]
         assert invoke(["resume", str(directory), "-j", "2", "--json", "-q", "--no-figures"]) == ExitCode.DONE
         assert json.loads(capsys.readouterr().out)["digest"] == undisturbed
-        assert before == sorted(path.stat().st_mtime_ns for path in directory.rglob("DONE"))[: len(before)]
+        assert before == {run: (directory / run / "DONE").stat().st_mtime_ns for run in before}
         assert status_of(directory).state == "finished"
 
 
