@@ -230,3 +230,19 @@ def test_the_death_of_an_empty_server_is_no_detection():
     )
     assert divide_incident(run, timeline(run, {}))[0].spans_s == ((10, 20),)
     assert [phase.time_s for phase in list_milestones(run, 100.0) if phase.name == "detected"] == [20]
+
+
+@pytest.mark.parametrize(("groups", "name"), [(3, "later in the fault"), (0, "after")])
+def test_a_repair_does_not_end_an_incident_with_an_undetected_loss(groups, name):
+    """A second server fails during the repair of the first. It does not count if it was empty."""
+    run = tables(
+        faults_started=started("machine-crash", 10.0, 50.0) | _facts(target=["r0/m0", "r1/m0"]),
+        pangu_server_dead=_facts(time_s=[20.0], server=["r0/m0"], replicas=[3]),
+        pangu_repair=_facts(time_s=[60.0], started_s=[21.0], chunks=[3]),
+        pangu_at_risk=_facts(since_s=[10.0, 60.0], groups=[3, groups]),
+        run_unfinished=_facts(
+            time_s=[100.0], ends_as=["pangu.server_dead"], what=[""], load=[""], start_s=[50.0], count=[1]
+        ),
+    )
+    last = divide_incident(run, timeline(run, {}))[-1]
+    assert (last.name, last.spans_s) == (name, ((60, 100),))

@@ -23,7 +23,7 @@ from feitian_sim.experiments.answer.timeline import Link
 from feitian_sim.kernel.columns import blocks
 from feitian_sim.kernel.incident import Effect
 from feitian_sim.kernel.intervals import Interval
-from feitian_sim.kernel.metric import Column, Floats, Tables
+from feitian_sim.kernel.metric import Column, Floats, Tables, rows
 from feitian_sim.pangu.metrics.recovery import list_detections_s
 from feitian_sim.runtime.load_requests import LoadRequests
 
@@ -82,16 +82,25 @@ def divide_incident(run: Tables, links: Sequence[Link]) -> tuple[IncidentPhase, 
     is_active = [(stage, _is_covered(edges_s[:-1], spans)) for stage, spans in activities]
     is_onset = np.isin(edges_s, onsets_s)
     spans_s: dict[Stage, list[Interval]] = {}
+    undetected_since_s = _find_undetected_loss_s(run)
     previous = None
     for index, (start_s, end_s) in enumerate(pairwise(edges_s.tolist())):
         stage = next((stage for stage, mask in is_active if mask[index]), Stage.AFTER)
         if stage is Stage.FAULT and previous is not None and not is_onset[index]:
             stage = _FOLLOWING.get(previous, stage)
+            if stage is Stage.AFTER and start_s >= undetected_since_s:
+                stage = Stage.LATE
         from_s = spans_s[stage].pop()[0] if stage is previous else start_s
         spans_s.setdefault(stage, []).append((from_s, end_s))
         previous = stage
     stages = sorted(spans_s, key=lambda stage: stage is Stage.AFTER)
     return tuple(IncidentPhase(stage, tuple(spans_s[stage])) for stage in stages)
+
+
+def _find_undetected_loss_s(run: Tables) -> float:
+    """Return since when a chunk server that is not yet declared dead has been silent; infinity if no data is at risk."""
+    silent = rows(run.columns("run.unfinished"), ends_as="pangu.server_dead")
+    return float(np.min(silent.get("start_s", ()), initial=np.inf)) if run.last("pangu.at_risk", "groups") else np.inf
 
 
 def _list_onsets_s(run: Tables, trigger_s: float) -> list[float]:
