@@ -11,6 +11,8 @@ from pydantic import ValidationError
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.incident import Incident
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.runtime.decisions import Action
+from feitian_sim.services.rds.catch_up import describe_decisions
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.instances import instances_of
 from feitian_sim.services.rds.metrics import METRICS, incident_spans
@@ -107,6 +109,42 @@ def test_the_incident_says_how_an_outage_ended(may_lose: bool, returns: bool, ca
     tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
     (span,) = incident_spans(Incident(tables, 0, 0))
     assert re.fullmatch(cause, span.event)
+
+
+def _list_actions(harness: RdsHarness) -> list[Action]:
+    tables = Tables(harness.tables.columns, duration_s=harness.sim.now / SECOND)
+    return [entry for entry in describe_decisions(tables) if isinstance(entry, Action)]
+
+
+@pytest.mark.parametrize("returns", [True, False])
+def test_the_timeline_has_the_wait_for_a_standby(returns: bool):
+    harness = RdsHarness(replication={"session": "3s"}, on_standby_timeout="wait")
+    crashed_s = harness.sim.now / SECOND
+    harness.crash("db-1")
+    harness.run(10)
+    if returns:
+        harness.boot("db-1")
+        harness.run(10)
+    (action,) = _list_actions(harness)
+    assert action.text == "runs db without a standby, and commits nothing"
+    assert action.start_s == pytest.approx(crashed_s + 3, abs=1.5)
+    assert action.end_s == (pytest.approx(crashed_s + 11, abs=1) if returns else None)
+
+
+def test_the_timeline_has_unreplicated_commits_and_their_rollback():
+    harness = RdsHarness(replication={"standby_timeout": "1s", "session": "3s"}, allow_data_loss=True)
+    harness.crash("db-2")
+    harness.do(harness.client().transaction(lambda t: t.insert("t", (1,), {})))
+    crashed_s = harness.sim.now / SECOND
+    harness.crash("db-1")
+    harness.boot("db-2")
+    harness.run(10)
+    harness.boot("db-1")
+    harness.run(10)
+    first, second, rollback = _list_actions(harness)
+    assert (first.text, first.end_s) == ("runs db without a standby, and commits 1 transaction", pytest.approx(crashed_s))
+    assert second.text == "runs db without a standby, and commits nothing"
+    assert rollback.text == "rolls back 1 log record on db-1"
 
 
 def test_transactions_that_an_allowed_take_over_has_lost_are_counted():
