@@ -1,7 +1,8 @@
 """Measures each load while it matters: a mean over a whole run equates a deep, short dip with a shallow, long one.
 
 If every run has background work, such as a repair, loads are measured while their own run does it. Other incidents are
-measured until the slowest variant has recovered, so that a shorter outage counts as an advantage.
+measured until the slowest variant has recovered, so that a shorter outage counts as an advantage. The outage of a service
+is measured in that way even if a repair follows it.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from feitian_sim.experiments.answer.withheld import COPY_TIMES, is_tail_withheld
 from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.experiments.runs.run_folder import stored_tables
+from feitian_sim.kernel.incident import Effect
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.shortfall import find_shortfall
 from feitian_sim.runtime.load_requests import LoadRequests
@@ -71,7 +73,7 @@ def measure_clients(runs: Sequence[StoredRun], *, has_throughput: bool) -> list[
     phases = [_list_phases(run) for run in runs]
     stages = [stage for stage in _BACKGROUND_STAGES if all(any(phase.name is stage for phase in own) for own in phases)]
     windows_s: dict[int, tuple[float, float]] = {}
-    if all(phases) and not stages:
+    if all(phases) and (not stages or any(map(_has_outage, runs))):
         for run in runs:
             tables = run.read_tables()
             own_s = incident_window(tables, timeline(tables, dict(_read_loads(run, tables, ())), run.scenario.used))
@@ -91,6 +93,10 @@ def _list_phases(run: StoredRun) -> tuple[IncidentPhase, ...]:
     return divide_incident(tables, timeline(tables, {}, run.scenario.used))
 
 
+def _has_outage(run: StoredRun) -> bool:
+    return any(link.effect is Effect.OUTAGE for link in timeline(run.read_tables(), {}, run.scenario.used))
+
+
 def _read_loads(run: StoredRun, tables: Tables, cuts_s: Sequence[float]) -> Iterator[tuple[str, LoadRequests]]:
     lookup = FactLookup(run.folder)
     for name, _, requests in collect_loads(tables, [*lookup.request_kinds(), *lookup.binned()], cuts_s):
@@ -107,7 +113,8 @@ def _measure_run(
 ) -> ClientResults:
     tables = run.read_tables()
     loads = dict(zip(load_names(run.scenario.load), run.scenario.load, strict=True))
-    cuts_s = window_s or [start_s for phase in phases for start_s, _ in phase.spans_s]
+    phase_starts_s = [start_s for phase in phases for start_s, _ in phase.spans_s] if stages else []
+    cuts_s = sorted({*(window_s or ()), *phase_starts_s})
     results = ClientResults()
     for name, requests in _read_loads(run, tables, cuts_s):
         op = getattr(loads.get(name), "kind", "")
@@ -117,16 +124,17 @@ def _measure_run(
         has_tail = not is_tail_withheld(run.record.shortfalls, op)
         if getattr(loads[name], "limit", None) == 1:
             results.measurements += _list_completion(name, window_stats(requests, tables.warmup_s, tables.duration_s))
-        elif stages:
+            continue
+        if window_s:
+            stats = window_stats(requests, window_s[0], min(window_s[1], tables.duration_s))
+            results.measurements += _list_values(name, "incident", stats, with_tail=has_tail)
+        if stages:
             for phase, stats in zip(phases, measure_phases(requests, phases), strict=True):
                 is_declared = phase.name is Stage.REPAIR and f"pangu.repair_{op}_latency_s.p99" in run.record.metrics
                 if phase.name in stages:
                     period = phase.name.name.lower()
                     results.measurements += _list_values(name, period, stats, with_tail=has_tail and not is_declared)
-        elif window_s:
-            stats = window_stats(requests, window_s[0], min(window_s[1], tables.duration_s))
-            results.measurements += _list_values(name, "incident", stats, with_tail=has_tail)
-        elif tables.are_closed([name]).any() and (len(loads) > 1 or not has_throughput):
+        elif not window_s and tables.are_closed([name]).any() and (len(loads) > 1 or not has_throughput):
             stats = window_stats(requests, tables.warmup_s, tables.duration_s)
             results.measurements += _list_values(name, "", stats, with_tail=False)
     return results

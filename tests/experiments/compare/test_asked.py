@@ -185,6 +185,34 @@ def test_clients_and_figures_of_a_study_with_conditions(tmp_path: Path):
         results.plot("throughput", condition="r6")
 
 
+@pytest.mark.slow
+def test_an_incidental_repair_does_not_hide_the_outage_of_a_service(tmp_path: Path):
+    """A request that arrives when the primary fails waits for most of its session."""
+    scenario = {
+        "name": "failover",
+        "duration": "50s",
+        "cluster": {"racks": 4, "machines_per_rack": 2},
+        "pangu": {"heartbeat": {"timeout": "25s"}},
+        "fuxi": {},
+        "ecs": {},
+        "rds": {"databases": [{"name": "orders", "dataset": {"kind": "records"}}]},
+        "load": [
+            {
+                "kind": "rds-oltp",
+                "name": "shop",
+                "database": "orders",
+                "weights": {"insert_record": 1},
+                "arrival": {"kind": "poisson", "rate": "5/s"},
+            }
+        ],
+        "faults": [{"kind": "machine-loss", "at": "15s", "target": {"role": "rds.primary"}}],
+    }
+    results = feitian_sim.compare(scenario, {"rds.defaults.replication.session": ["4s", "15s"]}, runs=1, output=tmp_path)
+    tails_s = results.values("load.shop.incident_latency_s.p99")
+    assert 2 < tails_s["4s"] < 10 < tails_s["15s"]
+    assert results.values("load.shop.repair_latency_s.p99")["15s"] < 2
+
+
 def _render(comparison: Comparison) -> str:
     return " ".join(format_screen(describe_comparison(comparison.document({}), [])).split())
 
