@@ -1,8 +1,8 @@
 """Measures each load while it matters: a mean over a whole run equates a deep, short dip with a shallow, long one.
 
 If every run has background work, such as a repair, loads are measured while their own run does it. Other incidents are
-measured until the slowest variant has recovered, so that a shorter outage counts as an advantage. The outage of a service
-is measured in that way even if a repair follows it.
+measured until the slowest variant has recovered, so that a shorter outage counts as an advantage. That includes the
+outage of a service, even if a repair follows it.
 """
 
 from __future__ import annotations
@@ -72,8 +72,10 @@ def measure_clients(runs: Sequence[StoredRun], *, has_throughput: bool) -> list[
         return [ClientResults() for _ in runs]
     phases = [_list_phases(run) for run in runs]
     stages = [stage for stage in _BACKGROUND_STAGES if all(any(phase.name is stage for phase in own) for own in phases)]
+    if Stage.REPAIR in stages and any(map(_has_outage, runs)):
+        stages.remove(Stage.REPAIR)
     windows_s: dict[int, tuple[float, float]] = {}
-    if all(phases) and (not stages or any(map(_has_outage, runs))):
+    if all(phases) and not stages:
         for run in runs:
             tables = run.read_tables()
             own_s = incident_window(tables, timeline(tables, dict(_read_loads(run, tables, ())), run.scenario.used))
@@ -113,8 +115,7 @@ def _measure_run(
 ) -> ClientResults:
     tables = run.read_tables()
     loads = dict(zip(load_names(run.scenario.load), run.scenario.load, strict=True))
-    phase_starts_s = [start_s for phase in phases for start_s, _ in phase.spans_s] if stages else []
-    cuts_s = sorted({*(window_s or ()), *phase_starts_s})
+    cuts_s = window_s or [start_s for phase in phases for start_s, _ in phase.spans_s]
     results = ClientResults()
     for name, requests in _read_loads(run, tables, cuts_s):
         op = getattr(loads.get(name), "kind", "")
@@ -124,17 +125,16 @@ def _measure_run(
         has_tail = not is_tail_withheld(run.record.shortfalls, op)
         if getattr(loads[name], "limit", None) == 1:
             results.measurements += _list_completion(name, window_stats(requests, tables.warmup_s, tables.duration_s))
-            continue
-        if window_s:
-            stats = window_stats(requests, window_s[0], min(window_s[1], tables.duration_s))
-            results.measurements += _list_values(name, "incident", stats, with_tail=has_tail)
-        if stages:
+        elif stages:
             for phase, stats in zip(phases, measure_phases(requests, phases), strict=True):
                 is_declared = phase.name is Stage.REPAIR and f"pangu.repair_{op}_latency_s.p99" in run.record.metrics
                 if phase.name in stages:
                     period = phase.name.name.lower()
                     results.measurements += _list_values(name, period, stats, with_tail=has_tail and not is_declared)
-        elif not window_s and tables.are_closed([name]).any() and (len(loads) > 1 or not has_throughput):
+        elif window_s:
+            stats = window_stats(requests, window_s[0], min(window_s[1], tables.duration_s))
+            results.measurements += _list_values(name, "incident", stats, with_tail=has_tail)
+        elif tables.are_closed([name]).any() and (len(loads) > 1 or not has_throughput):
             stats = window_stats(requests, tables.warmup_s, tables.duration_s)
             results.measurements += _list_values(name, "", stats, with_tail=False)
     return results

@@ -210,7 +210,8 @@ def test_an_incidental_repair_does_not_hide_the_outage_of_a_service(tmp_path: Pa
     results = feitian_sim.compare(scenario, {"rds.defaults.replication.session": ["4s", "15s"]}, runs=1, output=tmp_path)
     tails_s = results.values("load.shop.incident_latency_s.p99")
     assert 2 < tails_s["4s"] < 10 < tails_s["15s"]
-    assert results.values("load.shop.repair_latency_s.p99")["15s"] < 2
+    with pytest.raises(KeyError):
+        results.values("load.shop.repair_latency_s.p99")
 
 
 def _render(comparison: Comparison) -> str:
