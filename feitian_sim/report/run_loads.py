@@ -58,7 +58,10 @@ def summarize_load(load: LoadResult, scope: str = "") -> str:
     if _count_requests(load) > 1:
         succeeded = counted(sum(stats.succeeded for stats in windows), load.noun)
         errors = sum(stats.errors for stats in windows)
-        return f'Load "{load.name}" completed {succeeded}{scope}, and {f"{errors:,}" if errors else "none"} failed.'
+        sentence = f'Load "{load.name}" completed {succeeded}{scope}, and {f"{errors:,}" if errors else "none"} failed'
+        if any(stats.overdue for stats in windows):
+            sentence += f", but {sum(stats.open for stats in windows):,} had not ended when the run did"
+        return f"{sentence}."
     (stats,) = windows
     outcome = "failed after" if stats.errors else "was unfinished after" if stats.open else "took"
     return f'The {load.noun} of load "{load.name}" {outcome} {format_seconds(stats.max_s)}{scope}.'

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
-from math import isclose
+from math import inf, isclose
 from operator import attrgetter
 
 from feitian_sim.experiments.answer.answer import Answer
@@ -95,11 +95,23 @@ def _list_entries(links: Sequence[Link], origin_s: float) -> list[_Entry]:
         index = detections.get(link.layer)
         if link.effect is Effect.DETECTION and link.end_s is not None:
             detections[link.layer] = len(entries)
-            delay = f" {format_seconds(link.end_s - link.start_s)} after it began" if link.start_s > origin_s else ""
+            delay = f" {format_seconds(link.end_s - link.start_s)} after its fault" if link.start_s > origin_s else ""
             entries.append(replace(entry, start_s=link.end_s, event=link.event + delay))
-        elif index is not None and isclose(entries[index].start_s - origin_s, link.start_s - origin_s, rel_tol=SAME_TIME):
+        elif (
+            index is not None
+            and isclose(entries[index].start_s - origin_s, link.start_s - origin_s, rel_tol=SAME_TIME)
+            and not _spans_detection(link, links)
+        ):
             entries[index] = replace(entry, event=f"{entries[index].event}, and {link.event}")
             del detections[link.layer]
         else:
             entries.append(entry)
     return entries
+
+
+def _spans_detection(link: Link, links: Sequence[Link]) -> bool:
+    """Whether the layer of a reaction detects another fault meanwhile, so that it reacts to both."""
+    detections_s = [
+        other.end_s or inf for other in links if other.layer == link.layer and other.effect is Effect.DETECTION
+    ]
+    return any(link.start_s < time_s < (link.end_s or inf) for time_s in detections_s[1:])

@@ -7,7 +7,7 @@ from feitian_sim.cli.output import print_table
 from feitian_sim.experiments.answer.answer import Answer, LoadResult, default_headlines
 from feitian_sim.experiments.answer.load_phases import divide_incident, measure_phases
 from feitian_sim.experiments.answer.phases import phases as list_milestones
-from feitian_sim.experiments.answer.requests import window_stats
+from feitian_sim.experiments.answer.requests import WindowStats, window_stats
 from feitian_sim.experiments.answer.timeline import timeline
 from feitian_sim.experiments.compare.paired import interval_of
 from feitian_sim.experiments.results.statistics import over_runs
@@ -16,6 +16,7 @@ from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.report import run_loads
 from feitian_sim.report.latency_samples import latencies, trace_percentile
 from feitian_sim.report.run_loads import describe_loads, format_totals
+from feitian_sim.report.run_timeline import describe_timeline
 from feitian_sim.scenario import build, load
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.metrics import library
@@ -246,3 +247,45 @@ def test_a_repair_does_not_end_an_incident_with_an_undetected_loss(groups, name)
     )
     last = divide_incident(run, timeline(run, {}))[-1]
     assert (last.name, last.spans_s) == (name, ((60, 100),))
+
+
+def test_the_repair_phase_does_not_wait_for_lost_chunks():
+    run = _build_crash(
+        pangu_survival=_facts(lost=[2], under_replicated=[2]),
+        run_unfinished=_facts(time_s=[100.0], ends_as=["pangu.repair"], what=[""], load=[""], start_s=[20.0], count=[2]),
+    )
+    phases = [(phase.name, *phase.spans_s) for phase in divide_incident(run, timeline(run, {}))]
+    assert phases[1:] == [("during repair", (20, 60)), ("after", (60, 100))]
+
+
+@pytest.mark.parametrize(
+    ("first_end_s", "events"),
+    [
+        (
+            30,
+            [
+                "declares 1 server dead, and copies 3 replicas",
+                "declares 1 server dead 10 s after its fault, and copies 4 replicas",
+            ],
+        ),
+        (55, ["declares 1 server dead", "copies 7 replicas", "declares 1 server dead 10 s after its fault"]),
+    ],
+)
+def test_the_copies_for_a_second_failure_are_not_attributed_to_the_first(first_end_s, events):
+    run = tables(
+        faults_started=started("machine-crash", 10.0, 40.0) | _facts(target=["r0/m0", "r1/m0"]),
+        pangu_server_dead=_facts(time_s=[20.0, 50.0], server=["r0/m0", "r1/m0"], replicas=[3, 4]),
+        pangu_repair=_facts(time_s=[first_end_s, 60.0], started_s=[20.0, 50.0], chunks=[3, 4]),
+    )
+    table = describe_timeline(Answer(timeline=timeline(run, {})), run.duration_s)
+    assert [row.cells[-1] for row in table.rows] == events
+    assert table.title.endswith("followed by the fault machine-crash on r1/m0 at 40 s.")
+
+
+@pytest.mark.parametrize(
+    ("overdue", "ending"),
+    [(0, "9 requests, and none failed."), (2, "none failed, but 3 had not ended when the run did.")],
+)
+def test_the_summary_of_a_load_has_its_hung_requests(overdue, ending):
+    stats = WindowStats(rate_per_s=1.0, succeeded=9, errors=0, open=3, p50_s=1.0, p99_s=1.0, max_s=1.0, overdue=overdue)
+    assert run_loads.summarize_load(LoadResult("web", None, stats)).endswith(ending)

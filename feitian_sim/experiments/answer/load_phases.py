@@ -24,7 +24,7 @@ from feitian_sim.kernel.columns import blocks
 from feitian_sim.kernel.incident import Effect
 from feitian_sim.kernel.intervals import Interval
 from feitian_sim.kernel.metric import Column, Floats, Tables, rows
-from feitian_sim.pangu.metrics.recovery import list_detections_s
+from feitian_sim.pangu.metrics.recovery import has_only_losses, list_detections_s
 from feitian_sim.runtime.load_requests import LoadRequests
 
 #: A failover or repair that starts within this time of its cause includes the wait. Source: own choice.
@@ -189,9 +189,10 @@ def _list_repairs(run: Tables, detections_s: Sequence[float]) -> Iterator[Interv
     order = np.argsort(started_s, kind="stable")
     started_s = started_s[order]
     ended_s = run.column("pangu.repair", "time_s")[order]
+    has_open_repairs = run.durations(None, "pangu.repair") is not None and not has_only_losses(run)
     for first, last in pairwise(np.searchsorted(started_s, [*detections_s, np.inf])):
         if first < last:
-            is_unfinished = last == len(order) and run.durations(None, "pangu.repair") is not None
+            is_unfinished = last == len(order) and has_open_repairs
             end_s = run.duration_s if is_unfinished else float(ended_s[first:last].max())
             yield _extend_to_cause(float(started_s[first]), detections_s), end_s
 

@@ -155,7 +155,10 @@ def _fault(run: Tables) -> Link | None:
         event = f"the faults {_listed(kinds)} hit {subject}" if kinds[1:] else f"the fault {kinds[0]} hits {subject}"
     if end_s > start_s:
         event += f" for {format_seconds(end_s - start_s) if end_s < run.duration_s else 'the rest of the run'}"
-    if later:
+    if len(later) == 1:
+        target = f" on {later[0].target}" if later[0].target else ""
+        event += f", followed by the fault {later[0].kind}{target} at {format_seconds(later[0].start_s)}"
+    elif later:
         event += f", followed by {counted(len(later), 'more fault')} from {format_seconds(later[0].start_s)} on"
     return Link(_listed(kinds), start_s, end_s if end_s < run.duration_s else None, event, Effect.FAULT, layer="hardware")
 
@@ -274,7 +277,6 @@ def _pangu(incident: Incident) -> Iterator[Span]:
         event += " in too few racks or zones"
         yield overall_span("chunks misplaced", since_s, until_s, event, Effect.MISPLACED)
     since_s, until_s, at_risk = _while_positive(incident, "pangu.at_risk", "since_s", "groups")
-    repairs = incident.after("pangu.repair")
     lost = int(incident.run.last("pangu.survival", "lost") or 0)
     # Lost chunks stay below full redundancy for good, but no repair waits for them.
     has_only_losses = recovery.has_only_losses(incident.run)
@@ -287,13 +289,7 @@ def _pangu(incident: Incident) -> Iterator[Span]:
             event += f", and loses {counted(lost, 'chunk')} for good"
         span = overall_span("chunks at risk", since_s, until_s, event, Effect.AT_RISK)
         yield replace(span, metrics=("pangu.time_at_risk_s",))
-    if repairs and (started := repairs["started_s"] >= incident.start_s).any():
-        event = f"copies {counted(int(repairs['chunks'][started].sum()), 'replica')}"
-        if missing := _under_replicated_at_end(incident):
-            event += f", with {counted(missing, 'chunk')} still at risk when the fault ends"
-        end_s = None if incident.run.last("pangu.at_risk", "groups") and not has_only_losses else last_time(repairs)
-        start_s = float(repairs["started_s"][started].min())
-        yield Span("re-replication", start_s, end_s, event, metrics=("pangu.restore_after_detection_s",))
+    yield from _repairs(incident)
     for reason, what in MOVE_NAMES.items():
         summary = summarize_moves(reason, incident.run)
         if summary is not None and (periods := [period for period in summary.periods_s if period[1] >= incident.start_s]):
@@ -301,6 +297,31 @@ def _pangu(incident: Incident) -> Iterator[Span]:
             event = f"moves {counted(summary.moves, 'replica')} for the {what}"
             effect = Effect.DRAIN if reason == "drain" else Effect.REBALANCING
             yield Span(what, periods[0][0], end_s, event, effect)
+
+
+def _repairs(incident: Incident) -> Iterator[Span]:
+    """Yield the copies for each of a few faults. Repairs that overlap share a span."""
+    run = incident.run
+    repairs = incident.after("pangu.repair")
+    if not repairs or not (remaining := repairs["started_s"] >= incident.start_s).any():
+        return
+
+    def create_span(chosen: Column, end_s: float | None, remark: str = "") -> Span:
+        event = f"copies {counted(int(repairs['chunks'][chosen].sum()), 'replica')}{remark}"
+        start_s = float(repairs["started_s"][chosen].min())
+        return Span("re-replication", start_s, end_s, event, metrics=("pangu.restore_after_detection_s",))
+
+    detections = find_detections(run, "pangu.server_dead", "server", incident.start_s)
+    for detection in detections[1:] if len(detections) <= _MAX_DETECTIONS else ():
+        earlier = remaining & (repairs["started_s"] < detection.detected_s)
+        later = remaining & ~earlier
+        if earlier.any() and later.any() and (end_s := float(repairs["time_s"][earlier].max())) < detection.detected_s:
+            yield create_span(earlier, end_s)
+            remaining = later
+    missing = _under_replicated_at_end(incident)
+    remark = f", with {counted(missing, 'chunk')} still at risk when the fault ends" if missing else ""
+    is_unfinished = run.last("pangu.at_risk", "groups") and not recovery.has_only_losses(run)
+    yield create_span(remaining, None if is_unfinished else last_time(repairs), remark)
 
 
 def _while_positive(incident: Incident, kind: str, since: str, count: str) -> tuple[Floats, Floats, Floats]:

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from feitian_sim.report.gallery import Gallery
 
 Part = Mapping[str, Any]
-LOWER_BOUND_LEGEND = "A value with > is a lower bound: the run ended first."
+LOWER_BOUND_LEGEND = "A value with > is a lower bound: the run ended first, or requests failed."
 #: Metrics in the main table, unless the scenario names more. summary.csv has all.
 _MAX_METRICS = 4
 #: How many metrics, missed expectations, or variants that miss one, the answer names.
