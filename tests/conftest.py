@@ -45,9 +45,8 @@ def pytest_configure(config: pytest.Config) -> None:
 # Before pytest selects tests by their marks.
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Assign the tiers. Start with the longest tests: all other workers wait for one that comes last."""
+    """Assign the tiers."""
     durations.assign_tiers(items, durations.read_durations())
-    items.sort(key=lambda item: "notebook_runs" not in item.name)
 
 
 @pytest.hookimpl(wrapper=True)
@@ -57,7 +56,10 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
         # Otherwise a slow computer adds lines of progress to a command's output.
         patch.setattr("feitian_sim.cli.progress.monotonic", FakeClock())
         _limit_full_collections(patch)
-        if item.stash[durations.FUNCTION].mark == "slow":
+        # Figures are built and written, but rendering them would take most of the time of many tests.
+        if not item.get_closest_marker("rendered"):
+            patch.setattr("feitian_sim.report.figure_builder.Drawing.image", lambda *_: b"<svg></svg>")
+        if durations.get_tier(item) != "fast":
             return (yield)
         patch.setenv("FEITIAN_COMPILE", "never")
         patch.setattr("feitian_sim.kernel.compiled._import_backend", _reject_compilation)
@@ -119,12 +121,6 @@ def limit_memory(monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
 def large_machine(limit_memory: Callable[..., None]) -> None:
     """Lets the largest examples pass `feitian lint` on any machine."""
     limit_memory(MemoryLimit(64 << 30, "this machine"))
-
-
-@pytest.fixture
-def blank_images(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Figures are built and written, but not rendered, which takes most of their time."""
-    monkeypatch.setattr("feitian_sim.report.figure_builder.Drawing.image", lambda *_: b"<svg></svg>")
 
 
 @pytest.fixture

@@ -38,7 +38,7 @@ def test_nothing_is_found_where_nothing_is_wrong(capsys: pytest.CaptureFixture[s
     assert reported["reached"]["two members led at one time"] > 0
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("name", ["three", "locks", "pangu", "platform"])
 def test_nothing_is_found_in_the_other_checks(name: str):
     found = search_seeds(TrialGenerator(load(_CHECKS / f"{name}.yaml")), 0, 1 if name in ("pangu", "platform") else 4)

@@ -36,12 +36,14 @@ def _costly_loop(value):
     return value + 1
 
 
+@pytest.mark.fast
 def test_the_fast_tier_interprets_a_costly_loop_and_fails_if_compiling_is_forced() -> None:
     assert _costly_loop(1) == 2
     with compiling("always"), pytest.raises(pytest.fail.Exception, match="slow"):
         _costly_loop(1)
 
 
+@pytest.mark.fast
 def test_child_processes_of_the_fast_tier_never_compile() -> None:
     code = "from feitian_sim.kernel.compiled import _process; print(_process.mode)"
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == "never\n"

@@ -46,14 +46,14 @@ def installed(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return work / "site"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_wheel_has_the_package_and_the_scenarios_and_nothing_else(installed: Path):
     expected = _files(_CHECKOUT / "feitian_sim") | {f"_scenarios/{name}" for name in _files(SCENARIOS)}
     assert _files(installed / "feitian_sim") == expected
     assert [path.name for path in installed.iterdir() if path.suffix != ".dist-info"] == ["feitian_sim"]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_wheel_works_in_an_empty_folder(installed: Path, tmp_path: Path, tmp_path_factory: pytest.TempPathFactory):
     # In a copy, the commands may leave bytecode for each other.
     installed = shutil.copytree(installed, tmp_path_factory.mktemp("copy") / "site")

@@ -11,7 +11,8 @@ The code blocks of a page run in order in one empty folder, without the reposito
   needs a checkout.
 - Other ``text`` blocks are output, and are not checked.
 
-The fast tier does all of this except what simulates.
+The fast tier does all of this except what simulates. The slow tier simulates the pages that a new user reads first,
+and the release tier the others.
 """
 
 from __future__ import annotations
@@ -37,6 +38,9 @@ from tests.support.doc_examples import Block, Command, blocks, commands, parse
 from tests.support.paths import REPOSITORY
 
 MINIMAL = {"name": "fragment", "duration": "1h", "cluster": {"racks": 5, "machines_per_rack": 4}}
+_PAGES_IN_CI = [
+    REPOSITORY / name for name in ("README.md", "docs/tutorials/first-recovery.md", "docs/tutorials/first-comparison.md")
+]
 
 
 def pages() -> list[Path]:
@@ -158,8 +162,16 @@ def test_examples_parse_and_lint(page: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("_empty_folder", "blank_images")
-@pytest.mark.parametrize("page", [page for page in pages() if simulates(page)], ids=page_id)
+@pytest.mark.usefixtures("_empty_folder")
+@pytest.mark.parametrize(
+    "page",
+    [
+        pytest.param(page, marks=() if page in _PAGES_IN_CI else pytest.mark.release)
+        for page in pages()
+        if simulates(page)
+    ],
+    ids=page_id,
+)
 def test_examples_run(page: Path) -> None:
     follow(page, simulate=True)
 

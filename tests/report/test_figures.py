@@ -44,6 +44,7 @@ def test_a_full_run_shows_every_figure(drawings: dict[str, Drawing]) -> None:
     assert list(drawings) == OF_PANGU
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 @pytest.mark.parametrize("image_format", FORMATS)
 def test_the_same_results_give_the_same_bytes(one_run: Path, image_format: str) -> None:
@@ -51,6 +52,7 @@ def test_the_same_results_give_the_same_bytes(one_run: Path, image_format: str) 
     assert first == second
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_no_file_names_a_day(drawings: dict[str, Drawing]) -> None:
     svg, pdf = (drawings["recovery"].image(image_format) for image_format in ("svg", "pdf"))
@@ -58,6 +60,7 @@ def test_no_file_names_a_day(drawings: dict[str, Drawing]) -> None:
     assert b"CreationDate" not in pdf
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_fonts_are_embedded_as_truetype(drawings: dict[str, Drawing]) -> None:
     pdf = drawings["redundancy"].image("pdf")
@@ -116,6 +119,7 @@ def test_nothing_sticks_out_of_a_printed_column(drawings: dict[str, Drawing]) ->
         assert_nothing_sticks_out(drawing)
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_legends_do_not_cover_data(drawings: dict[str, Drawing]) -> None:
     for drawing in drawings.values():

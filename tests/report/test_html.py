@@ -17,6 +17,8 @@ from feitian_sim.report.renderers.html import format_page
 from feitian_sim.report.run_data import RunData
 from tests.support.report.synthetic_results import write_results
 
+pytestmark = pytest.mark.rendered
+
 MAX_BYTES = 5_000_000
 VOID = ("meta", "link", "br", "hr", "img", "input")
 

@@ -59,6 +59,7 @@ def test_every_figure_of_jobs_is_drawn_and_none_without_data(drawings: dict[str,
         assert "there is no fuxi." in drawn.reason
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_nothing_of_the_job_figures_sticks_out_or_is_covered(drawings: dict[str, Drawing]) -> None:
     """All ink lies on the column, and legends lie beside the axes."""
@@ -75,6 +76,7 @@ def test_nothing_of_the_job_figures_sticks_out_or_is_covered(drawings: dict[str,
         assert drawing.figure.axes[-1].get_xlabel()
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_the_same_jobs_give_the_same_bytes(evidence: RunData) -> None:
     """Layouts and orders do not depend on anything but the facts."""

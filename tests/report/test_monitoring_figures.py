@@ -144,6 +144,7 @@ def test_detection_has_a_row_for_each_kind_of_fault(evidence: RunData) -> None:
     assert shown["disk-slow"] == values["shennong.recall_ratio[disk-slow]"]
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_nothing_of_the_figures_is_cut_off(evidence: RunData) -> None:
     for name, width_in in (("alarms", COLUMN_IN), ("detection", PAGE_IN)):

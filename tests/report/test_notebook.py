@@ -21,7 +21,7 @@ def test_outputs_are_committed(path: Path) -> None:
     assert all(output.output_type != "error" for cell in cells for output in cell.outputs)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("path", PATHS, ids=lambda path: path.stem)
 def test_the_notebook_runs_and_says_the_same(path: Path) -> None:

@@ -84,6 +84,7 @@ def test_a_figure_goes_into_the_callers_axes(swept, name: str):
     assert (right.get_xlabel()[-1], list(figure.get_size_inches()), figure.legends) == (")", [6, 2], [])
 
 
+@pytest.mark.rendered
 def test_the_callers_figure_is_saved_with_the_chosen_data(swept, tmp_path: Path):
     drawing = swept.plot("latency-cdf", ax=Figure(figsize=(5, 2)).subplots(), variants=["40/s"])
     pdf, data = drawing.save(str(tmp_path), ["pdf"])
@@ -107,6 +108,7 @@ def test_a_wrong_choice_is_explained(swept, name: str, options: dict, message: s
         swept.plot(name, **options)
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_the_report_has_the_figures_and_the_reasons(swept):
     invoke(["report", str(swept.directory)])

@@ -13,6 +13,7 @@ from feitian_sim.report.plots import Plots
 from feitian_sim.report.variants import SweepAxis
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_a_plot_is_a_matplotlib_figure(one_run: Path, tmp_path: Path) -> None:
     figure = Plots(one_run).recovery()
@@ -23,6 +24,7 @@ def test_a_plot_is_a_matplotlib_figure(one_run: Path, tmp_path: Path) -> None:
     assert "<text" not in (tmp_path / "recovery.svg").read_text(encoding="utf-8")
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_a_change_to_a_plot_is_shown_and_saved(one_run: Path) -> None:
     figure = Plots(one_run).throughput()

@@ -193,7 +193,6 @@ def test_links_beside_a_folder_are_rejected(site: Site, kind: str):
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("blank_images")
 @pytest.mark.parametrize("kind", list(WRITERS)[:-1])
 def test_hard_links_are_replaced(site: Site, kind: str):
     folder = site.write(kind)
@@ -205,7 +204,6 @@ def test_hard_links_are_replaced(site: Site, kind: str):
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("blank_images")
 def test_paths_in_files_are_rejected(site: Site):
     folder = site.write("comparison")
     at = str(folder)
@@ -236,7 +234,6 @@ def damages(folder: Path) -> Iterator[tuple[list[Path], Callable[[Path], object]
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("blank_images")
 @pytest.mark.parametrize("kind", WRITERS)
 def test_damaged_files_are_not_internal_errors(site: Site, kind: str):
     folder = site.write(kind)

@@ -1,7 +1,8 @@
 """Records the CPU time of the tests in ``tests/durations.csv``, and assigns their tiers from it: ``make durations``.
 
 A test function may take :data:`FAST_FUNCTION_S` of the fast tier. Its cases beyond that belong to the slow tier, unless
-it has the mark ``fast``. One without a record stays in the fast tier. As a program, this prints where the time goes.
+it has the mark ``fast``. One without a record stays in the fast tier. CI runs both tiers. A test with the mark
+``release`` runs only in the release check. As a program, this prints where the time goes.
 """
 
 from __future__ import annotations
@@ -22,14 +23,14 @@ DURATIONS_FILE = TESTS / "durations.csv"
 #: All times are CPU seconds of a reference machine, on which a stock SimPy timeout takes this long.
 _REFERENCE_TIMEOUT_S = 1.4e-6
 FAST_FUNCTION_S = 0.15
-#: The recorded time that each tier may take.
-BUDGETS_S = {"fast": 120, "slow": 3520}
+#: The recorded time that each tier may take. CI runs the first two: to add a costly test, shrink another.
+BUDGETS_S = {"fast": 120, "slow": 2280, "release": 600}
 #: Cheaper functions are not recorded. They are the majority, and take about 30 s together.
 _MIN_RECORDED_S = 0.05
 
 
 class Function(NamedTuple):
-    """The cases of a test function that have the same ``mark`` in their source: fast, slow or none."""
+    """The cases of a test function that have the same ``mark`` in their source: fast, slow, release or none."""
 
     test: str
     mark: str
@@ -64,7 +65,12 @@ def read_durations(file: Path = DURATIONS_FILE) -> dict[Function, Duration]:
 def update_durations(measured: Mapping[Function, Duration], file: Path = DURATIONS_FILE) -> None:
     """Replace the records of the ``measured`` functions, and drop those of functions that no longer exist."""
     tests = {function.test for function in measured}
-    kept = {function: duration for function, duration in read_durations(file).items() if function.test not in tests}
+    # Cases of the release tier are usually left out of a recording, and keep their record.
+    kept = {
+        function: duration
+        for function, duration in read_durations(file).items()
+        if function.test not in tests or function.mark == "release"
+    }
     rows = [
         (f"{duration.cpu_s:.2f}", duration.cases, function.mark, function.test)
         for function, duration in sorted({**kept, **measured}.items())
@@ -90,13 +96,18 @@ def assign_tiers(items: Iterable[pytest.Item], durations: Mapping[Function, Dura
     """Mark the cases as slow for which the fast tier has no room. The first cases of a function stay."""
     cases = defaultdict(list)
     for item in items:
-        mark = next((name for name in ("slow", "fast") if item.get_closest_marker(name)), "")
+        mark = next((name for name in ("release", "slow", "fast") if item.get_closest_marker(name)), "")
         item.stash[FUNCTION] = Function(item.nodeid.partition("[")[0].removeprefix("tests/"), mark)
         cases[item.stash[FUNCTION]].append(item)
     for function, duration in durations.items():
         if not function.mark:
             for item in cases[function][count_fast_cases(function, duration) :]:
                 item.add_marker(pytest.mark.slow)
+
+
+def get_tier(item: pytest.Item) -> str:
+    """Return fast, slow or release, for an item that :func:`assign_tiers` has seen."""
+    return next((tier for tier in ("release", "slow") if item.get_closest_marker(tier)), "fast")
 
 
 def sum_tiers_s(durations: Mapping[Function, Duration], prefix: str = "") -> dict[str, float]:
@@ -106,7 +117,7 @@ def sum_tiers_s(durations: Mapping[Function, Duration], prefix: str = "") -> dic
         if function.test.startswith(prefix):
             fast_ratio = min(1.0, count_fast_cases(function, duration) / duration.cases)
             totals_s["fast"] += fast_ratio * duration.cpu_s
-            totals_s["slow"] += (1 - fast_ratio) * duration.cpu_s
+            totals_s["release" if function.mark == "release" else "slow"] += (1 - fast_ratio) * duration.cpu_s
     return totals_s
 
 
@@ -147,8 +158,8 @@ def format_table(durations: Mapping[Function, Duration]) -> Sequence[str]:
     rows = {package: sum_tiers_s(durations, package) for package in packages}
     rows["total"] = sum_tiers_s(durations)
     rows["budget"] = dict(BUDGETS_S)
-    lines = [f"{name:<14}{times_s['fast']:>6.0f}{times_s['slow']:>7.0f}" for name, times_s in rows.items()]
-    return [f"{'CPU seconds':<14}{'fast':>6}{'slow':>7}", *lines]
+    lines = [f"{name:<14}" + "".join(f"{times_s[tier]:>8.0f}" for tier in BUDGETS_S) for name, times_s in rows.items()]
+    return [f"{'CPU seconds':<14}" + "".join(f"{tier:>8}" for tier in BUDGETS_S), *lines]
 
 
 if __name__ == "__main__":

@@ -31,7 +31,7 @@ def _extend(path: Path, text: str) -> Path:
     return path
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("name", QUICK)
 def test_a_quick_example_passes(name: str, tmp_path: Path):
     outcome = outcome_of(examples.examples()[name], tmp_path)

@@ -32,7 +32,6 @@ from feitian_sim.experiments.studies.request import read_plan
 from feitian_sim.experiments.studies.study import Point
 from feitian_sim.kernel.diagnostic import Diagnostic, create_degraded, dump_diagnostics
 from feitian_sim.report.build import attach_diagnostics, build_report
-from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.model import Priority
 from feitian_sim.report.renderers.html import format_page
 from feitian_sim.report.renderers.notebook import format_cell
@@ -246,10 +245,7 @@ def test_the_command_equals_the_api(kind: str, tmp_path: Path, capsys: pytest.Ca
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", EVERY_KIND)
-def test_every_study_has_facts_and_a_report(
-    kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(Drawing, "image", lambda *_: b"<svg></svg>")
+def test_every_study_has_facts_and_a_report(kind: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     site = Site(kind, tmp_path, capsys)
     results = site.case.call(site.path, output=tmp_path, figures=True)
     facts = results.facts(site.case.fact)

@@ -67,6 +67,7 @@ def test_a_point_is_the_run_that_its_values_would_give_alone(queue: Path, tmp_pa
     assert swept.records[1].digest == alone.records[0].digest
 
 
+@pytest.mark.rendered
 @pytest.mark.slow
 def test_a_sweep_is_verified_and_drawn_again(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     axes = ["--set", "cluster.machine.cores=1,2"]

@@ -47,7 +47,7 @@ def trial_of(text: str) -> Trial:
     return Trial(YAML(typ="safe").load(text))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 # The cheapest of each family among the first 24. The release check runs all of these.
 @pytest.mark.parametrize("number", [3, 5, 6, 9, 11, 12, 19, 20, 22])
 def test_a_fixed_scenario_has_no_findings(number):

@@ -57,7 +57,7 @@ def test_each_published_bug_has_its_first_try():
         assert (outcomes.count("found"), len(outcomes)) == (found, 20)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("mutant", [mutant for mutant in MUTANTS if mutant.id in _QUICK], ids=lambda mutant: mutant.id)
 def test_a_planted_bug_is_found(mutant: Mutant, record_property):
     found = hunt_from_known_seed(mutant, _SEEDS)
@@ -68,7 +68,7 @@ def test_a_planted_bug_is_found(mutant: Mutant, record_property):
     assert found.finding.invariant in mutant.expected, found.finding.text
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("mutant", [mutant for mutant in MUTANTS if mutant.id in _REPLAYED], ids=lambda mutant: mutant.id)
 def test_what_is_shrunk_fails_again_and_again_by_the_command_and_not_without_the_bug(mutant: Mutant):
     small = shrunk(mutant, hunt_from_known_seed(mutant, _SEEDS), budget=100)

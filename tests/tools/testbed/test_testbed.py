@@ -118,6 +118,7 @@ def test_missing_packages_are_named_before_anything_runs(tmp_path: Path, monkeyp
     assert not (tmp_path / "results").exists()
 
 
+@pytest.mark.rendered
 def test_the_prediction_precedes_the_recording_which_then_becomes_a_validation(tmp_path: Path, monkeypatch, capsys):
     description = tmp_path / "small.yaml"
     description.write_text(SMALL)
