@@ -1,4 +1,4 @@
-# `make` alone lists the targets.
+# `make` alone lists the everyday targets (comment ##), and `make campaigns` the others (comment #:).
 PYTHON ?= python3
 VENV ?= .venv
 BIN := $(VENV)/bin
@@ -12,10 +12,13 @@ PYTEST := OPENBLAS_NUM_THREADS=1 $(BIN)/python -m pytest -n $(WORKERS) --dist wo
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run notebooks test test-slow test-all durations coverage lint suite pages docs digests examples reference bench checks mutants fuzz accuracy bottlenecks concurrency failovers testbed plans comparisons preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
+.PHONY: help campaigns run notebooks test test-slow test-release test-compiled test-all durations coverage lint suite pages docs digests examples reference bench checks mutants fuzz accuracy bottlenecks concurrency failovers testbed plans comparisons preset-checks histories porcupine data-check validate determinism wheel-smoke release-check clean
 
-help:  ## list the targets
+help:
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 15
+
+campaigns:  ## list the other targets: long checks on random cases, benchmarks, and generators of committed files
+	@grep -hE '^[a-z-]+:.*#: ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*#: (.*)/\1\t\2/' | expand -t 15
 
 $(READY): pyproject.toml constraints.txt
 	@$(PYTHON) -c 'import sys; sys.exit(0 if (3, 11) <= sys.version_info < (3, 15) else "Python 3.11 to 3.14 is needed, this is " + sys.version.split()[0] + ": make PYTHON=python3.12 ...")'
@@ -42,19 +45,25 @@ test: $(DEVELOPING)  ## the fast tier, for every change: lint, types, layers, un
 	@$(MAKE) --no-print-directory --jobs=2 --keep-going lint suite
 
 suite: $(DEVELOPING)
-	$(PYTEST) -m 'not slow' --durations=10 --durations-min=0.5
+	$(PYTEST) -m 'not slow and not release' --durations=10 --durations-min=0.5
 
-test-slow: $(DEVELOPING)  ## the slow tier: costly tests, compiled loops, notebooks, browser; PACKAGE=pangu selects one
-	$(PYTEST) -m slow tests/$(PACKAGE)
+test-slow: $(DEVELOPING)  ## the slow tier: costly tests, compiled loops, browser; PACKAGE=pangu selects one
+	$(PYTEST) -m 'slow and not release' tests/$(PACKAGE)
 
-durations: $(DEVELOPING)  ## run both tiers and record their CPU times, which assign the tiers; PACKAGE=pangu selects one
-	$(PYTEST) --record-durations tests/$(PACKAGE)
+test-release: $(DEVELOPING)  #: the release tier: notebooks, the examples of the documentation, planted bugs, the wheel
+	$(PYTEST) -m release tests/$(PACKAGE)
+
+test-compiled: $(DEVELOPING)  #: the part of the slow tier that compares the compiled loops with the interpreted ones
+	$(PYTEST) tests/kernel/test_compiled.py tests/pangu/batched/test_compiled_loops.py
+
+durations: $(DEVELOPING)  #: run the fast and slow tiers and record their CPU times, which assign the tiers; PACKAGE=pangu selects one
+	$(PYTEST) -m 'not release' --record-durations tests/$(PACKAGE)
 	@$(BIN)/python -m tests.tools.durations
 
-test-all: test  ## both tiers and the documentation: everything that CI runs
+test-all: test  ## the fast and slow tiers and the documentation: everything that CI runs
 	@$(MAKE) --no-print-directory --jobs=2 --keep-going docs test-slow
 
-pages: $(DEVELOPING)  ## rewrite the generated pages, docs/reference/ and docs/validation.md, and print which changed
+pages: $(DEVELOPING)  #: rewrite the generated pages, docs/reference/ and docs/validation.md, and print which changed
 	$(BIN)/python -m docs._generate
 
 # From scratch: an incremental build does not notice when the target of an unchanged page's link is gone.
@@ -64,8 +73,8 @@ docs: $(DEVELOPING)  ## build the documentation into docs/_build/html; warnings 
 	@echo "Open docs/_build/html/index.html"
 
 # A report, not a gate: there is no threshold. Compiled loops and child processes are not traced.
-coverage: $(DEVELOPING)  ## the lines of the package that the fast tier runs; the report goes to results/coverage/
-	$(PYTEST) -m 'not slow' --cov --cov-report=html
+coverage: $(DEVELOPING)  #: the lines of the package that the fast tier runs; the report goes to results/coverage/
+	$(PYTEST) -m 'not slow and not release' --cov --cov-report=html
 	@$(BIN)/python -m coverage report --sort=cover
 
 lint: $(DEVELOPING)
@@ -74,69 +83,69 @@ lint: $(DEVELOPING)
 	$(BIN)/mypy
 	$(BIN)/lint-imports
 
-bench: $(DEVELOPING)  ## speed against yardsticks in the same process: one table that says which aim is met
-	$(BIN)/python -m tests.tools.benchmarks
+bench: $(DEVELOPING)  #: speed against yardsticks in the same process: one table that says which aim is met
+	$(BIN)/python -m tests.tools.benchmarks $(ARGS)
 
-checks: $(DEVELOPING)  ## every shipped check at its default seeds; ARGS='--seed 1000' draws fresh ones
-	$(BIN)/feitian check scenarios/check -j $(WORKERS) --double 0 $(ARGS)
+checks: $(DEVELOPING)  #: every shipped check at its default seeds; ARGS='--seed 1000' draws fresh ones
+	$(BIN)/feitian check $(or $(SCENARIOS:%=scenarios/%.yaml),scenarios/check) -j $(WORKERS) --double 0 $(ARGS)
 
-mutants: $(DEVELOPING)  ## plant every bug and hunt it: found by which invariant, after how many seeds, how small
+mutants: $(DEVELOPING)  #: plant every bug and hunt it: found by which invariant, after how many seeds, how small
 	$(BIN)/python -m tests.tools.mutants --jobs $(WORKERS) $(ARGS)
 
-fuzz: $(DEVELOPING)  ## random scenarios, resumably; shrunk failures go to results/fuzz; ARGS='--minutes 30 --seed 2'
+fuzz: $(DEVELOPING)  #: random scenarios, resumably; shrunk failures go to results/fuzz; ARGS='--minutes 30 --seed 2'
 	$(BIN)/python -m tests.tools.fuzz -j $(WORKERS) $(ARGS)
 
-accuracy: $(DEVELOPING)  ## find wrong answers on random scenarios, resumably, into results/accuracy; ARGS='-n 150 --seed 2'
+accuracy: $(DEVELOPING)  #: find wrong answers on random scenarios, resumably, into results/accuracy; ARGS='-n 150 --seed 2'
 	$(BIN)/python -m tests.tools.accuracy -j $(WORKERS) $(ARGS)
 
-bottlenecks: $(DEVELOPING)  ## check the reported utilisation on planted bottlenecks, resumably; ARGS='-n 60 --seed 2'
+bottlenecks: $(DEVELOPING)  #: check the reported utilisation on planted bottlenecks, resumably; ARGS='-n 60 --seed 2'
 	$(BIN)/python -m tests.tools.bottlenecks -j $(WORKERS) $(ARGS)
 
-failovers: $(DEVELOPING)  ## fail masters over during random long operations, resumably; ARGS='-n 220 --seed 2'
+failovers: $(DEVELOPING)  #: fail masters over during random long operations, resumably; ARGS='-n 220 --seed 2'
 	$(BIN)/python -m tests.tools.failovers -j $(WORKERS) $(ARGS)
 
-concurrency: $(DEVELOPING)  ## closed loads with 1, 64 and 2,000 clients and no fault, resumably; ARGS='--only blocks -v'
+concurrency: $(DEVELOPING)  #: closed loads with 1, 64 and 2,000 clients and no fault, resumably; ARGS='--only blocks -v'
 	$(BIN)/python -m tests.tools.concurrency -j $(WORKERS) $(ARGS)
 
-testbed: $(DEVELOPING)  ## as root: predict real systems, then run them; ARGS='--ceph 4 --hdfs 2 --seed 2'
+testbed: $(DEVELOPING)  #: as root: predict real systems, then run them; ARGS='--ceph 4 --hdfs 2 --seed 2'
 	$(BIN)/python -m tests.tools.testbed $(ARGS)
 
-plans: $(DEVELOPING)  ## compare `feitian plan` with simulating every policy, on random plans; ARGS='-n 10 --seed 2'
+plans: $(DEVELOPING)  #: compare `feitian plan` with simulating every policy, on random plans; ARGS='-n 10 --seed 2'
 	$(BIN)/python -m tests.tools.plans $(ARGS)
 
-comparisons: $(DEVELOPING)  ## check what `feitian compare` states in fresh runs, on random comparisons; ARGS='--seed 2'
+comparisons: $(DEVELOPING)  #: check what `feitian compare` states in fresh runs, on random comparisons; ARGS='--seed 2'
 	$(BIN)/python -m tests.tools.comparisons $(ARGS)
 
-preset-checks: $(DEVELOPING)  ## ten fresh seeds of `feitian check` with each preset; ARGS='--seed 2 --preset ceph'
+preset-checks: $(DEVELOPING)  #: ten fresh seeds of `feitian check` with each preset; ARGS='--seed 2 --preset ceph'
 	$(BIN)/python -m tests.tools.preset_checks $(ARGS)
 
-histories: $(DEVELOPING)  ## long hunts: the checker of histories against brute force, Paxos against its adversary
+histories: $(DEVELOPING)  #: long hunts: the checker of histories against brute force, Paxos against its adversary
 	$(BIN)/python -m tests.tools.histories.agreement
 	$(BIN)/python -m tests.tools.histories.adversary
 
-porcupine: $(DEVELOPING)  ## the checker of histories against Porcupine's verdicts; needs its data (docs/how-to/get-data.md)
+porcupine: $(DEVELOPING)  #: the checker of histories against Porcupine's verdicts; needs its data (docs/how-to/get-data.md)
 	$(BIN)/python -m pytest -q tests/tools/histories/porcupine.py
 
-data-check: $(DEVELOPING)  ## compare the files in FEITIAN_DATA with the manifest of outside data; ARGS='ycsb swf' selects
+data-check: $(DEVELOPING)  #: compare the files in FEITIAN_DATA with the manifest of outside data; ARGS='ycsb swf' selects
 	$(BIN)/python -m tests.tools.datasets $(ARGS)
 
 digests: $(DEVELOPING)  ## rewrite tests/digests.txt and print which changed; ARGS='pangu/ check/' selects scenarios
 	$(BIN)/python -m tests.tools.digests -j $(WORKERS) $(ARGS)
 
-examples: $(DEVELOPING)  ## run all examples and templates at full size, resumably; ARGS='--max-seconds 120' skips long ones
-	$(BIN)/python -m tests.tools.examples -j $(WORKERS) $(ARGS)
+examples: $(DEVELOPING)  #: run all examples and templates at full size, resumably; ARGS='--max-seconds 120' skips long ones
+	$(BIN)/python -m tests.tools.examples -j $(WORKERS) $(ARGS) $(SCENARIOS)
 
-reference: $(DEVELOPING)  ## for a release: refresh the showcase in results/reference/, the generated pages and the notebooks
+reference: $(DEVELOPING)  #: for a release: refresh the showcase in results/reference/, the generated pages and the notebooks
 	$(BIN)/python -m tests.tools.reference -j $(WORKERS) $(ARGS)
 
-validate: $(DEVELOPING)  ## run every validation scenario, resumably; ARGS='mm1 tpcc' selects some
-	$(BIN)/python -m tests.tools.validations -j $(WORKERS) $(ARGS)
+validate: $(DEVELOPING)  #: the quick validations, those of storage and those that have changed, resumably; ARGS='mm1 tpcc' selects some
+	$(BIN)/python -m tests.tools.validations -j $(WORKERS) $(ARGS) $(notdir $(SCENARIOS))
 
-determinism: $(DEVELOPING)  ## the same digest under other hash seeds, Pythons, processors and libraries: a table
+determinism: $(DEVELOPING)  #: the same digest under other hash seeds, Pythons, processors and libraries: a table
 	$(BIN)/python -m tests.tools.determinism.table
 
 # The lowest versions have wheels only for the oldest supported Python.
-wheel-smoke: $(DEVELOPING)  ## use the wheel in an empty folder, with the pinned and the lowest dependencies; needs Python 3.11
+wheel-smoke: $(DEVELOPING)  #: use the wheel in an empty folder, with the pinned and the lowest dependencies; needs Python 3.11
 	set -e; work=$$(mktemp -d); trap 'rm -rf "$$work"' EXIT; \
 	$(BIN)/python -m hatchling build --target wheel --directory "$$work/dist"; \
 	cp constraints.txt "$$work/pinned.txt"; \
@@ -151,7 +160,7 @@ wheel-smoke: $(DEVELOPING)  ## use the wheel in an empty folder, with the pinned
 		FEITIAN_COMPILE=always feitian run "$(CURDIR)/tests/data/compiled-loop.yaml" --no-figures; \
 	); done
 
-release-check: $(DEVELOPING)  ## every long check, resumably, with a table; takes three CPU hours; ARGS='STEP...' or --table
+release-check: $(DEVELOPING)  ## every long check, resumably, with a table; takes two CPU hours; ARGS='STEP...' or --table
 	$(BIN)/python -m tests.tools.release_check $(ARGS)
 
 clean:  ## remove what was built and run (the reference results stay)

@@ -27,3 +27,5 @@ jobs:
           cache: pip
           cache-dependency-path: constraints.txt
       - run: make test
+      # The fast tier interprets all numeric loops, but users run them compiled.
+      - run: make test-compiled

@@ -97,7 +97,7 @@ class Recording(StrictModel):
     file: str = Field(
         min_length=1,
         description="CSV file beside the scenario, as `make testbed` writes it. It gives the published value.",
-        examples=["testbed-hdfs-1-0.csv"],
+        examples=["testbed-hdfs-12-0.csv"],
     )
     quantity: str = Field(
         description="With a metric: the name of the samples whose mean is compared with it. Otherwise one that is "

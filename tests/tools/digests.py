@@ -14,6 +14,8 @@ what a scenario needs beyond that.
 from __future__ import annotations
 
 import argparse
+import re
+import subprocess
 import sys
 from collections.abc import Collection
 from concurrent.futures import ProcessPoolExecutor
@@ -50,7 +52,7 @@ OVERRIDES = {
     "fuxi/machine-loss": "duration=1m",
     "fuxi/quota-and-preemption": "duration=80s",
     "fuxi/scheduling-policies": "cluster.racks=8 cluster.machines_per_rack=2 duration=2m load[0].stop=15s "
-    "faults[0].at=30s",
+    "faults[0].at=30s load[0].arrival.rate=4/s",
     "fuxi/service-partitions": "load[0].arrival.rate=60/s load[0].warm=3s",
     "fuxi/stragglers": "duration=1m",
     "fuxi/wordcount": "duration=1m pangu.dataset.bytes=5GB",
@@ -71,21 +73,23 @@ OVERRIDES = {
     "pangu/disk-year": "duration=2d sample_every=1h pangu.dataset.bytes=200GB "
     "faults[0].trace.start=2019-01-09T12:11:20-0500",
     "pangu/durability": "duration=30d pangu.dataset.bytes=6TB",
+    "pangu/expansion": "load[0].arrival.rate=0.5/s",
     "pangu/first-year": "duration=30d pangu.dataset.bytes=100GB cluster.machines_per_rack=2",
     "pangu/mixed-machines": "pangu.dataset.bytes=20GB pangu.heartbeat.timeout=5s",
     "pangu/online-beside-repair": "pangu.heartbeat.timeout=5s",
     "pangu/placement": "cluster.machines_per_rack=2 pangu.dataset.bytes=100GB duration=20m "
     "load[0].arrival.rate=100/s cluster.clients.machines=8",
     "pangu/plan": "pangu.dataset.bytes=100GB faults[0].rate=20/h pangu.request_budget=10000",
-    "pangu/rack-power-loss": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=5s",
-    "pangu/scale-out": "duration=5s",
+    "pangu/rack-power-loss": "cluster.machines_per_rack=4 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=5s "
+    "load[0].arrival.rate=2/s load[1].arrival.rate=5/s",
+    "pangu/scale-out": "duration=5s sample_every=5s",
     "pangu/ten-petabytes-year": "duration=30d pangu.dataset.bytes=1TB cluster.machines_per_rack=2",
     "pangu/three-zones": "pangu.dataset.bytes=6TB",
     "platform/day-in-the-life": "cluster.machines_per_rack=3 ecs.hosts.count=15 pangu.dataset.bytes=8GB duration=40s",
     "platform/noisy-neighbour": "duration=50s load[0].start=35s pangu.dataset.bytes=4GB "
     "load[1].jobs[0].reduce.instances=8",
     "platform/placement-under-jobs": "cluster.machines_per_rack=1 pangu.dataset.bytes=100GB pangu.heartbeat.timeout=10s "
-    "faults[0].at=10s "
+    "faults[0].at=10s load[1].arrival.rate=0.5/s "
     "load[0].arrival.rate=20/s load[1].limit=1 load[1].jobs[0].tasks.scan.input.bytes=2GiB duration=90s",
     "platform/rack-loss-end-to-end": "duration=40s load[0].start=25s faults[0].at=30s",
     "platform/zone-outage": "duration=80s faults[0].at=45s faults[0].duration=25s",
@@ -105,7 +109,7 @@ OVERRIDES = {
     "services/ots-worker-loss": "load[0].arrival.rate=50/s",
     "services/ots-ycsb": "load[0].arrival.rate=500/s",
     "services/rds-failover": "duration=30s faults[0].at=18s load[0].clients=2",
-    "services/rds-oltp": "duration=15s load[0].clients=2",
+    "services/rds-oltp": "duration=15s sample_every=5s load[0].clients=2",
     "services/rds-restore": "duration=40s rds.databases[1].restore.at=30s load[0].clients=1",
     "shennong/detection": "faults[0].every=10s faults[0].jitter=1s",
     "validation/balance": "pangu.dataset.bytes=1TB cluster.machines_per_rack=4",
@@ -227,6 +231,17 @@ def recorded() -> dict[str, str]:
     """The committed digests, by scenario id."""
     lines = DIGEST_FILE.read_text(encoding="utf-8").splitlines()
     return {name: digest for digest, name in (line.split() for line in lines if not line.startswith("#"))}
+
+
+def list_changed_scenarios(commit: str, checkout: Path = REPOSITORY) -> set[str] | None:
+    """Return the ids of the scenarios whose file or digest has changed since ``commit``; None if git does not know it."""
+    command = ["git", "diff", "--unified=0", commit, "--", "tests/digests.txt", "scenarios/*.yaml"]
+    done = subprocess.run(command, cwd=checkout, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        return None
+    with_new_digest = re.findall(r"(?m)^\+[0-9a-f]+  (\S+)$", done.stdout)
+    with_new_file = re.findall(r"(?m)^\+\+\+ (?:b/)?scenarios/(\S+)\.yaml$", done.stdout)
+    return {*with_new_digest, *with_new_file}
 
 
 def _run(name: str) -> tuple[str | None, float, list[str]]:

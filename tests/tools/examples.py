@@ -4,6 +4,7 @@
 invariant, or a warning that its file does not declare (``expected_failures``, ``expected_warnings``). Each result is
 written to ``results/examples/<id>/`` when it ends. An example that has passed with the same code and inputs is not run
 again, so an interrupted command can simply be repeated. Validations belong to ``make validate``.
+The files of ``check/`` are left out, since the test of their digests runs them whole.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ class Outcome:
 
 def examples() -> dict[str, Path]:
     """The file of every example and template, by id."""
-    scenarios = {name: path_of(name) for name in shipped() if not name.startswith("validation/")}
+    scenarios = {name: path_of(name) for name in shipped() if not name.startswith(("validation/", "check/"))}
     return scenarios | {f"templates/{path.stem}": path for path in sorted(_TEMPLATES.glob("*.yaml"))}
 
 

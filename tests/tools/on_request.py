@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-#: Any other one that takes more CPU seconds gets a smaller size.
-MAX_CPU_S = 300
-#: These answer the project's two main questions at full size, so each release runs them whatever they cost.
-FULL_SIZE = ("pangu/placement", "platform/placement-under-jobs")
+#: An example or a validation that takes more CPU seconds gets a smaller size, unless it is listed below.
+MAX_EXAMPLE_CPU_S = 20
+MAX_VALIDATION_CPU_S = 120
+#: These answer the project's main question at full size, so each release runs them whatever they cost.
+FULL_SIZE = ("pangu/placement",)
 #: By id: the version with which it has last passed. It runs only if it is named in full; then update its version here.
 ON_REQUEST = {
+    "pangu/ten-petabytes-year": "0.4.0",
     "platform/day-in-the-life": "0.3.0",
     "validation/bigtable": "0.3.0",
     "validation/bursts-large": "0.3.0",
@@ -22,5 +24,6 @@ def format_skipped(name: str) -> str:
 
 def format_cost(name: str, cpu_s: float) -> str:
     """Return the CPU time of a scenario, with a remark if it is over the budget."""
-    is_over = cpu_s > MAX_CPU_S and name not in (*FULL_SIZE, *ON_REQUEST)
-    return f"{cpu_s:.1f} s" + (f", over the budget of {MAX_CPU_S} s: make it smaller" if is_over else "")
+    max_cpu_s = MAX_VALIDATION_CPU_S if name.startswith("validation/") else MAX_EXAMPLE_CPU_S
+    is_over = cpu_s > max_cpu_s and name not in (*FULL_SIZE, *ON_REQUEST)
+    return f"{cpu_s:.1f} s" + (f", over the budget of {max_cpu_s} s: make it smaller" if is_over else "")

@@ -36,11 +36,10 @@ from tests.tools import (
     validations,
 )
 from tests.tools.digests import SCENARIOS, path_of
-from tests.tools.on_request import ON_REQUEST
 
 REFERENCE = SCENARIOS.parent / "results" / "reference"
 PLACEMENT_PAGE = SCENARIOS.parent / "docs" / "tutorials" / "full-size-comparison.md"
-VALIDATION_TABLE = REFERENCE / "validation.csv"
+VALIDATION_TABLE = validations.TABLE
 #: The results that the README and the documentation show, and the figure of each.
 SHOWCASE = {
     "tour": "layers",
@@ -165,7 +164,7 @@ def main(arguments: list[str] | None = None) -> int:
             has_failed |= bool(problems)
         if "pangu/placement" in names:
             _refresh_placement()
-        regular = [part for part in singles if "validation" in parts and part not in ON_REQUEST]
+        regular = [f"validation/{name}" for name in validations.list_due()] if "validation" in parts else []
         if paths := [path for part, path in singles.items() if part in (*parts, *regular)]:
             tables = pool.map(partial(_validation_rows, options.quick), paths)
             rows = [row for table in tables for row in table]

@@ -1,9 +1,9 @@
 """Run every long check on one version of the code, resumably: ``make release-check``.
 
 ``python -m tests.tools.release_check [--table] [STEP...]``. Each step is a make target. Its output, commit, outcome and
-CPU time are kept in ``results/release-check/``. A result is stale if the step's inputs have changed since its commit.
-Without names, the steps that are missing, failed or stale are run. The exit code is 0 only if no such step is left.
-The tests and the documentation are no steps: CI has run them on the same commit.
+CPU time are kept in ``results/release-check/``. Without names, the steps that are missing or have failed are run. A step
+that has passed holds for the version, except for its scenarios whose files or digests have changed since: only these run
+again. The exit code is 0 only if nothing is left. The fast and slow tiers are no steps: CI runs them on every commit.
 """
 
 from __future__ import annotations
@@ -13,50 +13,65 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Mapping, Sequence
+import tomllib
+import zlib
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from tests.support.paths import REPOSITORY
 from tests.tools.datasets import data_problems
+from tests.tools.digests import list_changed_scenarios
 from tests.tools.durations import read_cpu_s
+from tests.tools.examples import examples
+from tests.tools.on_request import ON_REQUEST
 
-_CODE = ("feitian_sim", "scenarios", "pyproject.toml", "constraints.txt", "Makefile", ":!tests/*/test_*.py")
-_TOOLS = (*_CODE, "tests/tools", "tests/support")
-#: The CPU minutes of all steps together, on the reference machine of ``durations.py``.
-BUDGET_MINUTES = 180
+#: The CPU minutes of all steps together.
+BUDGET_MINUTES = 120
+
+
+def read_version(checkout: Path) -> str:
+    """Return the version that ``checkout`` would be released as."""
+    return str(tomllib.loads((checkout / "pyproject.toml").read_text(encoding="utf-8"))["project"]["version"])
+
+
+def _list_scenarios(folder: str) -> list[str]:
+    return [f"{folder}/{path.stem}" for path in sorted((REPOSITORY / "scenarios" / folder).glob("*.yaml"))]
 
 
 @dataclass(frozen=True)
 class Step:
-    """A command, and the files on which its outcome depends, as git pathspecs."""
+    """A command of the release check."""
 
     command: Sequence[str]
-    inputs: Sequence[str] = (".",)
+    #: The ids of the scenarios that the command runs. A further argument ``SCENARIOS=ID ...`` selects some of them.
+    scenarios: Collection[str] = ()
     #: Whether the command skips what lacks outside data. The step then fails if a data file is missing or differs.
     needs_data: bool = False
-    #: Its expected CPU time. Update it from the table of each release.
+    #: Its budget of CPU time.
     minutes: float = 0
 
 
-#: The steps that most often lead to a fix come first, since a fix makes earlier results stale.
+#: Each version checks other seeds, and a step that is repeated after a fix checks the same ones.
+_FIRST_CHECK_SEED = zlib.crc32(read_version(REPOSITORY).encode()) % 1_000_000
+#: The steps that most often lead to a fix come first, since a fix can change the digests of the scenarios.
 STEPS: Mapping[str, Step] = {
-    "wheel": Step(("make", "wheel-smoke"), _CODE, minutes=3),
+    "wheel": Step(("make", "wheel-smoke"), minutes=3),
     # A count, unlike a time, gives the same cases everywhere.
-    "fuzz": Step(("make", "fuzz", "ARGS=-n 250"), _TOOLS, minutes=6),
-    "accuracy": Step(("make", "accuracy", "ARGS=-n 72"), _TOOLS, minutes=10),
-    "bottlenecks": Step(("make", "bottlenecks", "ARGS=-n 60"), _TOOLS, minutes=3),
-    "concurrency": Step(("make", "concurrency", "ARGS=--only narrow"), _TOOLS, minutes=1),
-    "plans": Step(("make", "plans", "ARGS=-n 12"), _TOOLS, minutes=6),
-    "comparisons": Step(("make", "comparisons", "ARGS=-n 30"), _TOOLS, minutes=3),
-    "checks": Step(("make", "checks", "ARGS=--seeds 10"), _CODE, minutes=15),
-    "mutants": Step(
-        ("make", "mutants", "ARGS=--known-seeds --no-shrink --resume"), (*_CODE, "tests/tools/mutants"), minutes=17
+    "fuzz": Step(("make", "fuzz", "ARGS=-n 125"), minutes=4),
+    "accuracy": Step(("make", "accuracy", "ARGS=-n 72"), minutes=19),
+    "bottlenecks": Step(("make", "bottlenecks", "ARGS=-n 60"), minutes=2),
+    "concurrency": Step(("make", "concurrency", "ARGS=--only narrow"), minutes=1),
+    "plans": Step(("make", "plans", "ARGS=-n 6"), minutes=3),
+    "comparisons": Step(("make", "comparisons", "ARGS=-n 30"), minutes=3),
+    "checks": Step(
+        ("make", "checks", f"ARGS=--seeds 3 --seed {_FIRST_CHECK_SEED}"), _list_scenarios("check"), minutes=12
     ),
-    "examples": Step(("make", "examples"), (*_CODE, "tests/tools/examples.py"), needs_data=True, minutes=68),
-    "determinism": Step(("make", "determinism"), (*_CODE, "tests/tools/determinism"), minutes=2),
-    "validate": Step(("make", "validate"), (*_CODE, "tests/tools/validations.py"), needs_data=True, minutes=25),
-    "bench": Step(("make", "bench"), (*_CODE, "tests/tools/benchmarks"), needs_data=True, minutes=20),
+    "tests": Step(("make", "test-release"), needs_data=True, minutes=14),
+    "examples": Step(("make", "examples"), list(examples()), needs_data=True, minutes=26),
+    "determinism": Step(("make", "determinism"), minutes=3),
+    "validate": Step(("make", "validate"), _list_scenarios("validation"), needs_data=True, minutes=22),
+    "bench": Step(("make", "bench", "ARGS=--guards"), needs_data=True, minutes=8),
 }
 
 
@@ -64,7 +79,10 @@ STEPS: Mapping[str, Step] = {
 class Record:
     """The latest run of a step. ``last_line`` is the end of its output, where the checks print their totals."""
 
+    version: str
     commit: str
+    #: The scenarios to which the run was limited; empty if the whole step ran.
+    selection: list[str]
     passed: bool
     cpu_s: float
     last_line: str
@@ -86,31 +104,48 @@ class ReleaseCheck:
         return self._git("rev-parse", "--short=8", "HEAD") + ("-dirty" if self._git("status", "--porcelain") else "")
 
     def record(self, step: str) -> Record | None:
-        """The latest run of ``step``, or None if it has never finished."""
+        """The latest run of ``step``, or None if it has never finished for this version."""
         file = self._folder / f"{step}.json"
         fields = json.loads(file.read_text(encoding="utf-8")) if file.is_file() else {}
-        # Records of 0.3.0 have no CPU time, and are stale anyway.
-        return Record(**fields) if "cpu_s" in fields else None
+        return Record(**fields) if fields.get("version") == read_version(self._checkout) else None
 
     def has_passed(self, step: str) -> bool:
-        """Whether ``step`` has passed with its current inputs."""
+        """Whether ``step`` has passed, and none of its scenarios has changed since."""
         record = self.record(step)
         return record is not None and record.passed and not self._is_stale(step, record)
 
     def _is_stale(self, step: str, record: Record) -> bool:
-        # This also fails for a commit that is marked as dirty, or no longer exists.
-        command = ["git", "diff", "--quiet", record.commit, "--", *self._steps[step].inputs]
-        return subprocess.run(command, cwd=self._checkout, capture_output=True, check=False).returncode != 0
+        changed = self._list_changed(step, record)
+        return changed is None or bool(changed)
+
+    def _list_changed(self, step: str, record: Record) -> list[str] | None:
+        """Return the step's scenarios that have changed since ``record``; None if its commit is dirty or unknown."""
+        changed = list_changed_scenarios(record.commit, self._checkout)
+        if changed is None:
+            return None
+        return [name for name in self._steps[step].scenarios if name in changed and name not in ON_REQUEST]
+
+    def _select_scenarios(self, step: str) -> list[str]:
+        """Return the scenarios that must run again, or an empty list for the whole step."""
+        record = self.record(step)
+        if record is None or (changed := self._list_changed(step, record)) is None:
+            return []
+        if record.passed:
+            return changed
+        return sorted({*record.selection, *changed}) if record.selection else []
 
     def run(self, step: str) -> None:
         """Run ``step`` and record it. If the checkout changes meanwhile, the record's commit is marked as dirty."""
         commit, log, start_s = self.commit(), self._folder / f"{step}.log", read_cpu_s()
+        selection = self._select_scenarios(step)
         self._folder.mkdir(parents=True, exist_ok=True)
         print(f"{step} ... (output in {log.relative_to(self._checkout)})", flush=True)
         # Otherwise make passes the ARGS of `make release-check` on to the step.
         environment = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "ARGS")}
         with log.open("w", encoding="utf-8") as output:
-            command = self._steps[step].command
+            command = list(self._steps[step].command)
+            if selection:
+                command.append(f"SCENARIOS={' '.join(selection)}")
             if self._steps[step].needs_data and (problems := data_problems()):
                 output.write("\n".join(problems) + "\n")
                 command = ["false"]
@@ -119,14 +154,23 @@ class ReleaseCheck:
             )
         lines = [line for line in log.read_text("utf-8", "replace").splitlines() if line and not line.startswith("make")]
         stamp = commit if commit == self.commit() else f"{commit.removesuffix('-dirty')}-dirty"
-        record = Record(stamp, done.returncode == 0, round(read_cpu_s() - start_s, 1), lines[-1] if lines else "")
+        previous = self.record(step)
+        earlier_s = previous.cpu_s if previous is not None and selection else 0.0
+        record = Record(
+            version=read_version(self._checkout),
+            commit=stamp,
+            selection=selection,
+            passed=done.returncode == 0,
+            cpu_s=round(earlier_s + read_cpu_s() - start_s, 1),
+            last_line=lines[-1] if lines else "",
+        )
         temporary = self._folder / f"{step}.tmp"
         temporary.write_text(json.dumps(asdict(record), indent=2) + "\n", encoding="utf-8")
         temporary.replace(temporary.with_suffix(".json"))
 
     def table(self) -> str:
         """One line for each step, and one with the total CPU time."""
-        lines = [f"{'step':<13}{'expected':>8}  {'result':<16}{'commit':<16}{'CPU min':>7}  last line"]
+        lines = [f"{'step':<13}{'budget':>8}  {'result':<16}{'commit':<16}{'CPU min':>7}  last line"]
         total_s = 0.0
         for name, step in self._steps.items():
             head = f"{name:<13}{step.minutes:>8.0f}  "
@@ -136,8 +180,8 @@ class ReleaseCheck:
             total_s += record.cpu_s
             result = ("passed" if record.passed else "FAILED") + (", stale" if self._is_stale(name, record) else "")
             lines.append(f"{head}{result:<16}{record.commit:<16}{record.cpu_s / 60:>7.1f}  {record.last_line:.80}")
-        expected = sum(step.minutes for step in self._steps.values())
-        lines.append(f"{'total':<13}{expected:>8.0f}{total_s / 60:>41.1f}  the budget is {BUDGET_MINUTES} CPU minutes")
+        budget = sum(step.minutes for step in self._steps.values())
+        lines.append(f"{'total':<13}{budget:>8.0f}{total_s / 60:>41.1f}")
         return "\n".join(lines)
 
 

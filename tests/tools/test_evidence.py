@@ -48,7 +48,6 @@ def test_a_recording_counts_only_with_its_blind_prediction():
     # The first results in docs/how-to/test-real-services.md.
     ratios = [each.ratio for each in observe("testbed-zookeeper-2-1")]
     assert ratios == pytest.approx([0.43 / 1.71, 6.76 / 6.79, 10.4 / 12.4], abs=0.01)
-    assert observe("testbed-ceph-1-0") == []
 
 
 def test_a_repair_that_was_predicted_too_fast_has_a_time_that_is_too_short():

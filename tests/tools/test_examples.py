@@ -88,7 +88,7 @@ def test_only_changed_or_failed_examples_run_again(queue: Path, tmp_path: Path, 
 def test_an_expected_failure_does_not_change_the_exit_code(
     command: str, queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ):
-    arguments = [command, str(_extend(queue, SWEEP)), "--runs", "2", "--no-figures", "-q", "-o", str(tmp_path / "out")]
+    arguments = [command, str(_extend(queue, SWEEP)), "--runs=2", "-j1", "--no-figures", "-q", "-o", str(tmp_path / "out")]
     assert invoke(arguments) == ExitCode.FAILED
     assert "FAILED" in capsys.readouterr().out
     _extend(queue, _failure("20s"))
@@ -115,7 +115,6 @@ def test_a_large_example_runs_only_if_it_is_named_in_full(monkeypatch, capsys):
     examples.main(["platform/"])
     output = capsys.readouterr().out
     assert "not run  platform/day-in-the-life: name it to run it; it last passed with version 0." in output
-    assert "platform/placement-under-jobs  (400.0 s)" in output
     assert "platform/rack-loss-end-to-end  (400.0 s, over the budget" in output
     examples.main(["platform/day-in-the-life"])
     assert "passed   platform/day-in-the-life" in capsys.readouterr().out

@@ -22,24 +22,34 @@ def _commit(checkout: Path) -> None:
     subprocess.run(["git", *identity, "commit", "-q", "--allow-empty", "-m", "change"], cwd=checkout, check=True)
 
 
+def _write_digests(checkout: Path, *digests: str) -> None:
+    lines = [f"{digest}  {name}\n" for digest, name in zip(digests, "abc", strict=True)]
+    (checkout / "tests" / "digests.txt").write_text("".join(lines))
+    _commit(checkout)
+
+
 @pytest.fixture
 def checkout(tmp_path: Path) -> Path:
     subprocess.run(["git", "init", "-q"], cwd=tmp_path, check=True)
     (tmp_path / ".gitignore").write_text("results/\n")
-    _commit(tmp_path)
+    (tmp_path / "pyproject.toml").write_text('[project]\nversion = "1.0"\n')
+    (tmp_path / "tests").mkdir()
+    _write_digests(tmp_path, "00", "00", "00")
     return tmp_path
 
 
 def _check(checkout: Path, *arguments: str, second: str = "true") -> tuple[int, list[str]]:
-    """Run a check of three steps, and return its exit code and the steps that ran."""
+    """Run a check of three steps, and return its exit code and the steps that ran, each with its selection."""
     ran = checkout / "results" / "ran"
     ran.unlink(missing_ok=True)
     scripts = {"first": "true", "second": second, "third": "true"}
     steps = {
-        step: release_check.Step(("sh", "-c", f"echo {step} >> results/ran; {script}"), ("code", f"{step}.txt"))
+        step: release_check.Step(
+            ("sh", "-c", f"echo {step} $1 >> results/ran; {script}", "sh"), ("a", "b", "c") if step == "second" else ()
+        )
         for step, script in scripts.items()
     }
-    return release_check.main(list(arguments), checkout, steps), ran.read_text().split() if ran.exists() else []
+    return release_check.main(list(arguments), checkout, steps), ran.read_text().splitlines() if ran.exists() else []
 
 
 def test_a_failed_step_does_not_stop_the_others_and_is_repeated_alone(checkout: Path, capsys: pytest.CaptureFixture[str]):
@@ -49,22 +59,38 @@ def test_a_failed_step_does_not_stop_the_others_and_is_repeated_alone(checkout: 
     assert _check(checkout) == (0, [])
 
 
-def test_a_result_is_stale_when_its_inputs_have_changed(checkout: Path, capsys: pytest.CaptureFixture[str]):
+def test_a_fix_makes_only_the_changed_scenarios_stale(checkout: Path, capsys: pytest.CaptureFixture[str]):
     _check(checkout)
-    (checkout / "third.txt").touch()
+    (checkout / "code.py").touch()
     _commit(checkout)
-    assert _check(checkout) == (0, ["third"])
-    (checkout / "code").touch()
-    _commit(checkout)
-    assert _check(checkout, "second") == (1, ["second"])
-    assert capsys.readouterr().out.count("passed, stale") == 2
+    assert _check(checkout) == (0, [])
+    _write_digests(checkout, "00", "11", "00")
     assert _check(checkout, "--table") == (1, [])
-    assert _check(checkout) == (0, ["first", "third"])
+    assert capsys.readouterr().out.count("passed, stale") == 1
+    assert _check(checkout, second="false") == (1, ["second SCENARIOS=b"])
+    (checkout / "scenarios").mkdir()
+    (checkout / "scenarios" / "c.yaml").write_text("name: c\n")
+    _commit(checkout)
+    assert _check(checkout) == (0, ["second SCENARIOS=b c"])
+    assert _check(checkout, "second") == (0, ["second"])
+
+
+def test_another_version_repeats_every_step(checkout: Path):
+    _check(checkout)
+    (checkout / "pyproject.toml").write_text('[project]\nversion = "1.1"\n')
+    _commit(checkout)
+    assert _check(checkout) == (0, ["first", "second", "third"])
+
+
+def test_a_long_validation_of_another_system_is_due_only_after_a_change(monkeypatch: pytest.MonkeyPatch):
+    paths = [SCENARIOS / "validation" / f"{name}.yaml" for name in ("mm1", "rebuild", "etcd", "logcabin", "bigtable")]
+    monkeypatch.setattr(validations, "list_changed_scenarios", lambda _: {"validation/etcd", "validation/bigtable"})
+    assert validations.list_due(paths) == ["mm1", "rebuild", "etcd"]
 
 
 def test_a_step_that_needs_outside_data_fails_without_it(checkout: Path, monkeypatch: pytest.MonkeyPatch, capsys):
     monkeypatch.delenv("FEITIAN_DATA", raising=False)
-    assert all(release_check.STEPS[step].needs_data for step in ("examples", "validate", "bench"))
+    assert all(release_check.STEPS[step].needs_data for step in ("examples", "validate", "bench", "tests"))
     assert release_check.main([], checkout, {"tests": release_check.Step(("true",), needs_data=True)}) == 1
     assert re.search(r"tests +0 +FAILED .* is missing", capsys.readouterr().out)
 
