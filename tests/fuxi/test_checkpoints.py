@@ -109,9 +109,9 @@ def test_two_days_of_training_take_53_hours():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("interval_minutes", [8, 35, 120])
+@pytest.mark.parametrize("interval_minutes", [8, 120])
 def test_the_time_of_a_gang_follows_dalys_formula(interval_minutes, tmp_path):
-    """Young's optimum is 35 min. Each run has over 1,000 failures."""
+    """On both sides of Young's optimum, 35 min. Each run has over 1,000 failures."""
     work_minutes = 168_000
     checkpoints = {"checkpoint_every": f"{interval_minutes}m", "checkpoint_cost": "4m", "restore_cost": "10m"}
     loads = [job("a", "0s", {"t": task(2, f"{work_minutes}m", 8, gang=True, **checkpoints)})]

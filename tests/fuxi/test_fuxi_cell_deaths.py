@@ -263,7 +263,7 @@ def test_lost_and_doubled_messages_leave_the_books_equal(kind: str, share: str):
     for number in range(6):
         cell.submit(f"a{number}", Sweep(pieces=40, workers=8, piece_ns=2 * 10**9), 0.1 + number)
     cell.at(30, cell.fuxi.masters[0].daemon.kill)
-    cell.run(400)
+    cell.run(150)
     for number in range(6):
         assert cell.all_committed(f"a{number}", 40), number
     cell.assert_books_agree()

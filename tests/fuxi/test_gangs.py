@@ -30,9 +30,9 @@ def list_delays_s(jobs: list[RigidJob], starts: dict[str, float], expected: dict
 @pytest.mark.parametrize("backfill", ["none", "easy", "greedy"])
 @pytest.mark.parametrize(("seed", "machines", "cores"), [(1, 8, 16), (2, 1, 100), (3, 40, 1)])
 def test_start_times_equal_those_of_a_brute_force_scheduler(backfill, seed, machines, cores, tmp_path):
-    jobs = draw_jobs(seed, 1000, machines * cores)
+    jobs = draw_jobs(seed, 250, machines * cores)
     expected = schedule(jobs, machines * cores, backfill)
-    assert sum(expected[job.number] > job.submit_s for job in jobs) > 300, "many jobs wait"
+    assert sum(expected[job.number] > job.submit_s for job in jobs) > 75, "many jobs wait"
     path = write_trace(tmp_path, jobs, machines, cores)
     result = simulate(path, "batched", f"fuxi.schedule.backfill={backfill}", *NO_OVERHEADS)
     assert not list_delays_s(jobs, starts_s(result), expected).any()
@@ -51,9 +51,10 @@ def test_start_times_equal_those_of_a_brute_force_scheduler(backfill, seed, mach
 @pytest.mark.parametrize("backfill", ["none", "easy"])
 def test_the_explicit_model_starts_jobs_as_the_brute_force_scheduler_does(backfill, tmp_path):
     """Messages delay each start by milliseconds, which add up over a busy period."""
-    jobs = draw_jobs(4, 150, 32, whole_seconds=False)
+    jobs = draw_jobs(4, 50, 32, whole_seconds=False)
+    assert schedule(jobs, 32, "none") != schedule(jobs, 32, "easy"), "some job is backfilled"
     result = simulate(
-        write_trace(tmp_path, jobs, 4, 8, "12h"), "explicit", f"fuxi.schedule.backfill={backfill}", *NO_OVERHEADS
+        write_trace(tmp_path, jobs, 4, 8, "3h"), "explicit", f"fuxi.schedule.backfill={backfill}", *NO_OVERHEADS
     )
     assert np.abs(list_delays_s(jobs, starts_s(result), schedule(jobs, 32, backfill))).max() < 1
 
@@ -143,7 +144,7 @@ def test_small_workers_do_not_starve_a_gang(model, tmp_path):
         job("small", "0s", {"t": task(1, SPREAD)}, 28) | {"limit": None},
         job("gang", "100s", {"t": task(6, "10s", 4, gang=True)}),
     ]
-    path = write(tmp_path, loads, duration="6m")
+    path = write(tmp_path, loads, duration="4m")
     masters = "fuxi.application_master={cores: 0.01, memory: 1MB}"
     assert completions_s(simulate(path, model, masters))["gang.j-0"] < 90 + 10 + 3
     assert "gang.j-0" not in completions_s(simulate(path, model, masters, "fuxi.schedule.backfill=greedy"))

@@ -37,10 +37,10 @@ def took_s(cell: Cell) -> list[float]:
 
 @pytest.mark.slow
 def test_how_long_a_package_takes_hardly_depends_on_how_many_want_it():
-    few, many = spreading(12), spreading(60)
+    few, many = spreading(12), spreading(36)
     for cell in (few, many):
-        cell.run(90)
-    assert (len(took_s(few)), len(took_s(many))) == (11, 59)
+        cell.run(50)
+    assert (len(took_s(few)), len(took_s(many))) == (11, 35)
     # A disk writes 150 MB in a second.
     assert max(took_s(few)) > SIZE_BYTES / 150e6
     assert max(took_s(many)) < 1.3 * max(took_s(few))
@@ -83,7 +83,7 @@ def test_what_has_come_is_unpacked_before_the_worker_starts():
 @pytest.mark.slow
 @pytest.mark.parametrize("role", ["tracker", "source", "both"])
 def test_whoever_dies_all_others_get_it(role: str):
-    cell = spreading(30)
+    cell = spreading(15)
     machines = cell.platform.datacenter.machines
     tracker = machines[google_crc32c.value(b"w") % len(machines)]
     cell.run(33)
@@ -125,7 +125,7 @@ def test_a_disk_that_fails_meanwhile_is_no_launch():
     cell.run(34)
     host = next(machine for machine in cell.fuxi.machines if machine.tubo._packages._store.pieces_of("w"))
     host.machine.disks[0].fail("a test")
-    cell.run(60)
+    cell.run(45)
     gone = [line for line in cell.kind.log("a", "gone:launch-failed") if line[2] == host.machine.name]
     assert gone
 

@@ -48,13 +48,13 @@ faults: [{faults}]
     return build(load_text(CELL + text)).run()
 
 
-def run_database(storage: str, seconds: int, faults: str = ""):
-    """Run TPC-C on about 5,000 pages, 40 times a second from 40 s on."""
+def run_database(storage: str, seconds: int, faults: str = "", rate: int = 40):
+    """Run TPC-C on about 5,000 pages, ``rate`` times a second from 40 s on."""
     text = f"""
 duration: {40 + seconds}s
 ecs: {{}}
 rds: {{databases: [{{name: db, standby: false, storage: {{{storage}}}, dataset: {{kind: tpcc, warehouses: 1}}}}]}}
-load: [{{kind: rds-oltp, database: db, start: 40s, arrival: {{kind: constant, rate: 40/s}}}}]
+load: [{{kind: rds-oltp, database: db, start: 40s, arrival: {{kind: constant, rate: {rate}/s}}}}]
 faults: [{faults}]
 """
     return build(load_text(CELL + text)).run()
@@ -81,7 +81,7 @@ def test_a_table_that_fits_never_misses_and_a_cold_start_warns():
 @pytest.mark.slow
 @pytest.mark.parametrize("distribution", ["uniform", "zipfian", "latest"])
 def test_the_first_reads_of_a_table_miss_as_often_as_those_after_a_long_run(distribution):
-    warm, cold = run_table("cache: 32MiB", distribution, 6), run_table("cache: 32MiB, cold_start: true", distribution, 18)
+    warm, cold = run_table("cache: 32MiB", distribution, 3), run_table("cache: 32MiB, cold_start: true", distribution, 12)
     assert measure_misses(warm, "ots", 10, 12) == pytest.approx(measure_misses(cold, "ots", 18), abs=0.04)
     assert not is_rising(warm)
 
@@ -112,9 +112,9 @@ def test_a_block_cache_is_cold_after_a_crash(monkeypatch):
 
 @pytest.mark.slow
 def test_the_first_transactions_miss_as_often_as_those_after_a_long_run():
-    warm, cold = run_database("buffer: 24MiB", 5), run_database("buffer: 24MiB, cold_start: true", 30)
-    assert is_rising(run_database("buffer: 1GiB, cold_start: true", 12))
-    steady = measure_misses(cold, "rds", 55)
+    warm, cold = run_database("buffer: 24MiB", 5), run_database("buffer: 24MiB, cold_start: true", 20)
+    assert is_rising(run_database("buffer: 1GiB, cold_start: true", 8))
+    steady = measure_misses(cold, "rds", 50)
     assert measure_misses(cold, "rds", 40, 45) > 1.5 * steady
     assert measure_misses(warm, "rds") == pytest.approx(steady, rel=0.25)
 
@@ -122,6 +122,6 @@ def test_the_first_transactions_miss_as_often_as_those_after_a_long_run():
 @pytest.mark.slow
 def test_a_buffer_pool_is_cold_after_a_crash():
     crash = "{kind: process-kill, at: 42s, restart_after: 1s, target: {role: ecs.host, leader: rds.agent}}"
-    result = run_database("buffer: 1GiB", 30, crash)
+    result = run_database("buffer: 1GiB", 30, crash, rate=5)
     assert measure_misses(result, "rds", until_s=42) == 0
     assert measure_misses(result, "rds", 43) > 0.001

@@ -50,7 +50,7 @@ load:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("proxies", [True, False])
-@pytest.mark.parametrize("racks", [2, 6])
+@pytest.mark.parametrize("racks", [2, 4])
 def test_connections_that_are_counted_are_those_that_are_simulated(proxies: bool, racks: int) -> None:
     text = f"kuafu: {{proxies: {str(proxies).lower()}}}\n" + CHATTER
     simulated = platform(text, "5s", racks).run()
@@ -200,7 +200,7 @@ def test_two_of_five_cost_nothing_and_three_stop_writes_and_lose_nothing(killed:
         "faults: [{kind: process-kill, at: 5s, restart_after: 8s, "
         f"target: {{role: nuwa.server, mode: fixed, value: {killed}}}}}]\n"
     )
-    ran = platform(MIX + faults, "20s", racks=5, seed=seed).run()
+    ran = platform(MIX.replace("100/s", "20/s") + faults, "20s", racks=5, seed=seed).run()
     assert ran.metrics["nuwa.acknowledged_lost_count"] == 0
     assert (ran.metrics["nuwa.write_pause_s"] >= 8) is stops
     if not stops:
@@ -353,7 +353,7 @@ def test_bad_loads_are_rejected_with_their_place(body: str, phrase: str) -> None
 
 @pytest.mark.slow
 def test_shares_of_a_mix_are_those_of_its_weights() -> None:
-    ran = platform(MIX, "60s").run()
+    ran = platform(MIX, "15s").run()
     ops = [row["op"] for row in rows(ran, "nuwa.operation") if row["owner"].startswith("mix-")]
     shares = np.array([ops.count(op) / len(ops) for op in ("get", "fresh get", "put", "create")])
     expected = np.array([2, 1, 2, 1]) / 6

@@ -17,6 +17,7 @@ from feitian_sim.workloads.traces import FORMATS, Selection, TraceJob, TraceRead
 from feitian_sim.workloads.traces.dag_names import DagName, read_name
 from feitian_sim.workloads.traces.job import TraceTask, circle, depths
 from feitian_sim.workloads.traces.reading import in_sample
+from tests.support.heap import hide_existing_objects
 
 ALL = Selection()
 NATIVE_HEADER = "task_name,instance_num,job_name,task_type,status,start_time,end_time,plan_cpu,plan_mem"
@@ -319,6 +320,7 @@ def keep_five(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("keep_five")
+@hide_existing_objects()
 def test_a_long_sorted_trace_is_not_held_in_memory(tmp_path: Path) -> None:
     """Neither while it is checked, nor while it is replayed."""
     before, counts = count_jobs_in_memory(), []

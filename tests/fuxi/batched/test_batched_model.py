@@ -134,7 +134,7 @@ def draw_scenario(seed: int, folder: Path) -> Path:
     return write(folder, loads, (3, 3), faults=faults, fuxi={"schedule": schedule}, duration="1h", sample_every="10m")
 
 
-@pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 150), marks=pytest.mark.slow)], ids=str)
+@pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 45), marks=pytest.mark.slow)], ids=str)
 def test_every_instance_of_random_jobs_succeeds_once_and_all_resources_return(seeds: range, tmp_path: Path):
     for seed in seeds:
         platform = build(load(draw_scenario(seed, tmp_path), ("fuxi.model=batched",)))

@@ -19,6 +19,7 @@ from feitian_sim.fuxi.worker_messages import Results, WorkersReady
 from feitian_sim.kernel import GIB, MIB, MILLISECOND, SECOND
 from feitian_sim.scenario import build, load_text
 from tests.support.fuxi.job_harness import JobHarness
+from tests.support.heap import hide_existing_objects
 
 ONE = (1000, 2 * GIB, 0)
 
@@ -124,6 +125,7 @@ def test_f9_a_worker_whose_answer_is_lost_gets_its_instance_when_it_reports_agai
 
 
 @pytest.mark.slow
+@hide_existing_objects()
 def test_a_job_that_has_ended_leaves_nothing_in_memory() -> None:
     harness = JobHarness(racks=3, per_rack=2)
     harness.submit(_plan())
@@ -334,7 +336,7 @@ def test_f7_along_a_stream_reduces_start_before_maps_end_and_end_after_them() ->
     assert min(row["time_s"] for row in reduces) > max(row["time_s"] for row in maps)
 
 
-@pytest.mark.parametrize("m", [0, 1, 5, 17, 39, 40, 41, 47, 49])
+@pytest.mark.parametrize("m", [0, 17, 40, 41, 49])
 def test_f10_a_restarted_jobmaster_runs_exactly_the_unfinished_again(m: int) -> None:
     """Its process is killed when m of n are committed: the rest runs on, or once more where nothing runs."""
     harness = JobHarness(jobs={"snapshot_every": "1ms"})

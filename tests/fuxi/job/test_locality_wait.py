@@ -14,7 +14,7 @@ _TEXT = """
 name: locality-wait
 duration: 2m
 cluster: {{racks: {racks}, machines_per_rack: {per_rack}, machine: {{cores: 4, disk: ssd-1tb}}}}
-pangu: {{replicas: 1, dataset: {{bytes: 1000KiB, file_size: 1000KiB}}}}
+pangu: {{replicas: 1, dataset: {{bytes: 316KiB, file_size: 316KiB}}}}
 fuxi: {{schedule: {{{waits}}}}}
 load:
   - kind: fuxi-jobs
@@ -37,10 +37,10 @@ load:
     ],
 )
 def test_each_slot_starts_one_worker(racks: int, per_rack: int, waits: str, limit: str, workers: int, wait_s: int):
-    """1,000 instances of 1 s have their input on one machine. 20 cores, less one for the JobMaster, are 19 slots."""
+    """316 instances of 1 s have their input on one machine. 20 cores, less one for the JobMaster, are 19 slots."""
     platform = build(load_text(_TEXT.format(racks=racks, per_rack=per_rack, waits=waits, limit=limit)))
     started: list[WorkerReady] = []
     platform.sim.facts.subscribe(WorkerReady, lambda _, fact: started.append(fact))
     metrics = platform.run().metrics
     assert len(started) == workers
-    assert metrics["fuxi.job_completion_s.max"] == pytest.approx(math.ceil(1000 / workers) + wait_s + 1, abs=1)
+    assert metrics["fuxi.job_completion_s.max"] == pytest.approx(math.ceil(316 / workers) + wait_s + 1, abs=1)

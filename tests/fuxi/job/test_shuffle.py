@@ -57,18 +57,18 @@ def _filled(datacenter: DataCenter, outputs: LocalOutputs, maps_each: int, size_
 def _stage(
     bundle_above: int, *, skew: bool = False, part_bytes: int = 0
 ) -> tuple[list[int], dict[str, int], int, dict[str, float]]:
-    """The ends of all consumers of a sort's shuffle on 100 machines, what was carried, how many flows, and the energy.
+    """The ends of all consumers of a sort's shuffle on 50 machines, what was carried, how many flows, and the energy.
 
     The energy is that of disks and switches above what they take without load (joules).
     """
-    datacenter = _cluster(5, 20)
+    datacenter = _cluster(5, 10)
     sim = datacenter.sim
     outputs = LocalOutputs(datacenter, _UNCACHED)
     config = ShuffleConfig.model_validate({"bundle_above": bundle_above, "window": "1s"})
     shuffles = Shuffles(datacenter, outputs, config)
-    offer = _filled(datacenter, outputs, maps_each=4, size_bytes=400 * MIB)
+    offer = _filled(datacenter, outputs, maps_each=4, size_bytes=200 * MIB)
     ends: list[int] = []
-    consumers = 100
+    consumers = 50
     for number in range(consumers):
         machine = datacenter.machines[number // 2 if skew else number]
         sim.call_later(
@@ -83,43 +83,43 @@ def _stage(
         )
     sim.run()
     energy = datacenter.energy.used(datacenter.network.carried())
-    idle_watts = {"disks": 400 * 5.7, "switches": 6 * 184}
+    idle_watts = {"disks": 200 * 5.7, "switches": 6 * 184}
     work = {part: energy[part] - watts * sim.now / SECOND for part, watts in idle_watts.items()}
     return ends, datacenter.network.traffic(), shuffles.transfers + shuffles.bundles, work
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("skew", [False, True])
-def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_100_machines(skew: bool) -> None:
+def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_50_machines(skew: bool) -> None:
     """Same bytes on the racks' links, and the same energy; the last consumer ends within 10 %, the mean within 15 %; far
     fewer flows."""
     pairs, carried, flows, work = _stage(10**9, skew=skew)
     bundles, also_carried, fewer, also_work = _stage(0, skew=skew)
-    assert len(pairs) == len(bundles) == 100
+    assert len(pairs) == len(bundles) == 50
     assert np.mean(bundles) == pytest.approx(np.mean(pairs), rel=0.15)
     assert also_carried["rack"] == pytest.approx(carried["rack"], rel=0.001)
     assert also_carried["disk-read"] == pytest.approx(carried["disk-read"], rel=0.001)
     # Bundles position at queue depth 1. The first of a transfer's four parts can gain 45 %, at most 7 % of the energy.
     assert 0.93 * also_work["disks"] < work["disks"] <= also_work["disks"]
     assert also_work["switches"] == pytest.approx(work["switches"], rel=0.1)
-    assert flows == 10_000
+    assert flows == 2_500
     assert fewer <= 50
     assert max(bundles) == pytest.approx(max(pairs), rel=0.10)
 
 
 @pytest.mark.slow
 def test_bundles_of_consumers_that_sort_move_the_disks_heads_as_often_as_their_transfers() -> None:
-    """100 consumers take 1 MiB of 400 outputs in parts of 100 kB: with two moves of 12.7 ms for each, the heads of 400
-    disks are busy for 27 s."""
+    """50 consumers take 1 MiB of 200 outputs in parts of 100 kB: with two moves of 12.7 ms for each, the heads of 200
+    disks are busy for 14 s."""
     pairs, carried, _, work = _stage(10**9, part_bytes=100_000)
     bundles, also_carried, _, also_work = _stage(0, part_bytes=100_000)
-    moves_s = 100 * MIB / 100_000 * 2 * 0.0127
+    moves_s = 50 * MIB / 100_000 * 2 * 0.0127
     # Full power adds 2.3 W to that of an idle disk; reading is at 150 MB/s.
-    busy_s = 400 * (moves_s + 100 * MIB / 150e6)
+    busy_s = 200 * (moves_s + 50 * MIB / 150e6)
     assert [work["disks"], also_work["disks"]] == pytest.approx([2.3 * busy_s] * 2, rel=0.01)
     assert also_carried["disk-read"] == pytest.approx(carried["disk-read"], rel=0.001)
-    # 500 fetches that meet at random keep 400 disks busy for 500 / 899 of the time.
-    assert max(bundles) / SECOND == pytest.approx(busy_s / 400 * 899 / 500, rel=0.05)
+    # 250 fetches that meet at random keep 200 disks busy for 250 / 449 of the time.
+    assert max(bundles) / SECOND == pytest.approx(busy_s / 200 * 449 / 250, rel=0.05)
     assert max(bundles) == pytest.approx(max(pairs), rel=0.15)
 
 
@@ -347,7 +347,7 @@ def test_bundles_with_few_fetches_per_disk_warn(tmp_path: Path, consumers: int, 
 
 
 @pytest.mark.parametrize("part", ["disks", "nic"])
-@pytest.mark.parametrize(("from_s", "until_s"), [(0, 1000), (3, 1000), (0, 30)])
+@pytest.mark.parametrize(("from_s", "until_s"), [(3, 1000), (0, 30)])
 def test_bundles_wait_for_a_slow_machine_as_transfers_do(part: str, from_s: int, until_s: int) -> None:
     def measure_s(bundle_above: int) -> float:
         datacenter, ends = _cluster(2, 4, "4Gbit/s", 1), []

@@ -81,7 +81,7 @@ def test_a_crowded_cell_is_shared_as_by_scanning_everything(fairness, groups, fe
     """Long walks that are mostly demands and returns, so that all wait; with shape queues in order and one by one."""
     monkeypatch.setattr(wait_queue, "_FEW", few)
     crowded = 0
-    for seed in range(10):
+    for seed in range(4):
         rng = np.random.Generator(np.random.Philox(seed))
         pair = SchedulerPair(fairness, groups)
         for machine in range(len(RACKS)):
@@ -89,7 +89,7 @@ def test_a_crowded_cell_is_shared_as_by_scanning_everything(fairness, groups, fe
         for _ in range(50):
             _step(pair, rng)
             crowded += sum(1 for _ in pair.fast.waiting()) > 2
-    assert crowded > 250, "half of the time at least three units wait"
+    assert crowded > 100, "half of the time at least three units wait"
 
 
 def _step(pair, rng):

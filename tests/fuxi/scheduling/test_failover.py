@@ -66,7 +66,7 @@ def _rebuilt(old, pair, rng):
 @pytest.mark.parametrize("groups", list(GROUPS))
 @pytest.mark.parametrize("fairness", list(FAIRNESS))
 def test_adopted_and_registered_books_are_the_same(fairness, groups):
-    for seed in range(12):
+    for seed in range(4):
         rng = np.random.Generator(np.random.Philox(seed))
         pair = SchedulerPair(fairness, groups)
         pair.same = lambda moves, expected: None

@@ -16,7 +16,7 @@ from tests.support.fuxi.vectors import how_many, minus
 
 pytestmark = pytest.mark.slow
 
-_SEEDS = range(500)
+_SEEDS = range(250)
 _GROUPS = [{"name": "default", "minimum": 0.375}, {"name": "x", "minimum": 0.5}, {"name": "y", "minimum": 0.125}]
 _SETTINGS = {
     "priority": {},

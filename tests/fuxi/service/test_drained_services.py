@@ -43,10 +43,10 @@ def test_a_service_answers_while_its_machine_is_drained(instances: int, of_maste
     harness.up()
     drainer = Drainer(harness)
     machine = harness.server._host.machine.name if of_master else harness.worker_of(1).machine
-    requester = Requester(harness, 60)
+    requester = Requester(harness, 8)
     harness.run(2)
     drainer.drain(machine)
-    harness.run(60)
+    harness.run(20)
     assert drainer.ended == {machine: ""}
     assert not drainer.left(machine)
     assert harness.owners.whole()
@@ -64,15 +64,18 @@ def test_the_next_fuxi_master_continues_with_a_drain(after_ms: float) -> None:
     harness.up()
     drainer = Drainer(harness)
     machine = harness.worker_of(1).machine
-    requester = Requester(harness, 60)
+    requester = Requester(harness, 20)
     harness.run(2)
     drainer.drain(machine)
     harness.run(after_ms / 1000)
     serving = harness.fuxi.active_master.serving
     assert serving is not None
     serving.daemon.kill()
-    harness.run(60)
+    harness.run(17)
+    # The requests outlast both the failover and the drain.
+    assert harness.fuxi.active_master.serving not in (None, serving)
     assert drainer.ended == {machine: ""}
+    harness.run(3)
     assert not drainer.left(machine)
     assert not requester.unanswered
     assert requester.longest_ns < 60 * MILLISECOND

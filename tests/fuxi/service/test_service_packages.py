@@ -112,7 +112,7 @@ def test_a_later_master_ends_the_service_only_if_there_is_no_sign_that_it_ever_r
 # The whole
 
 
-def _platform(package: str, *, masters_die: str = "") -> Platform:
+def _platform(package: str, *, masters_die: str = "", per_s: int = 5) -> Platform:
     """One worker, with a package that is a file of the data set, or is not there."""
     return build(
         load_text(
@@ -124,7 +124,7 @@ def _platform(package: str, *, masters_die: str = "") -> Platform:
             "load:\n"
             "  - kind: fuxi-service\n"
             "    name: users\n"
-            "    arrival: {kind: poisson, rate: 5/s}\n"
+            f"    arrival: {{kind: poisson, rate: {per_s}/s}}\n"
             "    stop: 100s\n"
             "    service:\n"
             "      name: kv\n"
@@ -146,7 +146,7 @@ MASTERS_DIE = "{kind: process-kill, at: 8s, restart_after: 1s, target: {role: fu
 @pytest.mark.parametrize("masters_die", ["", MASTERS_DIE])
 def test_a_service_whose_package_nobody_has_put_fails_and_all_that_waits_for_it_ends(masters_die: str) -> None:
     """Whichever life of its master finds that out; requests fail by their deadlines, and no machine is blamed."""
-    platform = _platform("/apps/kv", masters_die=masters_die)
+    platform = _platform("/apps/kv", masters_die=masters_die, per_s=1)
     ran = platform.run()
     (ended,) = _rows(ran, "fuxi.app_ended")
     assert (ended["app"], ended["ok"], ended["reason"]) == ("kv", False, WHY.format(2))
@@ -155,7 +155,7 @@ def test_a_service_whose_package_nobody_has_put_fails_and_all_that_waits_for_it_
     assert ran.metrics["fuxi.services_failed_count"] == 1
     assert ran.metrics["fuxi.jobs_failed_count"] == 0
     (account,) = _rows(ran, "fuxi.service_account")
-    assert account["failed"] == account["started"] > 300
+    assert account["failed"] == account["started"] > 60
     assert account["answered"] == account["open"] == 0
     left = [
         app for host in platform.cell(FuxiCell).machines for app in host.table.apps.values() if app.master or app.workers

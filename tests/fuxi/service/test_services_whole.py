@@ -68,7 +68,7 @@ def test_a_machine_that_is_cut_off_stops_serving_before_another_starts(seconds: 
         worker = harness.worker_of(2)
     cut_ns = harness.sim.now
     token = _cut_off(harness, worker.machine)
-    harness.query(30, seconds + 40)
+    harness.query(6, seconds + 40)
     harness.run(seconds)
     harness.datacenter.network.heal(token)
     harness.run(45)
@@ -83,7 +83,7 @@ def test_a_machine_that_is_cut_off_stops_serving_before_another_starts(seconds: 
         taken = [row for row in harness.table("fuxi.partition_moved") if row["reason"] == "expired" or row["source"] == 0]
         assert any(cut_ns + 12 * SECOND < row["time_s"] * SECOND < cut_ns + 19 * SECOND for row in taken)
     assert harness.done[False] == 0 or seconds > 25
-    assert harness.done[True] > 30 * 30
+    assert harness.done[True] > 6 * 30
 
 
 @pytest.mark.slow
@@ -92,7 +92,7 @@ def test_a_process_that_is_paused_beyond_its_lease_serves_nothing_when_it_wakes_
     """It notices by the clock, in the middle of whatever it was doing, before it answers or writes anything."""
     harness = ServiceHarness()
     harness.up()
-    harness.query(50, seconds + 20)
+    harness.query(10, seconds + 20)
     harness.run(2)
     worker = harness.worker_of(1)
     process = harness.process(worker)
@@ -121,8 +121,11 @@ def test_a_service_master_that_is_killed_while_it_migrates_loses_and_doubles_not
     """Wherever it dies, its successor finds one owner for every partition, and workers run on."""
     harness = ServiceHarness()
     harness.up()
-    harness.query(100, 30)
-    harness.run(3)
+    harness.query(5, 30)
+    harness.run(2.5)
+    # Many requests are in flight around the migration.
+    harness.query(100, 1.5)
+    harness.run(0.5)
     core = harness.server.core
     assert core is not None
     source = harness.worker_of(1)
@@ -261,7 +264,7 @@ def test_partitions_are_served_again_when_pangu_is_back() -> None:
     """What cannot be written is not acknowledged; nothing that was acknowledged is gone."""
     harness = ServiceHarness(pangu={"client": {"deadline": "5s"}})
     harness.up()
-    harness.query(50, 40)
+    harness.query(10, 40)
     daemons = [daemon for daemon in harness.pangu.daemons if daemon.role == "pangu.chunkserver"]
     for daemon in daemons:
         harness.sim.call_later(5 * SECOND, daemon.kill)
@@ -269,7 +272,7 @@ def test_partitions_are_served_again_when_pangu_is_back() -> None:
     harness.run(80)
     assert any(row["reason"] == "failed" for row in harness.table("fuxi.partition_unloaded"))
     assert harness.owners.whole()
-    assert harness.done[True] > 1900
+    assert harness.done[True] > 380
 
 
 def test_no_two_clients_of_pangu_in_workers_have_one_name() -> None:
@@ -339,7 +342,7 @@ def test_what_requests_compute_later_shares_their_threads() -> None:
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_f5_one_owner_whatever_dies_or_is_cut_off(seed: int) -> None:
     """Masters, machines, runtimes, workers, partitions of the network, at drawn times; in the end all is served."""
-    hot = {"split_above": "20/s", "move_above": "30/s", "imbalance": 1.2}
+    hot = {"split_above": "5/s", "move_above": "7.5/s", "imbalance": 1.2}
     harness = ServiceHarness(
         seed=seed,
         service=described(partitions={"hot": hot}),
@@ -348,7 +351,7 @@ def test_f5_one_owner_whatever_dies_or_is_cut_off(seed: int) -> None:
     )
     harness.up()
     draws = harness.sim.stream("test.chaos", str(seed))
-    harness.query(40, 100, high=KEYS // 6)
+    harness.query(10, 100, high=KEYS // 6)
     tokens: list[int] = []
     for _ in range(10):
         at_ns = int(draws.uniform() * 70 * SECOND)
@@ -369,7 +372,8 @@ def test_f5_one_owner_whatever_dies_or_is_cut_off(seed: int) -> None:
         harness.sim.call_later(at * SECOND, lambda: [harness.datacenter.network.heal(tokens.pop()) for _ in list(tokens)])
     harness.run(160)
     assert harness.owners.whole()
-    assert harness.done[True] > 2_400
+    assert len(harness.owners.served) > 6, "the hot range was split"
+    assert harness.done[True] > 600
     assert sum(harness.owners.writes.values()) >= harness.done[True]
 
 

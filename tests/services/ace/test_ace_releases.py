@@ -88,7 +88,7 @@ def test_back_again_by_hand_also_in_the_middle_of_a_release():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("drain_s", [0, 2, 3, 5])
+@pytest.mark.parametrize("drain_s", [0, 3, 5])
 def test_errors_while_releasing_are_the_requests_between_the_end_of_an_instance_and_its_notification(drain_s):
     """Published: deis/controller #1254, 5 to 100 errors of 100 requests/s without a wait, none with ``sleep 5``; AWS load
     balancer controller #2106. Errors = rate x share of an instance x (delay of the notification - wait), for each

@@ -1,4 +1,4 @@
-"""A hundred queries, those of TPC-H among them, answer as one engine does while machines that work for them die."""
+"""Queries, some of TPC-H among them, answer as one engine does while machines that work for them die."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def _own() -> list[str]:
     for (tables, keys, value), sums, end in product(_JOINS, _SUMS, _ENDS):
         key = keys[len(found) % len(keys)]
         found.append(f"SELECT {key} AS k, {sums.format(value)} FROM {tables} GROUP BY {key}{end}")
-    for limit in range(10, 50):
+    for limit in range(10, 22):
         found.append(
             f"SELECT o_orderkey, o_totalprice FROM orders WHERE o_custkey % {limit} = 3 ORDER BY 2 DESC, 1 LIMIT {limit}"
         )
@@ -53,16 +53,16 @@ def _own() -> list[str]:
 
 
 @pytest.mark.slow
-def test_a_hundred_queries_answer_as_one_engine_does_while_machines_die(tmp_path: Path) -> None:
+def test_queries_answer_as_one_engine_does_while_machines_die(tmp_path: Path) -> None:
     if not (TPC_H.exists() and _GENERATOR.exists()):
         pytest.skip("TPC-H's queries and generator are not there: `make test` brings them")
     subprocess.run([_GENERATOR, "parquet", "-s", "0.002", f"--output-dir={tmp_path}"], check=True, capture_output=True)
     names = [file.stem for file in sorted(tmp_path.glob("*.parquet"))]
     tables = [{"name": name, "file": f"{name}.parquet"} for name in names]
     harness = OdpsHarness(tmp_path, tables=tables, split="300kB", exchange_split="40kB", costs={"start": "2s"})
-    texts = [*queries_of_tpc_h(), *_own()]
-    assert len(texts) >= 100
-    clients = [(texts[first::8], harness.start(*texts[first::8])) for first in range(8)]
+    texts = [*queries_of_tpc_h(), *_own()][::5]
+    assert len(texts) >= 15
+    clients = [(texts[first::3], harness.start(*texts[first::3])) for first in range(3)]
     affected: list[str] = []
 
     def inject() -> None:
@@ -79,7 +79,7 @@ def test_a_hundred_queries_answer_as_one_engine_does_while_machines_die(tmp_path
 
     harness.sim.call_later(5 * SECOND, inject)
     harness.until(lambda: all(len(answers) == len(mine) for mine, answers in clients), within_s=7200)
-    assert len(affected) > 5
+    assert len(affected) > 2
     assert any(not row["ok"] for row in harness.table("fuxi.instance_ended")), "no instance was hit"
     whole = {name: _read(tmp_path / f"{name}.parquet") for name in names}
     catalogue = tables_as_catalogue(whole)

@@ -38,16 +38,16 @@ def test_objects_are_linearizable_while_servers_and_workers_die() -> None:
     """By the bytes that clients really got. Small objects move between shared files, large ones go up in parts."""
     running = platform(
         "load:\n"
-        "  - {kind: objects, name: small, clients: 5, think: 30ms, objects: 4, new_objects: 0, size: 60kB,\n"
+        "  - {kind: objects, name: small, clients: 5, think: 80ms, objects: 4, new_objects: 0, size: 60kB,\n"
         "     ratios: {get: 5, put: 4, delete: 1}}\n"
-        "  - {kind: objects, name: large, clients: 2, think: 200ms, objects: 2, new_objects: 0, size: 9MB,\n"
+        "  - {kind: objects, name: large, clients: 2, think: 500ms, objects: 2, new_objects: 0, size: 9MB,\n"
         "     ratios: {get: 5, put: 4, delete: 1}}\n"
         "faults:\n"
         "  - {kind: process-kill, at: 8s, restart_after: 200ms, target: {role: oss.server, mode: all}}\n"
         "  - {kind: process-kill, at: 10s, restart_after: 1s, target: {role: fuxi.worker, mode: all}}\n"
         "  - {kind: process-pause, at: 13s, duration: 4s, target: {role: oss.server, mode: one}}\n"
         "  - {kind: machine-crash, at: 19s, duration: 5s, target: {role: oss.server, mode: one}}\n",
-        "50s",
+        "35s",
     )
     checker = LinearizableObjects()
     for kind, handler in checker.subscriptions().items():
@@ -55,7 +55,7 @@ def test_objects_are_linearizable_while_servers_and_workers_die() -> None:
     ran = running.run()
     checker.at_end(running.sim.now)
     assert checker.evaluated == 6
-    assert len(checker.history.operations) > 2000
+    assert len(checker.history.operations) > 500
     assert ran.facts.columns("oss.file_rewritten")
 
 

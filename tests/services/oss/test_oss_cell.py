@@ -14,7 +14,7 @@ from tests.support.services.oss_harness import code_of
 
 SCENARIO = """\
 name: objects
-duration: 40s
+duration: 20s
 cluster:
   {racks: 4, machines_per_rack: 2, machine: {cores: 8, memory: 32GiB, disks: 2, disk: ssd-1tb}, clients: {machines: 2}}
 pangu: {}

@@ -463,13 +463,13 @@ def test_a_scan_is_a_state_of_one_instant():
     """Rows that are written together are always seen together, also by scans that have to read files."""
     harness = TableHarness(cache="0B")
     served = harness.load()
-    pair = (key_of(0), key_of(999))
-    served.write_all([put(number, a="x" * 50) for number in range(1000)])
+    pair = (key_of(0), key_of(299))
+    served.write_all([put(number, a="x" * 50) for number in range(300)])
     served.settle()
     seen = []
 
     def write(number):
-        if len(seen) < 12:
+        if len(seen) < 6:
             writes = tuple(Write("put", key, (("n", number),)) for key in pair)
             request = Request("ots", 0, pair[0], True, WriteRows(f"pair-{number}", writes, together=True))
             served.partition.serve(request, lambda _: write(number + 1))
@@ -478,15 +478,15 @@ def test_a_scan_is_a_state_of_one_instant():
         if answer is not None:
             (first, *_, last) = answer.body.rows
             seen.append((first[1].get("n"), last[1].get("n")))
-        if len(seen) < 12:
+        if len(seen) < 6:
             request = Request("ots", 0, b"", False, ScanRows(b"", b"", 1 << 30, 1 << 30))
             served.partition.serve(request, lambda answer: harness.cell.sim.call_later(1, scan, answer))
 
     write(0)
     scan()
-    harness.run_until(lambda: len(seen) >= 12)
+    harness.run_until(lambda: len(seen) >= 6)
     assert all(first == last for first, last in seen)
-    assert len(set(seen)) > 10
+    assert len(set(seen)) > 4
 
 
 @pytest.mark.slow

@@ -129,6 +129,7 @@ rds:
 load:
   - kind: rds-oltp
     database: db
+    start: 8s
     clients: 4
     terminal_waits: false
     weights: {payment: 1, new_order: 0, order_status: 0, delivery: 0, stock_level: 0}

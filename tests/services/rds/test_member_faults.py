@@ -38,10 +38,10 @@ def test_the_leader_of_the_agents_stands_for_the_primary():
 
 @pytest.mark.slow
 def test_a_paused_replica_lags_for_its_pause_and_catches_up_with_its_spare_rate():
-    overrides = ["duration=250s", "load[0].start=55s", "load[0].arrival.kind=constant"]
+    overrides = ["duration=130s", "faults[0].duration=40s", "load[0].start=55s", "load[0].arrival.kind=constant"]
     metrics = build(load(CASES / "read-replica-cannot-be-targeted.yaml", overrides)).run().metrics
-    assert metrics["rds.replica_lag_s.max"] == pytest.approx(120, abs=1)
-    assert metrics["rds.replica_catch_up_s.max"] == pytest.approx(120 * 5 / (15 - 5), rel=0.05)
+    assert metrics["rds.replica_lag_s.max"] == pytest.approx(40, abs=1)
+    assert metrics["rds.replica_catch_up_s.max"] == pytest.approx(40 * 5 / (15 - 5), rel=0.05)
 
 
 @pytest.mark.slow

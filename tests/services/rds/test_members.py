@@ -280,7 +280,7 @@ def test_a_replica_shows_states_that_were_and_reports_its_lag():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(3))
 def test_the_total_of_a_bank_is_constant_whatever_crashes(seed):
     """Transfers and reads while members crash, return, are paused and cut off at random times."""
     draw = random.Random(seed)

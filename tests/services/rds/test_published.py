@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Any
 
 import pytest
@@ -79,6 +80,7 @@ def test_a_failover_takes_the_rest_of_the_lease_and_little_else():
     assert max(first) < 1.2
 
 
+@cache
 def lagging(appliers: int) -> tuple[float, float, float]:
     """A replica while 400 transactions a second are written for 8 s: what it says of its lag then, how many
     transactions a second it applies, and how long it takes to have all."""

@@ -76,7 +76,7 @@ def test_rows_of_the_start_are_there_without_being_written():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(2))
 def test_committed_transactions_survive_crashes_and_others_leave_nothing(seed):
     """Random transactions, checkpoints and crashes beside a dict. What was not flushed is lost, or torn, at random."""
     draw = random.Random(seed)

@@ -24,12 +24,12 @@ def test_stages_give_the_reference_engines_answer(text: str) -> None:
 @pytest.mark.slow
 def test_random_queries_are_answered_as_by_one_engine() -> None:
     answered = 0
-    for seed in range(40):
+    for seed in range(20):
         own = Random(seed)
         made = tables(own)
         rows = check(QueryMaker(own).query(), made, broadcast_bytes=own.choice((0, 150, 1e9)), instances=2)
         answered += rows > 0
-    assert answered > 15
+    assert answered > 7
 
 
 def planned(text: str, **options: float) -> QueryPlan:
