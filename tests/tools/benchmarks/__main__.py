@@ -1,4 +1,4 @@
-"""Print the table of all benchmarks, or of those named."""
+"""Print the table of all benchmarks, or of those named. ``--guards`` leaves out the parts that cannot fail."""
 
 from __future__ import annotations
 
@@ -14,6 +14,8 @@ PARTS = (
     "checks", "sizes", "logs", "tables", "placement", "years", "full_disks", "requests", "console", "memory",
     "compilation", "repairs",
 )  # fmt: skip
+#: These only report ratios to peers.
+_WITHOUT_GUARDS = ("kernel",)
 
 
 @compiling("always")
@@ -22,6 +24,8 @@ def main(names: list[str]) -> int:
     # Otherwise the first part with many flows would pay for loading the compiled solver.
     load_solver()
     lines: list[Line] = []
+    if names == ["--guards"]:
+        names = [part for part in PARTS if part not in _WITHOUT_GUARDS]
     for part in names or PARTS:
         for line in import_module(f"tests.tools.benchmarks.{part}").lines():
             print(f"{part}: {line.what}: {number(line.value)} {line.unit} {line.verdict}", file=sys.stderr, flush=True)

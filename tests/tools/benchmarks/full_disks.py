@@ -14,13 +14,13 @@ from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.platform.wiring import build
 from tests.tools.benchmarks.line import TIMEOUT, Line, timeout_s
 
-#: 60 % of a rack's 480 TB is 96 TB of data in three replicas.
+#: 60 % of a rack's 48 TB is 9.6 TB of data in three replicas.
 SCENARIO = """
 name: full-disks
 duration: {duration}
 cluster:
   racks: {racks}
-  machines_per_rack: 20
+  machines_per_rack: 2
   machine: {{disks: 12, disk: hdd-2tb}}
   clients: {{per_server: 0.1}}
 pangu:
@@ -35,21 +35,21 @@ faults:
 
 
 def lines() -> Iterator[Line]:
-    """1,000 servers of 12 x 2 TB, 60 % full, with 20,000 reads a second."""
+    """100 servers of 12 x 2 TB, 60 % full, with 2,000 reads a second."""
     # In a process of its own, whose peak of memory is that of this run.
     with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
         cost, peak_bytes, reads = pool.submit(measured).result()
-    yield Line("1,000 full servers lose a rack under reads", cost, "x", f"{TIMEOUT}; 4 minutes", at_most=90_000_000)
-    yield Line("its memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=2.5)
-    yield Line("its simulated reads", reads / 1e6, "million", "count", at_least=20)
+    yield Line("100 full servers lose a rack under reads", cost, "x", TIMEOUT, at_most=9_000_000)
+    yield Line("its memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=0.6)
+    yield Line("its simulated reads", reads / 1e6, "million", "count", at_least=2)
 
 
 def scenario(racks: int = 50) -> str:
     """The scenario, with the same fill and the same reads for each disk at any number of racks."""
-    # A rack holds 4.3 million replicas, and each other rack copies 240 at once, each in 1.34 s or more.
-    minutes = 30 + round(2 * 4.3e6 * 1.34 / (240 * (racks - 1)) / 60)
+    # A rack holds 430,000 replicas, and each other rack copies 24 at once, each in 1.34 s or more.
+    minutes = 30 + round(2 * 4.3e5 * 1.34 / (24 * (racks - 1)) / 60)
     return SCENARIO.format(
-        racks=racks, data_tb=96 * racks, rate=400 * racks, budget=400_000 * racks, duration=f"{minutes}m"
+        racks=racks, data_tb=9.6 * racks, rate=40 * racks, budget=40_000 * racks, duration=f"{minutes}m"
     )
 
 

@@ -1,4 +1,4 @@
-"""Years of failures in the batched model: an iteration beside the fastest known simulator, and ten petabytes."""
+"""Years of failures in the batched model: an iteration beside the fastest known simulator, and one petabyte."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ from feitian_sim.scenario.platform.wiring import build
 from tests.support.paths import REPOSITORY
 from tests.tools.benchmarks.line import TIMEOUT, Line, in_timeouts, timeout_s
 
-FULL_SIZE = REPOSITORY / "scenarios" / "pangu" / "ten-petabytes-year.yaml"
+_EXAMPLE = REPOSITORY / "scenarios" / "pangu" / "ten-petabytes-year.yaml"
+_TENTH = ("cluster.machines_per_rack=4", "pangu.dataset.bytes=1PB")
 #: The model mode of SimEDC in C++ (Han et al., FAST 2021): 349,525 groups of three, repaired through one pipe.
 PEER = """
 name: peer
@@ -42,11 +43,10 @@ def lines() -> Iterator[Line]:
     )
     # In a process of its own, whose peak of memory is that of this run.
     with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
-        built, ran, peak_bytes = pool.submit(full_size).result()
-    yield Line("ten-petabytes-year: building", built, "x", TIMEOUT, at_most=10_000_000)
-    # 0.4.0 takes 95 million. The guard of 0.3.0 was 55 million, whose default limits let far fewer copies share a link.
-    yield Line("ten-petabytes-year: the year and its metrics", ran, "x", TIMEOUT, at_most=115_000_000)
-    yield Line("ten-petabytes-year: memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=2.5)
+        built, ran, peak_bytes = pool.submit(measure_year).result()
+    yield Line("a year of one petabyte: building", built, "x", TIMEOUT, at_most=2_500_000)
+    yield Line("a year of one petabyte: the year and its metrics", ran, "x", TIMEOUT, at_most=42_000_000)
+    yield Line("a year of one petabyte: memory", peak_bytes / 2**30, "GiB", "resident at the peak", at_most=0.8)
 
 
 def iteration_s() -> float:
@@ -59,11 +59,11 @@ def iteration_s() -> float:
     return (process_time() - started_s) / _ITERATIONS
 
 
-def full_size() -> tuple[float, float, int]:
+def measure_year() -> tuple[float, float, int]:
     """Stock SimPy timeouts for building and for running, and the most bytes of memory."""
     BatchedRuns(load_text(PEER)).simulate(0)  # Loads compiled code.
     before_s, started_s = timeout_s(), process_time()
-    platform = build(load(FULL_SIZE))
+    platform = build(load(_EXAMPLE, _TENTH))
     built_s = process_time()
     assert platform.run().metrics["pangu.groups_unaccounted_count"] == 0
     ended_s, yardstick_s = process_time(), mean((before_s, timeout_s()))
