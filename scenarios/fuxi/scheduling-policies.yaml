@@ -1,10 +1,11 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: scheduling-policies
-question: Which scheduling policy gets jobs through a peak soonest, on 5,000 machines that lose a rack?
+question: Which scheduling policy gets jobs through a peak soonest, on 250 machines that lose a rack?
 description: >-
-  The cluster of the Fuxi paper in the batched model. For 12 minutes, random task graphs (scheduling_jobs.py) request
+  A twentieth of the cluster of the Fuxi paper in the batched model. For 12 minutes, random task graphs (scheduling_jobs.py) request
   about 1.5 times its cores; then the queue drains. A rack loses power in the middle. Each policy gets the same jobs.
-  `feitian sweep` takes about five CPU minutes. To replay a trace instead:
+  The paper's 5,000 machines take about five CPU minutes:
+  `feitian sweep` with --set cluster.machines_per_rack=40 --set 'load[0].arrival.rate=4/s'. To replay a trace instead:
   --set 'load=[{kind: fuxi-trace, format: alibaba-2018, file: batch_task.csv}]'.
 seed: 42
 duration: 40m
@@ -12,7 +13,7 @@ sample_every: 10s
 
 cluster:
   racks: 125
-  machines_per_rack: 40
+  machines_per_rack: 2
   machine: {cores: 24, memory: 96GB}
 
 fuxi:
@@ -23,7 +24,7 @@ fuxi:
 load:
   - kind: fuxi-jobs
     name: peak
-    arrival: {kind: poisson, rate: 4/s}
+    arrival: {kind: poisson, rate: 0.2/s}
     stop: 12m
     jobs: ["scheduling_jobs.py:RandomDag"]
 

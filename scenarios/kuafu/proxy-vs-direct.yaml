@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: proxy-vs-direct
-question: How many connections does a machine keep, with one proxy each and without, from 10 to 5,000 machines?
+question: How many connections does a machine keep, with one proxy each and without, from 10 to 1,000 machines?
 description: >-
   Four processes on each machine call 20 processes on other machines, drawn once. With proxies the processes of a machine
-  share one connection to each other machine. Above 500 machines the connections are counted from the same draws and
+  share one connection to each other machine. Above 50 machines the connections are counted from the same draws and
   nothing is sent.
 seed: 42
 duration: 2s
@@ -23,8 +23,8 @@ load:
     fanout: 20
     outstanding: 20
     think: {kind: exponential, mean: 500ms}
-    counted_above: 500
+    counted_above: 50
 
 sweep:
-  cluster.racks: [1, 5, 10, 25, 50, 100, 200, 500]
+  cluster.racks: [1, 3, 10, 30, 100]
   kuafu.proxies: [true, false]

@@ -14,11 +14,11 @@ pangu:
   replicas: 3
   placement: pangu
   heartbeat: {timeout: 5m}
-  dataset: {bytes: 12TB, file_size: 1GiB}
+  dataset: {bytes: 400GB, file_size: 1GiB}
 
 load:
-  - {kind: write, name: ingest, file_size: 256MiB, arrival: {kind: poisson, rate: 2/s}}
-  - {kind: read, name: serving, read_size: 64MiB, arrival: {kind: poisson, rate: 5/s}}
+  - {kind: write, name: ingest, file_size: 256MiB, arrival: {kind: poisson, rate: 4/min}}
+  - {kind: read, name: serving, read_size: 64MiB, arrival: {kind: poisson, rate: 10/min}}
 
 faults:
   - {kind: rack-power-loss, at: 10m, duration: 40m, target: {rack: r3}}

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../feitian.schema.json
 name: scale-out
-question: Does the throughput of all clients together grow with the cluster, from 20 to 500 servers?
+question: Does the throughput of all clients together grow with the cluster, from 20 to 100 servers?
 description: >-
   Each server brings a client machine that writes one file of a chunk after the other and another that
   reads, so that the offered load grows with the cluster. Run with `feitian sweep scenarios/pangu/scale-out.yaml`;
   `feitian run` takes the smallest cluster.
 seed: 42
-duration: 40s
-warmup: 10s
+duration: 10s
+warmup: 3s
 
 cluster:
   racks: 4
@@ -30,4 +30,4 @@ expect:
   - pangu.operations_failed_count == 0
 
 sweep:
-  cluster.racks: [4, 10, 20, 40, 100]
+  cluster.racks: [4, 10, 20]

@@ -6,7 +6,6 @@ description: >-
   that over the network. After 40 s a machine is lost, and Pangu copies what it had. Most reads of rows go to a disk, and
   updates wait for three. With classes, they wait for the rest of one piece of a bulk transfer; without, behind all of them.
 seed: 11
-runs: 3
 duration: 260s
 warmup: 25s
 sample_every: 1s
@@ -30,7 +29,7 @@ ots:
     - {name: usertable, records: 1000000, partitions: 12}
 
 load:
-  - {kind: ycsb, name: users, workload: b, arrival: {kind: poisson, rate: 200/s}}
+  - {kind: ycsb, name: users, workload: b, arrival: {kind: poisson, rate: 20/s}}
   - kind: fuxi-jobs
     name: batch
     clients: 1

@@ -73,7 +73,6 @@ OVERRIDES = {
     "pangu/disk-year": "duration=2d sample_every=1h pangu.dataset.bytes=200GB "
     "faults[0].trace.start=2019-01-09T12:11:20-0500",
     "pangu/durability": "duration=30d pangu.dataset.bytes=6TB",
-    "pangu/expansion": "load[0].arrival.rate=0.5/s",
     "pangu/first-year": "duration=30d pangu.dataset.bytes=100GB cluster.machines_per_rack=2",
     "pangu/mixed-machines": "pangu.dataset.bytes=20GB pangu.heartbeat.timeout=5s",
     "pangu/online-beside-repair": "pangu.heartbeat.timeout=5s",
@@ -109,7 +108,7 @@ OVERRIDES = {
     "services/ots-worker-loss": "load[0].arrival.rate=50/s",
     "services/ots-ycsb": "load[0].arrival.rate=500/s",
     "services/rds-failover": "duration=30s faults[0].at=18s load[0].clients=2",
-    "services/rds-oltp": "duration=15s sample_every=5s load[0].clients=2",
+    "services/rds-oltp": "duration=15s load[0].clients=2",
     "services/rds-restore": "duration=40s rds.databases[1].restore.at=30s load[0].clients=1",
     "shennong/detection": "faults[0].every=10s faults[0].jitter=1s",
     "validation/balance": "pangu.dataset.bytes=1TB cluster.machines_per_rack=4",

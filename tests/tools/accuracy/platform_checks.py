@@ -24,6 +24,7 @@ _SMALL = (
     "cluster.clients.machines=1", "pangu.heartbeat.timeout=10s", "faults[0].target.rack=r5", "faults[0].at=20s",
     "load[0].arrival.rate=1/s", f"{_TASKS}.scan.input.bytes=4GiB", f"{_TASKS}.join.instances=8",
     f"{_TASKS}.store.instances=4", "shennong=null", "show=[]", "duration=6h",
+    "load[0].stop=15m", "load[1].stop=15m", "load[1].arrival.rate=0.5/s", "pangu.request_budget=1000000",
 )  # fmt: skip
 
 
